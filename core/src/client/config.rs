@@ -71,6 +71,8 @@ pub struct ProducerConfig {
     pub transaction_ms: u64,
     /// Of so many transactions it aborts one; 0: of none.
     pub aborts: u64,
+    /// Of so many records of its load one deletes its key; 0: none.
+    pub deletes: u64,
     pub batch_size: usize,
     pub linger_ms: u64,
     pub buffer_memory: usize,
@@ -104,6 +106,7 @@ impl Default for ProducerConfig {
             transaction_timeout_ms: 60_000,
             transaction_ms: 1000,
             aborts: 0,
+            deletes: 0,
             batch_size: 16_384,
             linger_ms: 5,
             buffer_memory: 32 << 20,

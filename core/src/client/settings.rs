@@ -3,8 +3,8 @@
 use super::{Acks, ConsumerConfig, OffsetCommits, PollingConfig, ProducerConfig};
 use crate::{assign::Assignor, command::OffsetReset};
 
-/// Names that [`ProducerConfig::set`] knows. The last two are the lab's own and of a simulated application.
-pub const PRODUCER_SETTINGS: [&str; 12] = [
+/// Names that [`ProducerConfig::set`] knows. The last three are the lab's own and of a simulated application.
+pub const PRODUCER_SETTINGS: [&str; 13] = [
     "acks",
     "batch.size",
     "delivery.timeout.ms",
@@ -17,6 +17,7 @@ pub const PRODUCER_SETTINGS: [&str; 12] = [
     "transactional.id",
     "transaction",
     "aborts",
+    "deletes",
 ];
 
 /// Names that [`ConsumerConfig::set`] knows. The last three are the lab's own and of a simulated application.
@@ -58,6 +59,7 @@ impl ProducerConfig {
             "transactional.id" => self.transactional_id.clone().unwrap_or_default(),
             "transaction" => self.transaction_ms.to_string(),
             "aborts" => self.aborts.to_string(),
+            "deletes" => self.deletes.to_string(),
             _ => String::new(),
         }
     }
@@ -65,6 +67,7 @@ impl ProducerConfig {
     /// Sets one of [`PRODUCER_SETTINGS`]. The error says what may stand there.
     ///
     /// `transaction`: after so many milliseconds the application commits. `aborts`: of so many transactions it aborts one.
+    /// `deletes`: of so many records of its load one is a tombstone.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: {wanted} is wanted");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
@@ -83,6 +86,7 @@ impl ProducerConfig {
             "transactional.id" => self.transactional_id = Some(value.into()).filter(|id: &String| !id.is_empty()),
             "transaction" => self.transaction_ms = number()?,
             "aborts" => self.aborts = number()?,
+            "deletes" => self.deletes = number()?,
             _ => return Err(format!("a producer has no setting {name}; known are {}", PRODUCER_SETTINGS.join(", "))),
         }
         Ok(())

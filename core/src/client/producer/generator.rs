@@ -24,8 +24,12 @@ impl Producer {
             for _ in g.sent..due {
                 let g = &self.generators[i];
                 let key = (g.keys > 0).then(|| Bytes::from(format!("k{}", self.rng.u32(..g.keys))));
-                let (topic, value) = (g.topic.clone(), Some(numbered(&g.value, self.next_handle)));
-                if self.send(ctx, Record { topic, key, value, ..Record::default() }).is_err() {
+                let deletes = key.is_some() && (self.next_handle + 1).is_multiple_of(self.config.deletes);
+                let (topic, value) = (g.topic.clone(), (!deletes).then(|| numbered(&g.value, self.next_handle)));
+                // No two tombstones are the same either.
+                let number = deletes.then(|| ("number".to_owned(), Some(self.next_handle.to_string().into())));
+                let headers = number.into_iter().collect();
+                if self.send(ctx, Record { topic, key, value, headers, ..Record::default() }).is_err() {
                     break;
                 }
             }
