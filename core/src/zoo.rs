@@ -157,6 +157,12 @@ bugs! {
         CleanedProducersForgotten,
         /// After a crash that came while segments were swapped, the old ones stay beside the new one.
         CompactedSegmentsStay,
+        /// A value that was aborted counts as the newest of its key.
+        AbortedValueCounts,
+        /// Where the map of keys is full within a segment, what was aborted behind that is copied as if it counted. The lab had it.
+        AbortedBeyondMap,
+        /// A fetch that begins in a gap at the end of a segment is not told what was aborted in the next. The lab had it.
+        AbortedBehindGap,
     }
     "groups" {
         /// A heartbeat during a rebalance is answered and does not renew the session.
@@ -189,6 +195,20 @@ bugs! {
         MarkerCountsEarly,
         /// Offsets of a transaction that was aborted are committed with it.
         AbortedOffsetsCount,
+        /// A member is told where to begin while a transaction may yet move that offset (KIP-447).
+        UnstableOffsetsTold,
+        /// A leader takes the first batch of a transaction whatever its coordinator says: nobody may ever end it (KIP-890).
+        UnverifiedAppend,
+        /// A marker that a leader could not take is not sent again.
+        MarkerSentOnce,
+        /// A transaction that takes too long stays open.
+        TimeoutIgnored,
+        /// What a producer has left open is committed for it instead of aborted.
+        AbandonedCommitted,
+        /// A fetch is told only of the aborted transactions whose markers lie in the segment that it reads.
+        AbortedOfOneSegment,
+        /// A snapshot of producers leaves out which of them have a transaction open.
+        SnapshotWithoutTransactions,
     }
     "clients" {
         /// A batch that is sent again goes behind newer ones, which only sequences make up for.
@@ -207,6 +227,10 @@ bugs! {
         AbortedNotDoneAgain,
         /// A transaction is committed before the coordinator of the group has the offsets that belong to it.
         CommittedWithoutOffsets,
+        /// A record that expires while it waits for the next transaction makes its producer take this one for aborted. The lab had it.
+        CommitTakenBack,
+        /// A producer waits for ever for a coordinator that its metadata no longer names. The lab had it.
+        FencedCoordinatorAwaited,
         /// The leader of a group gives partitions to several members (`RangeAssignor`).
         OverlappingShares,
         /// A partition is given to its new reader before the old one has given it up (KIP-429).

@@ -135,6 +135,7 @@ impl Broker {
                         is_over = true;
                         false
                     }
+                    _ if bug!(MarkerSentOnce) => known.insert(partition.clone()),
                     _ => again.insert(partition.clone()),
                 };
             }

@@ -195,6 +195,7 @@ impl Broker {
                 planned.key.and_then(|key| self.image.topic_by_id(key.topic_id)).map(|topic| topic.name.as_str());
             let partition = TopicPartition::new(name.unwrap_or_default(), planned.index);
             if planned.batch.is_ok()
+                && !bug!(UnverifiedAppend)
                 && let Some(&error) = errors.get(&partition)
             {
                 planned.batch = Err(refusal(error, supports));

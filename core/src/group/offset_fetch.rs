@@ -45,7 +45,7 @@ impl Shard {
         let partitions = topic.partition_indexes.iter().map(|&partition_index| {
             let partition = TopicPartition::new(topic.name.as_str(), partition_index);
             // Whoever asks for what is stable does not begin where a transaction may yet move it (KIP-447).
-            if latest && self.offsets.is_unstable(group, &partition) {
+            if latest && self.offsets.is_unstable(group, &partition) && !bug!(UnstableOffsetsTold) {
                 return no_offset(partition_index, ErrorCode::UnstableOffsetCommit.code());
             }
             let found = self.offsets.get(group, &partition, latest || bug!(UnsafeOffsetsTold));

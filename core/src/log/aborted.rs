@@ -65,6 +65,11 @@ impl AbortedTxns {
         &self.entries
     }
 
+    /// Those whose markers are at `offset` or behind it.
+    pub(super) fn ending_from(&self, offset: i64) -> &[AbortedTxn] {
+        &self.entries[self.entries.partition_point(|aborted| aborted.last_offset < offset)..]
+    }
+
     pub(super) fn path(&self) -> &str {
         &self.path
     }

@@ -307,7 +307,8 @@ impl ProducerStates {
             let mut entry = ProducerEntry::new(i16::from_be_bytes([bytes[8], bytes[9]]));
             entry.last_timestamp = long(26);
             entry.coordinator_epoch = int(34);
-            entry.current_txn_first_offset = Some(long(38)).filter(|&offset| offset >= 0);
+            entry.current_txn_first_offset =
+                Some(long(38)).filter(|&offset| offset >= 0 && !bug!(SnapshotWithoutTransactions));
             if long(14) >= 0 && int(22) >= 0 {
                 entry.batches.push_back(BatchMetadata {
                     last_sequence: int(10),

@@ -76,16 +76,19 @@ impl Log {
         if self.segments.iter().all(|segment| segment.aborted.entries().is_empty()) {
             return Ok(Vec::new());
         }
-        let first = self.segment_at(offset);
-        let position = self.segments[first].position_of(disk, offset)?;
-        let limit = position.map_or(u64::MAX, |position| position + fetched.bytes as u64);
+        // After a compaction what was read may lie in a later segment than the offset that was asked for.
+        let (first, limit) = match self.find(disk, offset)?.filter(|_| !bug!(AbortedBehindGap)) {
+            Some((segment, position)) => (self.segment_at(segment.base_offset), position + fetched.bytes as u64),
+            None => (self.segment_at(offset), u64::MAX),
+        };
         let upper_bound = match self.segments[first].offset_at(disk, limit)? {
             Some(offset) => offset,
             None => self.segments.get(first + 1).map_or(self.log_end_offset(), |next| next.base_offset),
         };
         let mut found = Vec::new();
-        for aborted in self.segments[first..].iter().flat_map(|segment| segment.aborted.entries()) {
-            if aborted.last_offset >= offset && aborted.first_offset < upper_bound {
+        let segments = self.segments[first..].iter().take(if bug!(AbortedOfOneSegment) { 1 } else { usize::MAX });
+        for aborted in segments.flat_map(|segment| segment.aborted.ending_from(offset)) {
+            if aborted.first_offset < upper_bound {
                 found.push(*aborted);
             }
             if aborted.last_stable_offset >= upper_bound {

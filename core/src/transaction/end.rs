@@ -81,7 +81,7 @@ impl Shard {
             }
             entry.transaction.last_epoch = -1;
         }
-        let next = entry.transaction.ended(false, version, next_id, env.ctx.now.wall_ms);
+        let next = entry.transaction.ended(bug!(AbandonedCommitted), version, next_id, env.ctx.now.wall_ms);
         let transactional_id = id.to_owned();
         self.transit(env, Transition { transactional_id, next, asker, refusal, is_epoch_fence });
         Ok(())

@@ -15,6 +15,7 @@ impl Shard {
             entry.pending.is_none()
                 && transaction.state == TransactionState::Ongoing
                 && transaction.start_ms + i64::from(transaction.timeout_ms) < now_ms
+                && !bug!(TimeoutIgnored)
         };
         let late: Vec<String> = self.entries.keys().filter(is_late).cloned().collect();
         // For whom there is no producer id left, the next time has one.

@@ -18,6 +18,8 @@ mod copy;
 pub(super) mod swap;
 
 #[cfg(test)]
+mod drawn;
+#[cfg(test)]
 pub(super) mod tests;
 
 use std::{collections::VecDeque, sync::Arc};
@@ -209,8 +211,11 @@ impl Cleaning {
 
     fn plan_copies(&mut self, log: &Log) {
         let to = self.map.latest_offset() + 1;
-        self.transactions = CleanedTransactions::new(log.aborted_between(0, to));
-        self.groups = Some(log.groups(to, self.cleanable.first_uncleanable_offset));
+        let end = self.cleanable.first_uncleanable_offset;
+        // The last segment is copied whole, also where the map was full within it, and with it its index of what was aborted.
+        self.transactions =
+            CleanedTransactions::new(log.aborted_between(0, if bug!(AbortedBeyondMap) { to } else { end }));
+        self.groups = Some(log.groups(to, end));
     }
 }
 
@@ -229,7 +234,7 @@ fn read_keys(
             transactions.ended(&header, &batch.records_bytes());
             return (last_offset, None);
         }
-        let counts = !transactions.is_aborted(&header) && last_offset >= from;
+        let counts = (!transactions.is_aborted(&header) || bug!(AbortedValueCounts)) && last_offset >= from;
         (last_offset, Some(batch).filter(|_| counts))
     };
     let batches: Vec<_> = batches.into_iter().map(judge).collect();

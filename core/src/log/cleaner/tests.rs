@@ -127,6 +127,10 @@ fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
             let is_deleted = key == "b" && round >= 9;
             batch.push(NOW_MS, Some(key.as_bytes()), (!is_deleted).then_some(value.as_bytes()), &[]);
         }
+        if round % 3 == 0 {
+            // Something stays of each segment.
+            batch.push(NOW_MS, Some(&[round as u8]), Some(b""), &[]);
+        }
         log.validate_and_append(disk, &batch.build(), 0, NOW_MS).unwrap();
     }
     let flush = log.flush();
