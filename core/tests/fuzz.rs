@@ -18,3 +18,10 @@ fn a_leader_that_slept_keeps_its_high_watermark() {
     let outcome = sim::fuzz::run(880_009, "sandbox").expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }
+
+/// A producer waited for ever for a coordinator that was fenced between two of its attempts to connect.
+#[test]
+fn a_producer_looks_for_another_coordinator() {
+    let outcome = sim::fuzz::run(16, "exactly-once").expect("the scenario has a name");
+    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+}

@@ -182,7 +182,10 @@ impl Producer {
         cause: Option<EventId>,
         error: ErrorCode,
     ) {
-        self.must_abort();
+        // What waits while a transaction ends is no part of it, and its coordinator may have committed it already.
+        if !self.is_ending() || bug!(CommitTakenBack) {
+            self.must_abort();
+        }
         ctx.out.trace_because(cause, || EventKind::BatchFailed {
             partition: partition.clone(),
             error: error as i16,

@@ -49,7 +49,9 @@ impl Producer {
 
     /// The coordinator of `key`, if it can be asked now.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorOf, key: &str) -> Option<Peer> {
-        if let Some(known) = self.coordinator(of).peer {
+        // Metadata leaves out a broker that was fenced: nobody would connect to it, and so nobody would learn that it is gone.
+        let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer) || bug!(FencedCoordinatorAwaited));
+        if let Some(known) = known {
             return self.links.ready(ctx, known).then_some(known);
         }
         if !self.coordinator(of).may_be_asked(ctx.ms()) {

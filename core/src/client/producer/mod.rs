@@ -77,6 +77,8 @@ pub struct Producer {
     identity_failures: u32,
     identity_not_before_ms: u64,
     transactions: Transactions,
+    /// Producer id and epoch of the last transaction that a coordinator said has ended, and whether it was committed.
+    last_verdict: Option<((i64, i16), bool)>,
     /// It wants its id before it has something to write.
     inits: bool,
     transaction_coordinator: Coordinator,
@@ -117,6 +119,7 @@ impl Producer {
             identity_failures: 0,
             identity_not_before_ms: 0,
             transactions: Transactions::default(),
+            last_verdict: None,
             inits: false,
             transaction_coordinator: Coordinator::default(),
             offsets: None,

@@ -88,6 +88,11 @@ impl Producer {
         self.transactions.outcome.take()
     }
 
+    /// Producer id and epoch of the last transaction that it has ended with its coordinator, and whether it takes it for committed.
+    pub fn last_verdict(&self) -> Option<((i64, i16), bool)> {
+        self.last_verdict
+    }
+
     /// Nothing of the transaction will count, or did: whatever the application calls next throws.
     pub(in crate::client) fn is_aborting(&self) -> bool {
         self.transactions.phase == Phase::Ending { committed: false } || self.transactions.outcome == Some(false)
@@ -205,6 +210,7 @@ impl Producer {
         let Phase::Ending { committed } = self.transactions.phase else { return };
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
+                self.last_verdict = self.identity.map(|of| (of, committed));
                 self.identity = Some((response.producer_id, response.producer_epoch));
                 self.ended(ctx, committed);
             }
@@ -212,7 +218,7 @@ impl Producer {
             // It took too long, and the coordinator has aborted it. The application begins anew, with another producer.
             error @ (ErrorCode::InvalidTxnState | ErrorCode::InvalidProducerIdMapping) => {
                 self.last_error = Some(error.name().into());
-                self.identity = None;
+                self.last_verdict = self.identity.take().map(|of| (of, false));
                 self.ended(ctx, false);
             }
             error => self.coordinator_failed(ctx, CoordinatorOf::Transaction, error),
