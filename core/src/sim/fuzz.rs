@@ -9,7 +9,7 @@ mod errands;
 mod faults;
 mod shrink;
 
-use self::converged::wrong;
+use self::converged::{Scars, wrong};
 pub use self::shrink::Shrink;
 use super::{Scenario, Session, World, reach::Reach};
 use crate::{
@@ -183,7 +183,7 @@ impl Fuzz {
         world.check_at_rest(QUIET_MS - 15_000);
         // Members commit offsets for ever: look when nothing is on its way.
         let limit = world.now().plus_ms(AT_REST_MS);
-        while wrong(&world.view()).is_some() && world.now() < limit {
+        while wrong(&world.view(), Scars::of(world)).is_some() && world.now() < limit {
             world.run_for(10);
         }
         world.check_converged();
@@ -257,6 +257,8 @@ impl Fuzz {
             self.act(Action::TellConsumer { consumer: consumer.id, command });
         }
         for producer in self.producers() {
+            // One that is dead stays so: what it left open is the cluster's to end.
+            self.act(Action::Resume { node: producer });
             self.load(producer, 0);
         }
     }
@@ -280,12 +282,14 @@ impl Fuzz {
                 self.act(Action::AddConsumer { consumer: Some(consumer.id) });
             }
             let topic = self.world.scenario().topics.first().map(|topic| topic.name.clone());
-            if topic.is_some_and(|topic| view.headline().iter().all(|h| h.partition.name.topic != topic)) {
+            let is_known = view.active_controller().is_some() && now < limit;
+            if is_known && topic.is_some_and(|topic| view.headline().iter().all(|h| h.partition.name.topic != topic)) {
                 let topic = self.make_topic();
                 self.act(topic);
                 continue;
             }
-            let Some(what) = wrong(&view).filter(|_| !enough(&self.world)) else { return Ok(()) };
+            let scars = Scars::of(&self.world);
+            let Some(what) = wrong(&view, scars).filter(|_| !enough(&self.world)) else { return Ok(()) };
             if what != before {
                 (since, before) = (now, what);
             } else if now.ms_since(since) >= CONVERGENCE_MS || now >= limit {

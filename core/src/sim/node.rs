@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// What a client may say twice.
-pub(super) const REPEATED: [ApiKey; 10] = [
+pub(super) const REPEATED: [ApiKey; 13] = [
     ApiKey::Produce,
     ApiKey::Fetch,
     ApiKey::OffsetCommit,
@@ -30,6 +30,9 @@ pub(super) const REPEATED: [ApiKey; 10] = [
     ApiKey::BeginQuorumEpoch,
     ApiKey::EndQuorumEpoch,
     ApiKey::BrokerHeartbeat,
+    ApiKey::EndTxn,
+    ApiKey::TxnOffsetCommit,
+    ApiKey::WriteTxnMarkers,
 ];
 /// Of each of these APIs.
 const KEPT_REQUESTS: usize = 16;

@@ -35,7 +35,7 @@ pub(super) struct Committed {
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
     /// Who led when it was last looked at: in one step a leader may raise its high watermark and then step down.
     led: BTreeSet<(NodeId, PartitionKey)>,
-    verdicts: Verdicts,
+    pub(super) verdicts: Verdicts,
     /// What applications have written, and whether it counts, since it was last asked for.
     outputs: Vec<(TopicPartition, Output, bool)>,
 }
@@ -55,6 +55,7 @@ struct CommittedLog {
     matching: LogMatching,
     /// Records go, and their batches with them or without.
     is_compacted: bool,
+    has_lost: bool,
 }
 
 /// What is known of a partition's history from elsewhere.
@@ -128,8 +129,8 @@ impl Committed {
             log.is_compacted |= partition.settings.log.compacted;
             let end = log.end;
             log.compare(id, partition, disk, (from, high_watermark), known, found);
-            for marker in log.transactions.take_ended() {
-                self.verdicts.compare(&partition.name, &marker, found);
+            for verdict in log.transactions.take_ended().into_iter().filter(|_| known.losses.spare_transactions()) {
+                self.verdicts.compare(&partition.name, verdict, found);
             }
             let ended = log.outputs.take_ended().into_iter();
             self.outputs.extend(ended.map(|(output, counts)| (partition.name.clone(), output, counts)));
@@ -230,14 +231,20 @@ impl Committed {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
     }
 
+    /// Whose batch was committed that ends with this offset.
+    pub(super) fn producer_at(&self, key: PartitionKey, last_offset: i64) -> Option<i64> {
+        let (_, batch) = self.logs.get(&key)?.batches.range(..=last_offset).next_back()?;
+        (batch.last_offset == last_offset).then_some(batch.producer_id)
+    }
+
     /// Somebody who reads only what is committed was given this.
-    pub(super) fn read(&self, record: &FetchedRecord, losses: &Losses, found: &mut Findings) {
+    pub(super) fn read(&self, record: &FetchedRecord, found: &mut Findings) {
         let Some(key) = self.names.get(&record.partition) else { return };
         let batch = self.logs[key].batches.range(..=record.offset).next_back();
         let is_uncommitted = |(at, batch): (&i64, &Identity)| {
             batch.leader_epoch == record.leader_epoch && self.logs[key].transactions.is_uncommitted(*at)
         };
-        if batch.is_some_and(is_uncommitted) && !losses.covers(*key, record.leader_epoch, record.offset) {
+        if batch.is_some_and(is_uncommitted) {
             let detail = format!("{} offset {}", record.partition, record.offset);
             found.add("nothing is read committed of a transaction that is open or was aborted", detail);
         }
@@ -290,15 +297,16 @@ impl Committed {
             }
         }
         let end = log.end;
-        if at >= end {
+        // A second such election may bring back what the first has lost.
+        if at >= end && !log.has_lost {
             return None;
         }
         log.lose(at, partition.log.log_start_offset());
         // What it has beyond that, and nobody else may have had, counts from now on.
         let rest = partition.log.read_batches(disk, at, usize::MAX).unwrap_or_default();
         let older = rest.iter().take_while(|batch| batch.header.partition_leader_epoch < partition.leader_epoch());
-        older.for_each(|batch| log.adopt(&batch.header));
-        Some((at, end))
+        older.for_each(|batch| log.adopt(batch));
+        (at < end).then_some((at, end))
     }
 
     pub(super) fn ended(&mut self, id: NodeId) {
@@ -323,6 +331,8 @@ impl CommittedLog {
         while next < to {
             let batches = match partition.log.read_batches(disk, next, 1 << 20) {
                 Ok(batches) if !batches.is_empty() => batches,
+                // It went for newer values, which an unclean election has lost since.
+                Ok(_) if self.is_compacted && known.losses.touch(partition.key, i64::MAX) => return,
                 Ok(_) => {
                     let detail = format!("{name} on {id}: nothing at {next}, high watermark {to}");
                     found.add("committed records stay", detail);
@@ -375,7 +385,8 @@ impl CommittedLog {
                 self.sequences.remove(&header.producer_id);
             }
             self.sequence(id, partition, header, found);
-            if !header.is_control() {
+            // Markers, and what coordinators write for a producer, have no sequence: they may come twice.
+            if header.base_sequence >= 0 {
                 self.once.committed(partition, batch, is_forgotten, known, found);
             }
         }
@@ -384,7 +395,7 @@ impl CommittedLog {
     /// Everything from `from` on is lost. What lies before `start` was deleted, and its producers may be forgotten.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.split_off(&from);
-        self.end = from;
+        (self.end, self.has_lost) = (from, true);
         self.once.lose(from);
         self.transactions.lose(from);
         self.sequences.clear();
@@ -393,7 +404,9 @@ impl CommittedLog {
         }
     }
 
-    fn adopt(&mut self, header: &BatchHeader) {
+    fn adopt(&mut self, batch: &Batch) {
+        let header = &batch.header;
+        self.transactions.committed(batch);
         let identity = Identity::of(header);
         self.batches.insert(header.base_offset, identity);
         self.end = header.next_offset();

@@ -1,5 +1,5 @@
 //! Compaction keeps of each key the newest value that is committed, where it was; what it leaves are records as they were written,
-//! at their offsets; and a tombstone can be read for `delete.retention.ms` (KIP-534).
+//! at their offsets; a tombstone can be read for `delete.retention.ms` (KIP-534); and of each producer the last batch stays.
 
 use std::collections::BTreeMap;
 
@@ -27,6 +27,10 @@ pub(super) struct Compaction {
 struct History {
     records: BTreeMap<i64, Written>,
     end: i64,
+    /// Of each producer without transactions: the last offset that any replica was seen to have of it.
+    producers: BTreeMap<i64, i64>,
+    /// An unclean election lost records, for which older ones may have gone already: nothing is promised any more.
+    has_lost: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -62,6 +66,9 @@ impl Compaction {
     ) {
         for partition in changed.iter().filter(|p| p.settings.log.compacted && p.offline.is_none()) {
             let history = self.histories.entry(partition.key).or_default();
+            if history.has_lost {
+                continue;
+            }
             let (from, to) = (history.end, partition.high_watermark());
             if from < to {
                 history
@@ -69,10 +76,12 @@ impl Compaction {
                     .extend(records(partition, disk, from).into_iter().filter(|(at, _)| (from..to).contains(at)));
                 history.end = to;
             }
+            history.meet_producers(partition);
             let cleaned_to = partition.log.cleaned_to();
             if self.cleaned.insert((id, partition.key), cleaned_to) != Some(cleaned_to) && cleaned_to.is_some() {
                 found.came_by("a log that was compacted");
                 history.compare(id, partition, disk, now, committed, found);
+                history.compare_producers(id, partition, disk, committed, found);
             }
         }
     }
@@ -80,8 +89,7 @@ impl Compaction {
     /// Everything from there on is lost.
     pub(super) fn lose(&mut self, key: PartitionKey, from: i64) {
         if let Some(history) = self.histories.get_mut(&key) {
-            history.records.split_off(&from);
-            history.end = history.end.min(from);
+            history.has_lost |= from < history.end;
         }
     }
 
@@ -91,6 +99,36 @@ impl Compaction {
 }
 
 impl History {
+    fn meet_producers(&mut self, partition: &Partition) {
+        for (id, entry) in partition.log.producers().iter() {
+            let is_transactional = entry.coordinator_epoch >= 0 || entry.current_txn_first_offset.is_some();
+            if let Some(last) = entry.batches.back().filter(|_| !is_transactional) {
+                let known = self.producers.entry(id).or_default();
+                *known = last.last_offset.max(*known);
+            }
+        }
+    }
+
+    /// Whoever copies the log later learns from that batch which sequence comes next.
+    fn compare_producers(
+        &self,
+        id: NodeId,
+        partition: &Partition,
+        disk: &MemDisk,
+        committed: &Committed,
+        found: &mut Findings,
+    ) {
+        let kept = partition.log.log_start_offset()..partition.high_watermark();
+        for (&producer, &last) in self.producers.iter().filter(|(_, last)| kept.contains(last)) {
+            let batches = partition.log.read_batches(disk, last, 0).unwrap_or_default();
+            let is_gone = batches.first().is_some_and(|batch| batch.header.base_offset > last);
+            if is_gone && committed.producer_at(partition.key, last) == Some(producer) {
+                let detail = format!("{} on {id}: offset {last} of producer {producer} is gone", partition.name);
+                found.add("compaction keeps the last batch of each producer", detail);
+            }
+        }
+    }
+
     fn compare(
         &self,
         id: NodeId,
@@ -101,7 +139,8 @@ impl History {
         found: &mut Findings,
     ) {
         let name = &partition.name;
-        let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
+        // Above its high watermark a leader that was deposed has what nobody else has.
+        let (start, end) = (partition.log.log_start_offset(), partition.high_watermark());
         let there = records(partition, disk, start);
         for (offset, is) in there.range(..self.end.min(end)) {
             let was = self.records.get(offset);
@@ -123,6 +162,8 @@ impl History {
                 found.add("compaction keeps the newest value of each key", detail());
             } else if now.wall_ms < record.timestamp.saturating_add(retention_ms) {
                 found.add("a tombstone can be read for delete.retention.ms", detail());
+            } else {
+                found.came_by("a tombstone that went when its time was over");
             }
         }
     }

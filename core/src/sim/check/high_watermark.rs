@@ -40,8 +40,6 @@ impl HighWatermark {
         ledger: &Ledger,
         found: &mut Findings,
     ) {
-        // A partition that was taken from this broker begins anew when it comes back.
-        self.replicas.retain(|(node, key), _| *node != id || broker.replicas().get(*key).is_some());
         for p in changed.iter().filter(|p| p.offline.is_none()) {
             let (high_watermark, log_end) = (p.high_watermark(), p.log.log_end_offset());
             let leads_in = p.leadership().map(|_| p.leader_epoch());
@@ -103,6 +101,11 @@ impl HighWatermark {
             let detail = format!("{:?}: {replica} ends at {end}, {committed} was committed", joined.key);
             found.add("who joins the ISR has all that is committed", detail);
         }
+    }
+
+    /// A partition that was taken from this broker begins anew when it comes back.
+    pub(super) fn assigned(&mut self, id: NodeId, broker: &Broker) {
+        self.replicas.retain(|(node, key), _| *node != id || broker.replicas().get(*key).is_some());
     }
 
     pub(super) fn ended(&mut self, id: NodeId) {

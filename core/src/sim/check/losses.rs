@@ -11,6 +11,7 @@ use crate::{
     group::OFFSETS_TOPIC,
     metadata::registration::{PartitionRegistration, RECOVERING},
     replica::PartitionKey,
+    transaction::TRANSACTION_STATE_TOPIC,
 };
 
 #[derive(Clone, Debug, Default)]
@@ -23,6 +24,8 @@ pub(super) struct Losses {
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
     /// A partition of `__consumer_offsets` is among them.
     of_groups: bool,
+    /// One of `__transaction_state` is.
+    of_transactions: bool,
     /// Somebody has asked for an unclean election (`kafka-leader-election --election-type unclean`).
     pub(super) asked_for: bool,
 }
@@ -73,6 +76,11 @@ impl Losses {
         !self.of_groups
     }
 
+    /// Nothing that coordinators of transactions wrote was lost so far.
+    pub(super) fn spare_transactions(&self) -> bool {
+        !self.of_transactions
+    }
+
     /// Whether a leader of `epoch` is the first since an unclean election: what it has is all there is.
     pub(super) fn begins_with(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
@@ -80,6 +88,7 @@ impl Losses {
 
     pub(super) fn cut(&mut self, topic: &str, key: PartitionKey, epoch: i32, at: i64) {
         self.of_groups |= topic == OFFSETS_TOPIC;
+        self.of_transactions |= topic == TRANSACTION_STATE_TOPIC;
         self.pending.remove(&key);
         self.cuts.entry(key).or_default().push((epoch, at));
     }

@@ -238,15 +238,27 @@ impl Checks {
 
     /// The broker's partitions that are not as they were when it was last checked.
     fn changed<'a>(&mut self, id: NodeId, broker: &'a Broker) -> Vec<&'a Partition> {
-        let partitions = || broker.replicas().partitions();
         let before = self.looked_at_partitions.entry(id).or_default();
-        if partitions().map(Looks::of).eq(before.iter().copied()) {
-            return Vec::new();
-        }
+        let (mut changed, mut count) = (Vec::new(), 0);
         // Both are in the order of their keys.
-        let as_before = |p: &&Partition| before.binary_search_by_key(&p.key, |looks| looks.key).map(|at| before[at]);
-        let changed = partitions().filter(|p| as_before(p) != Ok(Looks::of(p))).collect();
-        *before = partitions().map(Looks::of).collect();
+        for (at, partition) in broker.replicas().partitions().enumerate() {
+            let looks = Looks::of(partition);
+            count += 1;
+            if before.get(at) == Some(&looks) {
+                continue;
+            }
+            let passed = before[at..].iter().take_while(|old| old.key <= looks.key).count();
+            if before[at..at + passed].iter().any(|old| old.key != looks.key) {
+                self.high_watermark.assigned(id, broker);
+            }
+            if before.splice(at..at + passed, [looks]).next_back() != Some(looks) {
+                changed.push(partition);
+            }
+        }
+        if before.len() > count {
+            before.truncate(count);
+            self.high_watermark.assigned(id, broker);
+        }
         changed
     }
 
@@ -287,8 +299,16 @@ impl Checks {
         self.reads.ended(id);
     }
 
-    /// What a producer was told. Only acks=all promises anything.
-    pub fn delivered(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
+    /// After a producer handled something, with what it was told of its batches.
+    pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
+        told.iter().for_each(|delivery| self.delivered(id, producer, delivery, now, found));
+        if let Some(verdict) = producer.last_verdict().filter(|_| self.losses.spare_transactions()) {
+            self.committed.verdicts.compare(&id, verdict, found);
+        }
+    }
+
+    /// Only acks=all promises anything.
+    fn delivered(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
         if delivery.result.is_err() {
             self.producers.gave_up(id, delivery, producer.records(), now.wall_ms);
         }
@@ -346,18 +366,22 @@ impl Checks {
 
     /// What a consumer read.
     pub fn read(&mut self, id: NodeId, consumer: &Consumer, record: &FetchedRecord, found: &mut Findings) {
+        // It was on its way when it was lost.
+        let key = self.committed.key_of(&record.partition);
+        if key.is_some_and(|key| self.losses.covers(key, record.leader_epoch, record.offset)) {
+            return self.reads.sought(&record.partition);
+        }
+        if self.reads.is_of_former(id, record) {
+            return;
+        }
         let generation = consumer.ownership().map_or(-1, |(_, generation, ..)| generation);
         let (committed, read_committed) = (&self.committed, consumer.reads_committed());
         let next_to_read = |from| committed.next_to_read(&record.partition, from, read_committed);
         self.reads.goes_on(id, generation, record, next_to_read, found);
         if read_committed {
-            self.committed.read(record, &self.losses, found);
+            self.committed.read(record, found);
         }
-        let key = self.committed.key_of(&record.partition);
-        // It was on its way when it was lost.
-        if key.is_none_or(|key| !self.losses.covers(key, record.leader_epoch, record.offset)) {
-            self.reads.read(record, found);
-        }
+        self.reads.read(record, found);
     }
 
     /// A request reaches a server on a connection that somebody else opened.

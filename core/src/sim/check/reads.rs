@@ -24,10 +24,16 @@ pub(super) struct Reads {
 }
 
 impl Reads {
-    pub(super) fn read(&mut self, record: &FetchedRecord, found: &mut Findings) {
-        if self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made) {
-            return;
+    /// Whether it may be of a topic that had this name before. Then it says nothing of where the consumer goes on.
+    pub(super) fn is_of_former(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
+        let is_older = self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made);
+        if is_older {
+            self.came_to.remove(&(id, record.partition.clone()));
         }
+        is_older
+    }
+
+    pub(super) fn read(&mut self, record: &FetchedRecord, found: &mut Findings) {
         let mut hash = Fold::default();
         hash.word(record.leader_epoch as u64);
         hash.bytes(record.key.as_deref().unwrap_or_default());

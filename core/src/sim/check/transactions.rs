@@ -1,27 +1,29 @@
-//! Transactions are whole (KIP-98): each has one verdict in all of its partitions, the last stable offset does not pass one that is
-//! open, and who reads only what is committed is given nothing of one that is open or was aborted.
+//! Transactions are whole (KIP-98): each has one verdict in all of its partitions and for its producer, the last stable offset
+//! does not pass one that is open, and who reads only what is committed is given nothing of one that is open or was aborted.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+};
 
 use super::Findings;
 use crate::{
-    id::TopicPartition,
     replica::partition::Partition,
     wire::batch::{Batch, EndMarker},
 };
 
-/// How transactions ended, by producer id and the epoch of their markers: where the end brings a new epoch, each has its own
-/// (KIP-890).
+/// Producer id and epoch of a transaction's records, and whether it was committed.
+pub(super) type Verdict = ((i64, i16), bool);
+
+/// How transactions ended: where the end brings a new epoch, each has its own (KIP-890).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    pub(super) fn compare(&mut self, partition: &TopicPartition, marker: &EndMarker, found: &mut Findings) {
-        let EndMarker { producer_id, producer_epoch, committed, .. } = *marker;
-        let before = self.0.insert((producer_id, producer_epoch), committed);
-        if before.is_some_and(|before| before != committed) {
-            let detail =
-                format!("{partition}: producer {producer_id}, epoch {producer_epoch}: committed is {committed} here");
+    /// What a partition or the producer says of it.
+    pub(super) fn compare(&mut self, who: &dyn Display, (of, committed): Verdict, found: &mut Findings) {
+        if self.0.insert(of, committed).is_some_and(|before| before != committed) {
+            let detail = format!("producer {}, epoch {}: for {who} committed is {committed}", of.0, of.1);
             found.add("a transaction has one verdict", detail);
         }
     }
@@ -34,9 +36,11 @@ pub(super) struct Transactions {
     open: BTreeMap<i64, (i16, Vec<i64>)>,
     /// Of transactions that are open or were aborted.
     uncommitted: BTreeSet<i64>,
+    /// Of all transactions.
+    batches: Vec<i64>,
     markers: BTreeSet<i64>,
     /// Since they were last asked for.
-    ended: Vec<EndMarker>,
+    ended: Vec<Verdict>,
     /// Records were lost, and with them perhaps markers: nothing is promised any more.
     has_lost: bool,
 }
@@ -49,6 +53,7 @@ impl Transactions {
                 let (epoch, batches) = self.open.entry(header.producer_id).or_default();
                 *epoch = header.producer_epoch;
                 batches.push(header.base_offset);
+                self.batches.push(header.base_offset);
                 self.uncommitted.insert(header.base_offset);
             }
             return;
@@ -56,21 +61,21 @@ impl Transactions {
         self.markers.insert(header.base_offset);
         let Some(marker) = EndMarker::read(header, &batch.records_bytes()) else { return };
         let Some((epoch, batches)) = self.open.remove(&marker.producer_id) else { return };
-        if marker.committed {
+        if marker.committed && !self.has_lost {
             batches.iter().for_each(|batch| _ = self.uncommitted.remove(batch));
         }
         if marker.producer_epoch > epoch && !self.has_lost {
-            self.ended.push(marker);
+            self.ended.push(((marker.producer_id, epoch), marker.committed));
         }
     }
 
-    pub(super) fn take_ended(&mut self) -> Vec<EndMarker> {
+    pub(super) fn take_ended(&mut self) -> Vec<Verdict> {
         std::mem::take(&mut self.ended)
     }
 
-    /// Whether a consumer passes over that batch.
+    /// Whether a consumer may pass over that batch.
     pub(super) fn is_left_out(&self, batch: i64, read_committed: bool) -> bool {
-        self.markers.contains(&batch) || (read_committed && self.is_uncommitted(batch))
+        self.markers.contains(&batch) || (read_committed && self.uncommitted.contains(&batch))
     }
 
     pub(super) fn is_uncommitted(&self, batch: i64) -> bool {
@@ -81,7 +86,9 @@ impl Transactions {
     pub(super) fn stable(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
         let first = self.open.values().filter_map(|(_, batches)| batches.first()).min();
-        if let Some(first) = first.filter(|&&first| stable > first && !self.has_lost) {
+        // Retention waits for no transaction (`UnifiedLog.maybeIncrementFirstUnstableOffset`).
+        let start = partition.log.log_start_offset();
+        if let Some(first) = first.filter(|&&first| stable > first.max(start) && !self.has_lost) {
             let detail = format!("{}: {stable}, with a transaction open since {first}", partition.name);
             found.add("the last stable offset does not pass an open transaction", detail);
         }
@@ -91,5 +98,7 @@ impl Transactions {
         let has_any = !self.markers.is_empty() || !self.uncommitted.is_empty();
         self.has_lost |= has_any;
         self.markers.split_off(&from);
+        // What was committed by a marker that is lost is open again.
+        self.uncommitted.extend(&self.batches);
     }
 }

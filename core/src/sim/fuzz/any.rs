@@ -8,10 +8,14 @@ pub(super) fn draw(seed: u64) -> String {
     let mut draw = Draw { rng: fastrand::Rng::with_seed(seed ^ 0xA_11), text: "crowd,quiet".into() };
     draw.cluster();
     draw.topics();
-    draw.producers();
-    draw.consumers();
-    draw.application();
-    draw.compaction();
+    let transactions = draw.rng.u8(..100) < 40;
+    draw.producers(transactions);
+    draw.consumers(transactions);
+    draw.compaction(transactions);
+    if transactions {
+        draw.transactions();
+        draw.applications();
+    }
     draw.text
 }
 
@@ -35,10 +39,12 @@ impl Draw {
         self.option(50, "latency", &["0", "1", "20", "80"]);
         self.option(30, "jitter", &["0", "5", "50"]);
         self.option(50, "fsync", &["0", "20", "150"]);
+        // Records that say nothing, twice a second, would be a quarter of all frames.
+        self.option(75, "metadata.max.idle.interval.ms", &["0", "5000"]);
         self.option(40, "replica.lag.time.max.ms", &["1500", "4000", "10000"]);
         self.option(20, "replica.fetch.max.bytes", &["1", "300", "5000"]);
         self.option(20, "replica.fetch.response.max.bytes", &["1", "2000"]);
-        self.option(20, "replica.fetch.wait.max.ms", &["20", "100", "1400"]);
+        self.option(20, "replica.fetch.wait.max.ms", &["100", "1000", "1400"]);
         self.option(20, "replica.high.watermark.checkpoint.interval.ms", &["500", "60000"]);
         self.option(30, "broker.session.timeout.ms", &["3000", "6000", "18000"]);
         self.option(30, "metadata.log.max.record.bytes.between.snapshots", &["200", "1000", "5000"]);
@@ -66,26 +72,42 @@ impl Draw {
         self.option(10, "unclean.leader.election.enable", &["true"]);
     }
 
-    /// Last of all, so that the other worlds are what they were.
-    fn compaction(&mut self) {
-        if self.rng.u8(..100) < 25 {
-            self.text.push_str(",cleanup.policy=compact,min.cleanable.dirty.ratio=0");
-            self.option(100, "log.cleaner.backoff.ms", &["200", "1000", "5000"]);
-            self.option(50, "min.compaction.lag.ms", &["1000", "10000"]);
-            self.option(20, "log.cleaner.dedupe.buffer.size", &["120", "1000"]);
+    fn compaction(&mut self, transactions: bool) {
+        if self.rng.u8(..100) >= 35 {
+            return;
         }
+        self.option(100, "cleanup.policy", &["compact", "compact", "\"compact,delete\""]);
+        // A segment for each batch, and all of them copied for each new one, would take minutes.
+        self.text.push_str(",segment.index.bytes=1000,file.delete.delay.ms=1000");
+        self.option(100, "log.cleaner.min.cleanable.ratio", &["0.03", "0.1", "0.3"]);
+        self.option(100, "log.cleaner.backoff.ms", &["500", "1000", "5000"]);
+        // The logs of coordinators are then cleaned, too.
+        self.option(70, "log.roll.ms", &["2000", "10000"]);
+        self.option(30, "min.compaction.lag.ms", &["1000", "10000"]);
+        self.option(20, "log.cleaner.dedupe.buffer.size", &["120", "1000"]);
+        self.option(70, "deletes", &["2", "7"]);
+        // Markers go after that time too, and who was away for longer never learns how a transaction ended.
+        self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
     }
 
-    fn producers(&mut self) {
+    fn producers(&mut self, transactions: bool) {
         for name in ["P1", "P2", "P3", "P4"] {
             let is_first = name == "P1";
             if !is_first && self.rng.u8(..100) < 60 {
                 self.text.push_str(&format!(",without={name}"));
                 continue;
             }
-            // Somebody is always promised something.
-            self.option(if is_first { 0 } else { 40 }, &format!("{name}.acks"), &["0", "1"]);
-            self.option(if is_first { 0 } else { 30 }, &format!("{name}.enable.idempotence"), &["false"]);
+            if transactions && self.rng.u8(..100) < 65 {
+                // Now and then two have the same, and one shuts the other out.
+                self.option(100, &format!("{name}.transactional.id"), &[name, name, "P1"]);
+                self.option(100, &format!("{name}.transaction"), &["100", "1000", "3000", "8000"]);
+                self.option(70, &format!("{name}.aborts"), &["2", "3", "5"]);
+                self.option(60, &format!("{name}.transaction.timeout.ms"), &["5000", "15000"]);
+            } else if !is_first {
+                // The first is always promised something.
+                self.option(40, &format!("{name}.acks"), &["0", "1"]);
+                self.option(30, &format!("{name}.enable.idempotence"), &["false"]);
+            }
             self.option(30, &format!("{name}.linger.ms"), &["0", "1", "200"]);
             self.option(30, &format!("{name}.batch.size"), &["1", "500", "2000"]);
             self.option(20, &format!("{name}.max.in.flight.requests.per.connection"), &["1", "2"]);
@@ -94,7 +116,7 @@ impl Draw {
         }
     }
 
-    fn consumers(&mut self) {
+    fn consumers(&mut self, transactions: bool) {
         // By default nobody would hear of new partitions before the end.
         self.option(100, "metadata.max.age.ms", &["5000", "30000"]);
         for name in ["A", "B", "C", "D", "E", "F"] {
@@ -108,6 +130,7 @@ impl Draw {
                 self.text.push_str(&format!(",without={name}"));
                 continue;
             }
+            self.option(if transactions { 70 } else { 0 }, &format!("{name}.isolation.level"), &["read_committed"]);
             self.option(25, &format!("{name}.processing"), &["1", "20", "200"]);
             if name != "A" {
                 self.option(25, &format!("{name}.group.instance.id"), &[name]);
@@ -124,20 +147,29 @@ impl Draw {
         self.option(20, "max.partition.fetch.bytes", &["1", "1000"]);
     }
 
-    /// Now and then somebody makes payments of the orders.
-    fn application(&mut self) {
-        if self.rng.u8(..100) < 75 {
+    fn transactions(&mut self) {
+        self.option(100, "transaction.state.log.num.partitions", &["1", "2", "4"]);
+        self.option(50, "transaction.abort.timed.out.transaction.cleanup.interval.ms", &["1000", "3000"]);
+    }
+
+    /// Nobody, one or two of a group make payments of the orders.
+    fn applications(&mut self) {
+        let names = &["T1", "T2"][..usize::from(self.rng.u8(..4).saturating_sub(1))];
+        if names.is_empty() {
             return;
         }
-        self.text.push_str(",topic payments partitions=2,application T1 subscribe=orders into=payments");
-        self.option(15, "T1.exactly-once", &["off"]);
-        self.option(40, "T1.aborts", &["2", "5"]);
-        self.option(40, "T1.processing", &["1", "20", "200"]);
-        // With one record a transaction it would work for longer than anybody waits.
-        self.option(60, "T1.max.poll.records", &["5", "10", "50"]);
-        self.option(30, "T1.transaction.timeout.ms", &["3000", "10000"]);
-        self.option(30, "T1.session.timeout.ms", &["6000", "10000"]);
-        self.option(30, "transaction.state.log.num.partitions", &["1", "2"]);
+        self.text.push_str(",topic payments partitions=2");
+        for name in names {
+            self.text.push_str(&format!(",application {name} subscribe=orders into=payments group.id=paying"));
+            self.option(40, &format!("{name}.aborts"), &["2", "5"]);
+            self.option(60, &format!("{name}.processing"), &["1", "20", "200"]);
+            // With one record a transaction it would work for longer than anybody waits.
+            self.option(60, &format!("{name}.max.poll.records"), &["5", "10", "50"]);
+            self.option(30, &format!("{name}.transaction.timeout.ms"), &["3000", "10000"]);
+            self.option(60, &format!("{name}.session.timeout.ms"), &["6000", "10000"]);
+            self.option(100, &format!("{name}.metadata.max.age.ms"), &["5000", "30000"]);
+        }
+        self.option(10, "exactly-once", &["off"]);
     }
 }
 

@@ -1,16 +1,40 @@
 //! What a cluster that is left in peace must come to.
 
 use crate::{
+    command::AdminCommand,
     id::NodeId,
-    view::{ClusterView, ConsumerView, GroupState, ProcessState},
+    sim::World,
+    view::{Action, ClusterView, ConsumerView, GroupState, PositionView, ProcessState},
 };
 
+/// What has happened to a world of which Kafka does not recover by itself.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Scars {
+    /// An unclean election has lost records, and perhaps the end of a transaction with them. That one hangs until somebody aborts
+    /// it (KIP-664).
+    has_lost: bool,
+    /// A member may have committed an offset of the old topic for the new one. Whoever begins there waits for a leader of that
+    /// offset's epoch (`Metadata.updateLastSeenEpochIfNewer`).
+    has_deleted: bool,
+}
+
+impl Scars {
+    pub(super) fn of(world: &World) -> Self {
+        let deletes = |action: &Action| matches!(action, Action::Admin { command: AdminCommand::DeleteTopic { .. } });
+        Self {
+            has_lost: world.records_lost() > 0,
+            has_deleted: world.actions().iter().any(|(_, action)| deletes(action)),
+        }
+    }
+}
+
 /// What is not yet as it should be in a cluster that is left in peace.
-pub(super) fn wrong(view: &ClusterView) -> Option<String> {
+pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
         return Some("no controller is active, or there is no partition".into());
     }
+    let mut hanging = None;
     for h in &headline {
         let p = &h.partition;
         let name = &p.name;
@@ -35,9 +59,15 @@ pub(super) fn wrong(view: &ClusterView) -> Option<String> {
                     "{name} ends at {end} with high watermark {hw} on {id}, at {there} on the leader"
                 ));
             }
+            if r.last_stable_offset != r.log_end_offset {
+                hanging = Some(format!("a transaction hangs at offset {} of {name} on {id}", r.last_stable_offset));
+            }
         }
     }
-    for producer in view.writers() {
+    if hanging.is_some() {
+        return hanging.filter(|_| !scars.has_lost);
+    }
+    for producer in view.writers().filter(|p| p.process == ProcessState::Alive) {
         if producer.waiting > 0 {
             return Some(format!("{} still waits for {} records", producer.name, producer.waiting));
         }
@@ -45,10 +75,12 @@ pub(super) fn wrong(view: &ClusterView) -> Option<String> {
     if let Some(what) = ungrouped(view) {
         return Some(what);
     }
+    let may_wait = |p: &PositionView| scars.has_deleted && p.high_watermark < 0;
     for consumer in view.consumers().filter(|c| c.process == ProcessState::Alive) {
         let behind = consumer
             .positions
             .iter()
+            .filter(|p| !may_wait(p))
             .find(|p| headline.iter().any(|h| h.partition.name == p.name && p.position != h.log_end_offset));
         if let Some(p) = behind {
             return Some(format!("{} is at {} of {}", consumer.name, p.position, p.name));

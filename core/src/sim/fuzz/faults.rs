@@ -1,5 +1,7 @@
 //! What goes wrong: faults of machines, disks and links, drawn swarm-style, and members of groups that come and go.
 
+use std::ops::Range;
+
 use super::{FAULTS_FROM, FAULTS_TO, Fuzz};
 use crate::{command::ConsumerCommand, id::NodeId, random, seam::Time, sim::node::REPEATED, view::Action};
 
@@ -21,6 +23,8 @@ enum Fault {
     /// A request comes twice, the second time late.
     Repeat,
     Errand,
+    /// A producer dies or sleeps, perhaps within a transaction.
+    Producer,
 }
 
 const FAULTS: [Fault; 9] = [
@@ -34,16 +38,18 @@ const FAULTS: [Fault; 9] = [
     Fault::PowerLoss,
     Fault::DiskFull,
 ];
-const MORE_FAULTS: [Fault; 4] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand];
+const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
+
+/// So long before a fault, and after it, producers of a calm world are busy.
+const BURST_MS: u64 = 600;
 
 impl Fuzz {
     /// At least three faults, from a random choice of kinds, while every producer produces. `None`: time stands still.
     pub(super) fn hurt(&mut self) -> Option<()> {
         self.pass(FAULTS_FROM)?;
-        for producer in self.producers() {
-            let rate = self.rng.u32(1..25);
-            self.load(producer, rate);
-        }
+        // A run costs what its records cost, and faults hurt what is on its way: most drawn worlds are busy only around them.
+        let is_calm = self.any && self.rng.u8(..10) > 0;
+        self.load_all(if is_calm { 1..2 } else { 1..25 });
         let mut kinds: Vec<Fault> = FAULTS.into_iter().filter(|_| self.rng.bool()).collect();
         if self.any {
             kinds.extend(MORE_FAULTS.into_iter().filter(|_| self.rng.bool()));
@@ -64,21 +70,47 @@ impl Fuzz {
                 self.act(action);
             }
             self.pass(next)?;
-            // Members of a group come, go, die and sleep too.
-            let has_members = !self.world.scenario().spare.is_empty() || self.has_applications();
-            if has_members && self.rng.u8(..3) == 0 {
-                undo.extend(self.member().map(|action| (self.world.now().plus_ms(60_000), action)));
-                continue;
+            if self.any {
+                self.load_all(if is_calm { 5..30 } else { 1..25 });
+                self.pass(self.world.now().plus_ms(BURST_MS))?;
+                self.wait_for_traffic()?;
             }
-            let kind = kinds[random::index(&mut self.rng, kinds.len())];
-            let undoing = self.one(kind);
-            if !undoing.is_empty() {
-                let lasts_ms = if self.rng.u8(..4) == 0 { 120_000 } else { self.rng.u64(200..25_000) };
-                let at = self.world.now().plus_ms(lasts_ms);
-                undo.extend(undoing.into_iter().map(|action| (at, action)));
+            undo.extend(self.strike(&kinds));
+            if is_calm {
+                self.pass(self.world.now().plus_ms(BURST_MS))?;
+                self.load_all(0..3);
             }
         }
         Some(())
+    }
+
+    fn load_all(&mut self, records_per_second: Range<u32>) {
+        for producer in self.producers() {
+            let rate = self.rng.u32(records_per_second.clone());
+            self.load(producer, rate);
+        }
+    }
+
+    /// At most instants nothing is on its way. After a drawn number of steps something is half done.
+    fn wait_for_traffic(&mut self) -> Option<()> {
+        (0..self.rng.u8(..100)).try_for_each(|_| self.pass(self.world.next_at().unwrap_or(self.world.now())))
+    }
+
+    /// Does one fault of these kinds, and returns what undoes it, and when.
+    fn strike(&mut self, kinds: &[Fault]) -> Vec<(Time, Action)> {
+        // Members of a group come, go, die and sleep too.
+        let has_members = !self.world.scenario().spare.is_empty() || self.has_applications();
+        if has_members && self.rng.u8(..3) == 0 {
+            return self.member().map(|action| (self.world.now().plus_ms(60_000), action)).into_iter().collect();
+        }
+        let kind = kinds[random::index(&mut self.rng, kinds.len())];
+        let undoing = self.one(kind);
+        if undoing.is_empty() {
+            return Vec::new();
+        }
+        let lasts_ms = if self.rng.u8(..4) == 0 { 120_000 } else { self.rng.u64(200..25_000) };
+        let at = self.world.now().plus_ms(lasts_ms);
+        undoing.into_iter().map(|action| (at, action)).collect()
     }
 
     /// Does one fault and returns what undoes it: nothing, when it could not be done.
@@ -105,6 +137,14 @@ impl Fuzz {
                 return Vec::new();
             }
             Fault::Errand => return self.errand(),
+            Fault::Producer => {
+                let producers = self.producers();
+                let node = producers[random::index(&mut self.rng, producers.len())];
+                match self.rng.bool() {
+                    true => (Action::Kill { node }, Action::Start { node }),
+                    false => (Action::Pause { node }, Action::Resume { node }),
+                }
+            }
         };
         if !self.act(action) {
             return Vec::new();
@@ -127,7 +167,7 @@ impl Fuzz {
 
     /// Some requests that a node was sent come again, old ones and new ones.
     fn repeat(&mut self, node: NodeId) {
-        for _ in 0..self.rng.u8(1..10) {
+        for _ in 0..self.rng.u8(1..30) {
             let api_key = REPEATED[random::index(&mut self.rng, REPEATED.len())].code();
             let back = self.rng.u64(..16) as usize;
             self.faults += usize::from(self.act(Action::Repeat { node, api_key, back }));

@@ -110,7 +110,8 @@ pub(super) fn promise(violation: &str) -> &str {
 
 /// Runs these actions and all that follows from them, and looks for the promise.
 fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str) -> Option<Found> {
-    let scenario = Scenario::parse(scenario).ok()?;
+    // With traffic that never ends no world comes to rest, whatever else is left out.
+    let scenario = Scenario::parse(scenario).ok().filter(|s| s.traffic.is_empty() && s.loads.is_empty())?;
     let mut fuzz = Fuzz::of(World::new(scenario, seed));
     fuzz.world.set_tracing(false);
     let breaks = |world: &World| world.broken_at(promise).is_some();

@@ -36,7 +36,7 @@ impl World {
             }
             Process::Broker(broker) => checks.broker(node.id, broker, &node.disk, now, &mut found),
             Process::Producer(producer) => {
-                deliveries.iter().for_each(|d| checks.delivered(node.id, producer, d, now, &mut found));
+                checks.producer(node.id, producer, &deliveries, now, &mut found);
             }
             Process::Consumer(consumer) => {
                 checks.consumer(node.id, consumer, &mut found);
@@ -44,7 +44,7 @@ impl World {
             }
             Process::Application(application) => {
                 let (producer, consumer) = (application.producer(), application.consumer());
-                deliveries.iter().for_each(|d| checks.delivered(node.id, producer, d, now, &mut found));
+                checks.producer(node.id, producer, &deliveries, now, &mut found);
                 checks.consumer(node.id, consumer, &mut found);
                 records.iter().for_each(|r| checks.read(node.id, consumer, r, &mut found));
             }
