@@ -108,7 +108,8 @@ fn binary(sh: &Shell, _: &Tools) -> Result<Outcome> {
 /// Worlds of all kinds, with the assertions of core.
 fn fuzz(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let binary = crate::root().join("target/release/kafka-lab");
-    cmd!(sh, "{binary} fuzz --seeds 200 --start 1").run()?;
+    cmd!(sh, "{binary} fuzz --seeds 100").run()?;
+    cmd!(sh, "{binary} fuzz --scenario any --seeds 500 --start 100").run()?;
     cmd!(sh, "{binary} fuzz --scenario built --seeds 1000").run()?;
     Ok(Outcome::Passed)
 }

@@ -17,16 +17,13 @@ use crate::{
 };
 
 /// By then the fuzz has caught a bug, or never will.
-const SEEDS: u64 = 100;
+const SEEDS: u64 = 300;
 
 /// What a test is known to catch is looked for with fewer: it would take all of them nearly every time.
 const SEEDS_BESIDE_TEST: u64 = 10;
 
 /// So many processes hunt at once.
 const HUNTERS: usize = 2;
-
-/// What the fuzz lacks to catch bugs of transactions.
-const NO_TRANSACTIONS: &str = "of ten seeds one or two have transactions";
 
 /// Who catches what the fuzz does not (yet): a test of core, and what the fuzz lacks.
 const BY_TEST: &[(&str, &str, &str)] = &[
@@ -108,23 +105,34 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ("UnsafeOffsetsTold", "group::tests::groups_do_as_it_is_written", "no promise speaks of what members were told"),
     ("LastLeaderBeforeElr", "stories_end_as_they_are_written", "all replicas have to die, and one of them uncleanly"),
     ("RetentionOfUncommitted", "log::tests::text_files", "retention has to strike while followers are down"),
-    ("FencedProducerEnds", "transaction::tests::transactions_do_as_it_is_written", NO_TRANSACTIONS),
-    ("EpochOutlivesTransaction", "transaction::tests::transactions_do_as_it_is_written", NO_TRANSACTIONS),
-    ("DecisionForgotten", "transaction::tests::transactions_do_as_it_is_written", NO_TRANSACTIONS),
-    ("OpenTransactionRead", "log::tests::text_files", NO_TRANSACTIONS),
-    ("MarkerCountsEarly", "log::tests::text_files", NO_TRANSACTIONS),
-    ("AbortedOffsetsCount", "group::tests::groups_do_as_it_is_written", NO_TRANSACTIONS),
+    (
+        "UnstableOffsetsTold",
+        "group::tests::groups_do_as_it_is_written",
+        "a rebalance has to end between a transaction's offsets and its marker",
+    ),
+    (
+        "CompactedSegmentsStay",
+        "a_crash_at_any_step_costs_nothing",
+        "a simulated process dies between two inputs, and segments are swapped within one",
+    ),
+    (
+        "AbortedBehindGap",
+        "cleaning_changes_nothing_of_what_counts",
+        "a reader has to stand in that gap before the next segment is cleaned",
+    ),
     ("CommitOfUnread", "stories_end_as_they_are_written", "no promise speaks of records that nobody was given"),
 ];
 
 /// What `cargo xtask test` lets out: of each kind one that the first seeds catch.
-const SAMPLE: [&str; 6] = [
+const SAMPLE: [&str; 8] = [
     "VoteForgotten",
     "LeaderEpochStays",
     "HighWatermarkOfLeader",
     "IndexOneLate",
     "AssignmentNotLogged",
     "CommittedIgnored",
+    "TimeoutIgnored",
+    "AbortedValueCounts",
 ];
 
 /// A bug as the build with all of them lists it.

@@ -10,7 +10,7 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// Each seed runs in a world that is drawn for it, in the sandbox, and with a group.
+/// First all seeds run in worlds that are drawn for them, which catch most; then in the sandbox, and with a group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 
@@ -38,8 +38,8 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));
         return Ok(());
     };
-    for seed in args.start..args.start.saturating_add(seeds) {
-        for scenario in SCENARIOS {
+    for scenario in SCENARIOS {
+        for seed in args.start..args.start.saturating_add(seeds) {
             if let Some(wrong) = wrong(seed, scenario) {
                 println!("{seed}\t{scenario}\t{wrong}");
                 return Ok(());
