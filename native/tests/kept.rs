@@ -6,7 +6,12 @@ use std::{fs, path::Path, process::Command};
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
 
-use lab::{Cluster, run, stderr};
+use kafka_lab::admin::Client;
+use lab::{Cluster, run, stderr, until};
+use lab_core::wire::{
+    api_versions::ApiVersionsRequest,
+    update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
+};
 
 /// Where its cluster was, and the ports of its only node: they stand in its files.
 const FOLDER: &str = "/tmp/v1";
@@ -55,6 +60,24 @@ fn its_data_folder_starts_with_all_that_was_acknowledged() {
     assert!(configs.lines().any(|line| line.starts_with("retention.ms") && line.contains("-1")), "{configs}");
     ask(&["produce", "orders", "--value", "order 21"]);
     assert_eq!(ask(&["consume", "orders", "--exit"]).lines().count(), 21);
+    is_lifted(&bootstrap);
+}
+
+/// It knew no transactions, and stays at their version 0 until somebody asks what `kafka-features upgrade` asks.
+fn is_lifted(bootstrap: &str) {
+    const FEATURE: &str = "transaction.version";
+    let connect = || Client::connect(bootstrap).expect("it listens");
+    let level = || {
+        let (client_software_name, client_software_version) = ("test".into(), "1".into());
+        let told = connect().call(&ApiVersionsRequest { client_software_name, client_software_version }).unwrap();
+        told.finalized_features.iter().find(|feature| feature.name == FEATURE).map_or(0, |f| f.max_version_level)
+    };
+    assert_eq!(level(), 0);
+    let update = FeatureUpdateKey { feature: FEATURE.into(), max_version_level: 2, ..Default::default() };
+    let answer =
+        connect().call(&UpdateFeaturesRequest { feature_updates: vec![update], ..Default::default() }).unwrap();
+    assert_eq!(answer.error_code, 0, "{answer:?}");
+    until("the new level", || (level() == 2).then_some(()));
 }
 
 #[test]
