@@ -129,6 +129,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
+        "preallocate is stored and has no effect: a segment's file is as long as its batches. Kafka then makes the active one segment.bytes long, with zeros at its end.",
+    ),
+    of(
+        Area::Replication,
         "A segment whose first batch has no time is not rolled for its age. Kafka counts from when its file was made.",
     ),
     of(
@@ -209,10 +213,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Missing,
         "Quotas hold nobody back: what is set for users, client ids and addresses is kept, shown and said in the controller's log.",
     ),
-    of(
-        Area::Missing,
-        "Lessons other than 1, 3, 4, 11, 12, 13, 14 and 25. On a real cluster their questions are asked of a simulated one.",
-    ),
+    of(Area::Missing, "On a real cluster the questions of lessons are asked of a simulated one."),
 ];
 
 /// The lines of one area, in order.
