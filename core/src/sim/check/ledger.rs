@@ -52,6 +52,9 @@ pub(super) struct Ledger {
     names: BTreeMap<Uuid, String>,
     /// Whether each broker is fenced, and whether it is about to leave.
     brokers: BTreeMap<i32, (bool, bool)>,
+    /// Whom this batch unfences. It may be elected in it even if it was about to leave, and only an old heartbeat of its came late
+    /// (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    unfenced: Option<i32>,
     /// `min.insync.replicas` by topic (empty: of all brokers), with the offsets from which it was so.
     min_isr: BTreeMap<String, Vec<(i64, Option<usize>)>>,
 }
@@ -60,6 +63,7 @@ impl Ledger {
     /// Reads a committed batch, which is one decision: all of it holds or nothing.
     pub(super) fn read(&mut self, batch: &Batch, found: &mut Findings) -> Vec<Joined> {
         let mut changes = Vec::new();
+        self.unfenced = None;
         for record in batch.records().map_while(Result::ok).filter(|_| !batch.header.is_control()) {
             if let Some(Ok(record)) = record.value.as_ref().map(MetadataRecord::decode) {
                 self.one(record, batch.header.base_offset, &mut changes);
@@ -91,6 +95,7 @@ impl Ledger {
                 // 0: as it was, -1: no longer.
                 *fenced = if r.fenced == 0 { *fenced } else { r.fenced == 1 };
                 *leaving |= r.in_controlled_shutdown == 1;
+                self.unfenced = (r.fenced == -1).then_some(r.broker_id);
             }
             MetadataRecord::Topic(r) => {
                 self.names.insert(r.topic_id, r.name);
@@ -161,7 +166,7 @@ impl Ledger {
     }
 
     fn is_active(&self, broker: i32) -> bool {
-        self.brokers.get(&broker) == Some(&(false, false))
+        self.brokers.get(&broker) == Some(&(false, false)) || self.unfenced == Some(broker)
     }
 
     fn name(&self, key: PartitionKey) -> String {
