@@ -31,7 +31,7 @@ mod words;
 pub use fill::Variables;
 pub use library::{Entry, FOLDERS, Folder, LIST, bring, is_here, lesson, lessons};
 pub use line::{Line, read as read_line};
-pub use model::{Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
+pub use model::{AnsweredBy, Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
 pub use progress::{GoalState, Progress};
 pub use reply::{Kind, Reply};
 pub use stand_in::{StandIn, stand_in};

@@ -142,11 +142,11 @@ async fn browser_another_past_is_another_branch_and_both_are_compared() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
-    page.eval("lab.act('kill 1')").await;
+    page.act("kill 1").await;
     page.press("ArrowRight").await;
     page.find("slider", "Time").await.focus().await;
     page.press("Home").await;
-    page.eval("lab.act('stop 1')").await;
+    page.act("stop 1").await;
     let first = page.find("radio", "first run").await;
     page.press("c").await;
     let table = "document.querySelector('[aria-label=\"Compare branches\"]')?.innerText ?? ''";

@@ -83,6 +83,7 @@ async fn browser_two_built_clusters_are_compared() {
     choose(&page, "textbox", "broker.rack of broker 4", "d").await;
     page.press_button("Compare with the one on the screen").await;
     page.until("four brokers", BROKERS, |brokers| brokers == 4).await;
+    page.rest().await;
     let differs = "document.querySelector('.versus')?.innerText ?? ''";
     let table = page.until("what differs", differs, |text| text.as_str().is_some_and(|t| t.contains("broker 4"))).await;
     assert!(table.as_str().is_some_and(|text| text.contains("with brokers=4, broker.rack=d of broker 4")), "{table}");
@@ -115,8 +116,7 @@ async fn browser_a_broken_text_names_line_and_cure() {
     page.press_button("Start this cluster").await;
     page.press_button("Power fails in rack a").await;
     let down = "window.lab.view().nodes.filter(n => n.rack === 'a').map(n => n.process)";
-    page.press(" ").await;
-    page.until("a rack without power", down, |states| {
+    page.run_until("a rack without power", down, |states| {
         states.as_array().is_some_and(|states| !states.is_empty() && states.iter().all(|state| state == "down"))
     })
     .await;

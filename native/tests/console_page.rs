@@ -64,9 +64,9 @@ async fn browser_kafkas_own_tools_in_the_console() {
     type_line(&page, "ana:from the console", "from the console").await;
     page.press_button("End it").await;
     page.find("button", "Run").await;
-    let read =
-        "kafka-console-consumer --topic orders --from-beginning --timeout-ms 5000 --formatter-property print.key=true";
+    let read = "kafka-console-consumer --topic orders --from-beginning --formatter-property print.key=true";
     type_line(&page, read, "ana\tfrom the console").await;
+    page.press_button("End it").await;
     page.screenshot("console-tools").await;
     assert_eq!(page.serious().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
@@ -78,10 +78,12 @@ async fn browser_kafkas_own_tools_in_the_console() {
 async fn browser_kafkas_own_tools_on_real_processes() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live"), 1440, 900).await;
-    page.until("a cluster", "lab.view().nodes.filter(n => n.broker).length", |brokers| brokers == 3).await;
+    page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |brokers| brokers == 3)
+        .await;
     page.press("/").await;
     page.find("log", "Output").await;
     type_line(&page, "kafka-topics --create --topic pays --partitions 2", "Created topic pays.").await;
+    page.find("button", "Run").await;
     type_line(&page, "kafka-console-producer --topic pays", "").await;
     page.find("button", "End it").await;
     type_line(&page, "from a page", "> from a page").await;
@@ -89,6 +91,7 @@ async fn browser_kafkas_own_tools_on_real_processes() {
     page.find("button", "Run").await;
     let read = "kafka-console-consumer --topic pays --from-beginning --max-messages 1";
     type_line(&page, read, "Processed a total of 1 messages").await;
+    page.find("button", "Run").await;
     type_line(&page, "until ever(Elected{})", "runs by itself").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;

@@ -8,8 +8,6 @@ mod page;
 #[allow(dead_code, reason = "other tests of the page use the rest")]
 mod server;
 
-use std::time::Duration;
-
 use page::Page;
 use server::Server;
 
@@ -31,44 +29,38 @@ async fn browser_everything_fits_at_every_size() {
             page.look(width, height, features).await;
             let place = format!("{width}x{height}-{look}");
             // A leader is dead, another broker stops: every state of a card. The dead one's past is another branch.
-            let broken = "lab.act('kill 1'); lab.act('stop 2')";
-            check(&page, &server, "/#scenario=sandbox", &format!("{place}-broken"), &[broken, PLAY, FORK]).await;
+            open(&page, &server, "/#scenario=sandbox").await;
+            page.act("kill 1; stop 2; wait 10s").await;
+            page.press("ArrowLeft").await;
+            page.act("pause 3").await;
+            check(&page, &format!("{place}-broken")).await;
             if look != "light" {
                 continue;
             }
             if width > 900 {
-                for dock in ["Console", "Compare"] {
-                    let open = format!(
-                        "[...document.querySelectorAll('.dock .head button')].find(b => b.innerText.startsWith('{dock}')).click()"
-                    );
-                    check(&page, &server, "", &format!("{place}-{dock}"), &[&open]).await;
+                for (key, dock) in [("c", "Compare"), ("/", "Console")] {
+                    page.press(key).await;
+                    check(&page, &format!("{place}-{dock}")).await;
                 }
             }
-            check(&page, &server, "/#", &place, &[]).await;
-            check(&page, &server, "/#question=min-insync/printed", &format!("{place}-question"), &[]).await;
+            open(&page, &server, "/#").await;
+            check(&page, &place).await;
+            open(&page, &server, "/#question=min-insync/printed").await;
+            check(&page, &format!("{place}-question")).await;
         }
     }
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
 
-/// Some seconds of the cluster pass, fast.
-const PLAY: &str = "for (let i = 0; i < 4; i++) dispatchEvent(new KeyboardEvent('keydown', { key: ']' })); \
-    dispatchEvent(new KeyboardEvent('keydown', { key: ' ' })); new Promise(r => setTimeout(r, 1500)).then(() => \
-    dispatchEvent(new KeyboardEvent('keydown', { key: ' ' })))";
-/// One goes back and does something else.
-const FORK: &str = "dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft' })); lab.act('pause 3')";
+/// Anew, also where one is already.
+async fn open(page: &Page, server: &Server, address: &str) {
+    page.goto(&server.url("/#interview")).await;
+    page.goto(&server.url(address)).await;
+}
 
-async fn check(page: &Page, server: &Server, address: &str, place: &str, acts: &[&str]) {
-    if !address.is_empty() {
-        page.goto(&server.url("/#interview")).await;
-        page.goto(&server.url(address)).await;
-    }
-    for act in acts {
-        page.eval(act).await;
-    }
-    // What moves comes to its place.
-    tokio::time::sleep(Duration::from_millis(400)).await;
+async fn check(page: &Page, place: &str) {
+    page.rest().await;
     page.screenshot(&format!("fit-{place}")).await;
     assert_eq!(page.misfits().await, Vec::<String>::new(), "{place}");
     assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");

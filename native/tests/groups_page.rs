@@ -51,21 +51,19 @@ async fn browser_members_come_and_go_by_keyboard() {
     assert!(coordinator.description.contains("coordinates group billing"), "{}", coordinator.description);
     assert_eq!(page.serious().await, Vec::<String>::new());
 
+    page.rest().await;
     assert_eq!(page.eval(OVER).await, 0);
 
     page.press_button("Add consumer").await;
-    page.press_button("Play").await;
     let rebalancing = |drawn: &Value| drawn["state"] != "Stable";
-    page.until("the rebalance", DRAWN, rebalancing).await;
-    page.press_button("Pause").await;
+    page.run_until("the rebalance", DRAWN, rebalancing).await;
     page.screenshot("groups-rebalance").await;
-    page.press_button("Play").await;
     let three = [("Consumer A", 2), ("Consumer B", 2), ("Consumer C", 2)];
-    let shared = page.until("three members with two partitions each", DRAWN, |drawn| settled(drawn, &three)).await;
+    let shared = page.run_until("three members with two partitions each", DRAWN, |drawn| settled(drawn, &three)).await;
     assert!(shared["generation"].as_i64() > before["generation"].as_i64(), "{before} {shared}");
-    page.press_button("Pause").await;
     page.find("listitem", "Consumer C").await;
     page.screenshot("groups-three").await;
+    page.rest().await;
     assert_eq!(page.eval(OVER).await, 0);
     // Bytes take the picture's place: the group stays in words.
     page.press("x").await;
@@ -84,8 +82,7 @@ async fn browser_members_come_and_go_by_keyboard() {
     }
 
     page.press_button("Remove consumer C").await;
-    page.press_button("Play").await;
-    let again = page.until("two members again", DRAWN, |drawn| settled(drawn, &two)).await;
+    let again = page.run_until("two members again", DRAWN, |drawn| settled(drawn, &two)).await;
     assert!(again["generation"].as_i64() > shared["generation"].as_i64(), "{shared} {again}");
     assert!(page.try_find("listitem", "Consumer C").await.is_none());
 
@@ -93,11 +90,10 @@ async fn browser_members_come_and_go_by_keyboard() {
     page.press_button("Kill consumer B").await;
     page.find("button", "Start consumer B").await;
     let lag = |drawn: &Value| drawn["lag"].as_i64().is_some_and(|lag| lag > 20);
-    let behind = page.until("a lag of the partitions nobody reads", DRAWN, lag).await;
+    let behind = page.run_until("a lag of the partitions nobody reads", DRAWN, lag).await;
     assert_eq!(behind["generation"], again["generation"], "its session has not ended");
     let member = page.find("listitem", "Consumer B").await;
     assert!(member.description.contains("down; its session ends in"), "{}", member.description);
-    page.press_button("Pause").await;
     page.screenshot("groups-killed").await;
     for layout in ["Partitions", "Fleet"] {
         page.press_button(layout).await;
@@ -118,14 +114,13 @@ async fn browser_groups_on_a_phone_and_in_the_console() {
     assert_eq!(page.serious().await, Vec::<String>::new());
     page.screenshot("groups-phone").await;
     page.press_button("Add consumer").await;
-    page.press_button("Play").await;
-    page.until("two members", DRAWN, |drawn| settled(drawn, &[("Consumer A", 2), ("Consumer B", 2)])).await;
+    page.run_until("two members", DRAWN, |drawn| settled(drawn, &[("Consumer A", 2), ("Consumer B", 2)])).await;
     page.find("textbox", "Command").await.focus().await;
     for letter in "remove-consumer A".chars() {
         page.press(&letter.to_string()).await;
     }
     page.press("Enter").await;
-    page.until("one member", DRAWN, |drawn| settled(drawn, &[("Consumer B", 4)])).await;
+    page.run_until("one member", DRAWN, |drawn| settled(drawn, &[("Consumer B", 4)])).await;
     page.find("group", "Group billing").await.call("function() { this.scrollIntoView(); }").await;
     page.screenshot("groups-phone-one").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());

@@ -7,7 +7,7 @@ mod page;
 #[allow(dead_code, reason = "other tests of the page use the rest")]
 mod server;
 
-use lab_lessons::interview;
+use lab_lessons::{AnsweredBy, Kind, interview, lessons};
 use page::Page;
 use server::Server;
 
@@ -35,13 +35,22 @@ impl Candidate {
         place.as_str().and_then(|text| text.rsplit(' ').next()?.parse().ok()).unwrap_or_default()
     }
 
-    /// Any answer will do.
+    /// Any answer will do, in whichever way it is asked for.
     async fn answer(&self) {
-        self.page.find("form", "Question").await;
-        let first = "document.querySelector('form[aria-label=Question] .choices input')";
-        self.page.eval(&format!("{first}.focus()")).await;
-        let is_number = self.page.eval(&format!("{first}.type")).await == "text";
-        self.page.press(if is_number { "7" } else { " " }).await;
+        let page = &self.page;
+        page.find("form", "Question").await;
+        if page.try_find("list", "Your order").await.is_some() {
+            // They stand in some order from the beginning.
+            return;
+        }
+        if let Some(words) = page.try_find("textbox", "In your own words").await {
+            words.focus().await;
+            page.press("a").await;
+            page.press_button("Compare with the points").await;
+        }
+        let is_number = page.try_find("textbox", "Your number").await.is_some();
+        page.eval("document.querySelector('form[aria-label=Question] .choices input').focus()").await;
+        page.press(if is_number { "7" } else { " " }).await;
     }
 
     async fn lock_in(&self, sure: &str) {
@@ -49,16 +58,23 @@ impl Candidate {
         self.page.press_button("Lock in").await;
         let judged = |text: &str| text.contains("Right.") || text.contains("Not this time.");
         self.page.until("a verdict", VERDICT, |verdict| verdict.as_str().is_some_and(judged)).await;
+        self.page.rest().await;
     }
 
-    /// The answer can be watched, or the page says that there was nothing to see.
+    /// The answer can be watched, or the page says why not: it stands in a book, or nothing had to happen.
     async fn watch(&self) {
         if self.page.try_find("button", "Show me").await.is_some() {
             self.page.press_button("Show me").await;
             self.page.press_button("Back to my run").await;
         } else {
-            let says = self.page.eval(VERDICT).await;
-            assert!(says.as_str().is_some_and(|text| text.contains("Nothing had to happen")), "{says}");
+            let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
+            let lesson = lab_lessons::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
+            let why = match &lesson.quiz(last["quiz"].as_str().expect("a name")).expect("its question").answered_by {
+                AnsweredBy::Source(_) => "No cluster computes this. It is written in: ",
+                AnsweredBy::Kafka(_) => "Nothing had to happen",
+            };
+            let says = self.page.text(".result").await;
+            assert!(says.contains(why), "{last}: {says}");
         }
     }
 }
@@ -102,6 +118,21 @@ async fn browser_interview_by_keyboard() {
     assert_eq!(page.serious().await, Vec::<String>::new());
     let kept = "JSON.parse(localStorage['kafka-lab.learner']).answers.map(a => a.sure).join(';')";
     assert_eq!(page.eval(kept).await, "true;false");
+
+    // Whatever else might have been drawn: a question of each kind, computed or out of a book.
+    let mut met: Vec<(Kind, bool)> = Vec::new();
+    for lesson in lessons() {
+        for quiz in &lesson.quizzes {
+            let sort = (quiz.kind, matches!(quiz.answered_by, AnsweredBy::Source(_)));
+            if !met.contains(&sort) {
+                met.push(sort);
+                page.goto(&server.url(&format!("/#question={}/{}", lesson.name, quiz.name))).await;
+                candidate.answer().await;
+                candidate.lock_in("Sure").await;
+                candidate.watch().await;
+            }
+        }
+    }
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     candidate.page.close().await;
 }

@@ -22,6 +22,7 @@ async fn until_kept(page: &Page) -> Vec<String> {
     let kept = page
         .until("the page is kept", KEPT, |kept| kept.as_array().is_some_and(|all| all.iter().any(|path| path == "/")))
         .await;
+    page.until("its keeper at work", "navigator.serviceWorker.controller?.state", |state| state == "activated").await;
     kept.as_array().into_iter().flatten().filter_map(|path| path.as_str().map(String::from)).collect()
 }
 
@@ -35,8 +36,7 @@ async fn browser_a_reload_without_a_network_works() {
     let (lesson, live) = (server.url("/#lesson=keys"), server.url("/#live"));
     // Its server is the network.
     drop(server);
-    page.eval("window.old = true; location.reload()").await;
-    page.until("the page anew", "window.old ?? (window.lab ? false : true)", |old| old == false).await;
+    page.reload().await;
     page.find("main", "Cluster").await;
     // Never opened before, and here all the same.
     page.goto(&lesson).await;
@@ -64,6 +64,11 @@ async fn browser_the_first_screen_needs_the_first_file_only() {
         let page = Page::open(&server.url("/"), width, height).await;
         page.find("main", "Cluster").await;
         page.until("the second file", asked, |asked| asked.as_i64() > Some(0)).await;
+        // Once more, and now it does not come by itself, however fast the network is.
+        page.before_each_load("WebAssembly.compileStreaming = () => new Promise(() => {})").await;
+        page.eval("sessionStorage.clear()").await;
+        page.reload().await;
+        page.rest().await;
         // The numbers are those of target/wasm-bindgen/later.txt. What the first screen needs belongs to `FIRST_TOO` of xtask's split.rs.
         let waited = page.eval("performance.getEntriesByName('waits').map(e => e.detail)").await;
         assert_eq!(waited, json!([]), "functions that the first screen waits for, {width} pixels wide");
@@ -82,8 +87,7 @@ async fn browser_a_new_page_replaces_the_one_that_is_kept() {
         const old = (await (await c.match('/')).text()).replace('<title>Kafka Lab', '<title>Old'); \
         await c.put('/', new Response(old, { headers: { 'content-type': 'text/html' } })); return document.title; })";
     assert_eq!(page.eval(old).await, "Kafka Lab");
-    page.eval("window.old = true; location.reload()").await;
-    page.until("the page anew", "window.old ?? false", |old| old == false).await;
+    page.reload().await;
     assert_eq!(page.eval("document.title").await, "Kafka Lab", "the server's page comes first");
     let title = "caches.match('/').then(kept => kept.text()).then(text => text.includes('<title>Old'))";
     page.until("the new one is kept", title, |old| old == false).await;
@@ -111,7 +115,8 @@ async fn browser_progress_goes_out_and_in_as_a_file() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     let memory = json!({ "lessons": { "keys": { "step": 3, "passed": true } } }).to_string();
-    page.eval(&format!("localStorage['kafka-lab.learner'] = {}; location.reload()", json!(memory))).await;
+    page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(memory))).await;
+    page.reload().await;
     let settings = async || {
         page.find("button", "Settings").await.focus().await;
         page.press("Enter").await;

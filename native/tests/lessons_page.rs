@@ -13,7 +13,7 @@ mod server;
 
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 use lab_core::{
@@ -97,8 +97,8 @@ fn place(lesson: &Lesson, step: usize) -> String {
 
 /// How far a lesson is.
 const PLACE: &str = "document.querySelector('[aria-label=Lesson] .over')?.innerText ?? ''";
-/// Nothing in a lesson takes longer than this to play.
-const PLAYED_WITHIN: Duration = Duration::from_secs(60);
+/// Nothing in a lesson is waited for longer, in the cluster's time.
+const PLAYED_WITHIN_MS: u64 = 600_000;
 
 /// Somebody who takes a lesson, and who is watched.
 struct Pupil<'a> {
@@ -157,7 +157,8 @@ impl<'a> Pupil<'a> {
                 lines.next();
             }
         }
-        self.play_until("all goals", |pupil| pupil.progress.goals(&pupil.lesson).iter().all(|goal| goal.met)).await;
+        self.run_on("all goals", "wait 500ms", |pupil| pupil.progress.goals(&pupil.lesson).iter().all(|goal| goal.met))
+            .await;
         self.next_steps(false).await;
         let name = &self.lesson.name;
         let last = place(&self.lesson, self.lesson.steps.len());
@@ -172,14 +173,14 @@ impl<'a> Pupil<'a> {
 
     /// Takes in what happened on the page since.
     async fn look(&mut self) {
+        // A tool in the console has time run until it has answered.
+        self.page.until("time to stand", "steady.stands()", |stands| stands == true).await;
         self.view = view(self.page).await;
         let seen = self.progress.evidence.seen();
         assert!(self.view.events >= seen, "{}: the page went back by itself", self.lesson.name);
         let text = self.page.eval(&format!("JSON.stringify(lab.events({seen}))")).await;
         let events: Vec<Event> = serde_json::from_str(text.as_str().unwrap_or_default()).expect("events");
-        // Time may have gone on between the two questions.
-        let known = events.into_iter().take((self.view.events - seen) as usize).collect::<Vec<_>>();
-        self.progress.observe(&self.lesson, &self.view, &known);
+        self.progress.observe(&self.lesson, &self.view, &events);
     }
 
     /// Goes on as long as the present step is done; with `wait`, plays until the step with a question has come.
@@ -190,7 +191,7 @@ impl<'a> Pupil<'a> {
                 if !wait || asks {
                     return;
                 }
-                self.play_until("the step is done", |pupil| pupil.progress.step_done(&pupil.lesson)).await;
+                self.run_on("the step", "wait 500ms", |pupil| pupil.progress.step_done(&pupil.lesson)).await;
             }
             self.press("Next step").await;
             self.progress.step += 1;
@@ -280,10 +281,10 @@ impl<'a> Pupil<'a> {
         match line {
             Line::Wait(ms) => {
                 let until = self.view.at.plus_ms(ms);
-                self.run_on(text, |pupil| pupil.view.at >= until).await;
+                self.run_on(text, text, |pupil| pupil.view.at >= until).await;
             }
             Line::Until(condition) => {
-                self.run_on(text, |pupil| {
+                self.run_on(text, text, |pupil| {
                     let variables = pupil.progress.variables(&pupil.lesson);
                     variables.holds(&condition, &pupil.progress.evidence)
                 })
@@ -330,6 +331,7 @@ impl<'a> Pupil<'a> {
             let wanted = |verdict: &Value, word: &str| verdict.as_str().is_some_and(|text| text.contains(word));
             let verdict =
                 self.page.until("a verdict", VERDICT, |v| v.as_str().is_some_and(|text| !text.is_empty())).await;
+            self.page.rest().await;
             assert_ne!(wanted(&verdict, "Right."), wanted(&verdict, "Not this time."), "{verdict}");
             let reasons = "[...document.querySelectorAll('form .because')].filter(e => e.innerText).length";
             assert_eq!(self.page.eval(reasons).await, count, "{}: every option says why", self.lesson.name);
@@ -354,60 +356,22 @@ impl<'a> Pupil<'a> {
         self.page.until(&what, "lab.view().at", |at| *at == before).await;
     }
 
-    /// Goes on to the very moment that a script waits for, as the console does: what comes next is to be done then.
-    async fn run_on(&mut self, text: &str, ready: impl Fn(&Self) -> bool) {
-        let began = Instant::now();
+    /// Lets time pass by a line of the console until something is the case: what comes next is done at that very moment.
+    async fn run_on(&mut self, what: &str, line: &str, ready: impl Fn(&Self) -> bool) {
         self.look().await;
-        // Time also stops when a step is done.
+        let (last, mut before) = (self.view.at.plus_ms(PLAYED_WITHIN_MS), None);
         while !ready(self) {
             assert!(
-                began.elapsed() < PLAYED_WITHIN,
-                "{}: in vain at {} ms: {text}",
-                self.lesson.name,
-                self.view.at.as_ms()
-            );
-            assert_eq!(self.page.eval(&format!("lab.act({})", Value::from(text))).await, Value::Null, "{text}");
-            self.page.find("button", "Play").await;
-            self.look().await;
-        }
-    }
-
-    /// Lets time run, fast, until something is the case.
-    async fn play_until(&mut self, what: &str, ready: impl Fn(&Self) -> bool) {
-        let began = Instant::now();
-        self.look().await;
-        if ready(self) {
-            return;
-        }
-        for _ in 0..4 {
-            self.page.press("]").await;
-        }
-        while !ready(self) {
-            // Time stops by itself when a step is done.
-            self.toggle("Play").await;
-            let goals = self.progress.goals(&self.lesson);
-            assert!(
-                began.elapsed() < PLAYED_WITHIN,
-                "{}: waited in vain for {what} at {} ms in step {}; goals {goals:?}",
+                self.view.at < last && before.replace(self.view.at) != Some(self.view.at),
+                "{}: waited in vain for {what} at {} ms in step {}; goals {:?}",
                 self.lesson.name,
                 self.view.at.as_ms(),
-                self.lesson.steps[self.progress.step].name
+                self.lesson.steps[self.progress.step].name,
+                self.progress.goals(&self.lesson)
             );
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            self.page.act(line).await;
             self.look().await;
         }
-        while self.toggle("Pause").await {}
-        self.look().await;
-    }
-
-    /// Presses what plays and pauses, if it is called so now.
-    async fn toggle(&self, name: &str) -> bool {
-        let button = self.page.try_find("button", name).await;
-        if let Some(button) = &button {
-            button.focus().await;
-            self.page.press("Enter").await;
-        }
-        button.is_some()
     }
 
     /// Moves the focus to a button and presses it, as Tab and Enter do.
@@ -469,16 +433,13 @@ async fn browser_a_reload_goes_on_where_one_was() {
     page.until("the second step", PLACE, |place| is_step(place, 2)).await;
     // Done at the lesson's first instant, and it counts all the same.
     let leader = page.until("a leader", LEADER, |leader| leader.as_i64() > Some(0)).await;
-    page.eval(&format!("lab.act('kill {leader}')")).await;
-    page.eval("lab.act('wait 15s')").await;
+    page.act(&format!("kill {leader}; wait 15s")).await;
     page.until("another leader", LEADER, |now| now.as_i64() > Some(0) && *now != leader).await;
-    page.find("button", "Play").await;
     let here =
         format!("JSON.stringify([lab.view().at, lab.view().events, lab.view().nodes.map(n => n.process), {GOALS}])");
     let before = page.eval(&here).await;
     assert!(before.as_str().is_some_and(|here| here.contains("true")), "no goal is met: {before}");
-    page.eval("window.old = true; location.reload()").await;
-    page.until("the page anew", "window.old ?? false", |old| old == false).await;
+    page.reload().await;
     page.until("the same step", PLACE, |place| is_step(place, 2)).await;
     page.until("the same cluster and goals", &here, |now| *now == before).await;
     press("Begin this lesson again").await;

@@ -11,22 +11,11 @@ mod server;
 use page::Page;
 use server::Server;
 
-/// Lets time run until the expression is true; time may stop by itself before.
-async fn play_until(page: &Page, what: &str, expression: &str) {
-    let play = "[...document.querySelectorAll('button')].find(b => b.innerText.trim().startsWith('Play'))?.click()";
-    page.until(what, &format!("(() => {{ const done = {expression}; if (!done) {play}; return done; }})()"), |v| {
-        v == true
-    })
-    .await;
-}
-
 #[tokio::test]
 async fn browser_a_record_tells_what_it_is_and_its_journey() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=read-again"), 1440, 900).await;
-    // Time stands, so that everything happens at the same instants each time.
-    assert!(page.eval("lab.act('produce orders alice 1')").await.is_null());
-    play_until(&page, "both readers are done with it", "lab.view().at > 10e6").await;
+    page.act("produce orders alice 1; wait 2s").await;
 
     let card = "document.querySelector('[role=tooltip]')?.innerText ?? ''";
     page.find("button", "Record 0 of orders-0 on broker 1").await.focus().await;
@@ -72,8 +61,9 @@ async fn browser_nothing_that_is_looked_for_stays_folded() {
     page.until("as before", DRAWN, |drawn| drawn == "orders-1").await;
 
     // What was just made is drawn large.
-    assert!(page.eval("lab.act('topics create shop 5 3')").await.is_null());
-    play_until(&page, "the new topic", "!!document.querySelector('.replica.big[data-partition=\"shop-0\"]')").await;
+    page.act("topics create shop 5 3").await;
+    let large = "document.querySelector('.replica.big')?.dataset.partition";
+    page.run_until("the new topic", large, |large| large == "shop-0").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -90,6 +80,9 @@ async fn browser_time_stops_where_nothing_happens_and_each_step_is_seen() {
     let idle = page.eval(clock).await.as_f64().unwrap_or_default() - before;
     assert!((10.0..12.0).contains(&idle), "{idle} s went by");
 
+    // Anew: in which frame time stopped is the machine's matter.
+    page.eval("localStorage.clear()").await;
+    page.reload().await;
     for _ in 0..2 {
         page.press_button("Skip step").await;
     }

@@ -47,6 +47,7 @@ async fn browser_the_same_seed_runs_with_another_setting() {
 
     run_again_with(&page, "broker.session.timeout.ms=3000").await;
     page.until("the new run", SHOWN, |name| name == "with broker.session.timeout.ms=3000").await;
+    page.rest().await;
     // The short session has ended, the other has not.
     page.until("what differs", DIFFERS, |text| text.as_str().is_some_and(|text| text.contains("leader"))).await;
     page.screenshot("vary-compare").await;

@@ -15,6 +15,7 @@ mod keys;
 mod lab;
 mod lesson;
 mod library;
+mod luck;
 mod memory;
 mod model;
 mod pace;

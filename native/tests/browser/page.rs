@@ -1,6 +1,11 @@
 //! A page in headless Chromium whose elements are found as a screen reader finds them: by role and name.
+//!
+//! No test depends on luck or on how fast its machine is. What the page draws comes from a seed (`PAGE_SEED=N` is another one), the
+//! cluster's time is moved by [`Page::act`] to instants that are the same each time, and looks are judged once the page rests.
 
 use std::{
+    io::{Read, Write},
+    net::TcpStream,
     process::{Child, Command, Stdio},
     time::{Duration, Instant},
 };
@@ -13,13 +18,19 @@ mod ports;
 
 pub use ports::free_ports;
 
-/// How long an element or a state may take to appear before a test fails.
-pub const PATIENCE: Duration = Duration::from_secs(40);
+/// How long an element or a state may take to appear before a test fails. Only a test that fails waits so long.
+pub const PATIENCE: Duration = Duration::from_secs(120);
 
 pub struct Page {
     client: Client,
-    driver: Child,
-    profile: tempfile::TempDir,
+    _driver: Driver,
+    _profile: tempfile::TempDir,
+}
+
+/// A chromedriver, which ends with its Chromium however a test ends.
+struct Driver {
+    process: Child,
+    port: u16,
 }
 
 /// An element, by the id that the developer tools give it.
@@ -32,18 +43,19 @@ pub struct Element<'a> {
 impl Page {
     pub async fn open(url: &str, width: u32, height: u32) -> Self {
         let port = free_ports();
-        let driver = Command::new("chromedriver")
+        let process = Command::new("chromedriver")
             .arg(format!("--port={port}"))
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .expect("chromedriver starts");
+        let driver = Driver { process, port };
         let profile = tempfile::tempdir().expect("a folder for the profile");
         let capabilities = json!({
             "goog:loggingPrefs": { "browser": "ALL" },
             "goog:chromeOptions": { "args": [
                 "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
-                "--disable-background-networking", "--disable-component-update", "--disable-sync",
+                "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-lcd-text",
                 format!("--window-size={width},{height}"),
                 format!("--user-data-dir={}", profile.path().display()),
             ]}
@@ -61,22 +73,74 @@ impl Page {
                 Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
             }
         };
-        let page = Self { client, driver, profile };
+        let page = Self { client, _driver: driver, _profile: profile };
+        let seed: u32 = std::env::var("PAGE_SEED").map_or(1, |seed| seed.parse().expect("PAGE_SEED is a number"));
+        page.before_each_load(&format!("({})({seed})", include_str!("steady.js"))).await;
         let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         page.cdp("Emulation.setDeviceMetricsOverride", size).await;
         page.goto(url).await;
         page
     }
 
+    pub async fn before_each_load(&self, script: &str) {
+        self.cdp("Page.addScriptToEvaluateOnNewDocument", json!({ "source": script })).await;
+    }
+
     /// Another address. One that differs only behind the `#` does not load the page again, as when a link is followed.
     pub async fn goto(&self, url: &str) {
+        // The cluster that is left must not be taken for the one that comes.
+        self.eval(&format!("if (new URL({}).hash !== location.hash) delete window.lab", json!(url))).await;
         self.client.goto(url).await.expect("the page loads");
+        self.ready().await;
+    }
+
+    pub async fn reload(&self) {
+        self.client.refresh().await.expect("the page loads again");
         self.ready().await;
     }
 
     /// The document is there before the program that draws it.
     async fn ready(&self) {
         self.until("the page's program", "typeof window.lab", |kind| kind == "object").await;
+        self.drawn().await;
+    }
+
+    /// Waits until what was just done is on the page, or has made it load again.
+    async fn drawn(&self) {
+        let params = json!({ "expression": "steady.drawn()", "awaitPromise": true });
+        let _ = self.client.issue_cmd(Cdp::new("Runtime.evaluate", &params)).await;
+    }
+
+    /// Waits until time stands and nothing moves.
+    pub async fn rest(&self) {
+        self.until("the page to rest", "steady.rests()", |rests| rests == true).await;
+    }
+
+    /// Does lines of the console, `kill 1; wait 5s`, each to its end.
+    pub async fn act(&self, lines: &str) {
+        for line in lines.split("; ") {
+            assert_eq!(self.eval(&format!("lab.act({})", json!(line))).await, Value::Null, "{line}");
+            self.until(line, "steady.stands()", |stands| stands == true).await;
+        }
+    }
+
+    /// Lets the cluster's time pass, a minute at most, until `ready` holds of what the expression gives.
+    pub async fn run_until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
+        for _ in 0..120 {
+            let value = self.eval(expression).await;
+            if ready(&value) {
+                return value;
+            }
+            self.act("wait 500ms").await;
+        }
+        panic!("time ran in vain for {what}; last: {}", self.eval(expression).await);
+    }
+
+    /// What the elements of a selector say, a line each.
+    pub async fn text(&self, selector: &str) -> String {
+        let all = format!("[...document.querySelectorAll({})]", json!(selector));
+        let text = self.eval(&format!("{all}.map(e => e.innerText ?? e.textContent).join('\\n')")).await;
+        text.as_str().unwrap_or_default().to_owned()
     }
 
     /// The one element of that role whose accessible name is exactly `name`.
@@ -138,8 +202,7 @@ impl Page {
     pub async fn prefer(&self, scheme: &str) {
         let features = json!([{ "name": "prefers-color-scheme", "value": scheme }]);
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
-        self.client.refresh().await.expect("the page loads again");
-        self.ready().await;
+        self.reload().await;
     }
 
     /// The value of a JavaScript expression.
@@ -183,6 +246,7 @@ impl Page {
             }
             self.cdp("Input.dispatchKeyEvent", event).await;
         }
+        self.drawn().await;
     }
 
     /// Presses the button of that name by keyboard.
@@ -202,6 +266,7 @@ impl Page {
         let Some(axe) = std::env::var_os("AXE").and_then(|path| std::fs::read_to_string(path).ok()) else {
             return Vec::new();
         };
+        self.rest().await;
         self.eval(&axe).await;
         let run = "axe.run().then(r => r.violations.filter(v => ['serious', 'critical'].includes(v.impact)) \
             .map(v => v.id + ': ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 120)).join(' | ')))";
@@ -211,6 +276,7 @@ impl Page {
 
     /// What does not fit on the page as it is: `fit.js` says what that means.
     pub async fn misfits(&self) -> Vec<String> {
+        self.rest().await;
         let found = self.eval(include_str!("fit.js")).await;
         found.as_array().into_iter().flatten().filter_map(|text| text.as_str().map(String::from)).collect()
     }
@@ -244,17 +310,17 @@ impl Page {
         entries.iter().filter(|e| e["level"] == "SEVERE").map(|e| e["message"].to_string()).collect()
     }
 
-    pub async fn screenshot(&self, name: &str) {
+    pub async fn screenshot(&self, name: &str) -> std::path::PathBuf {
         let picture = self.client.screenshot().await.expect("a screenshot");
         let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("screenshots");
         std::fs::create_dir_all(&folder).expect("a folder for screenshots");
-        std::fs::write(folder.join(format!("{name}.png")), picture).expect("the screenshot is written");
+        let file = folder.join(format!("{name}.png"));
+        std::fs::write(&file, picture).expect("the screenshot is written");
+        file
     }
 
-    pub async fn close(mut self) {
+    pub async fn close(self) {
         let _ = self.client.clone().close().await;
-        let _ = self.driver.kill();
-        let _ = self.driver.wait();
     }
 
     /// Roles and names of all that has one: what a failed search should show.
@@ -267,16 +333,20 @@ impl Page {
     }
 
     async fn cdp(&self, command: &str, params: Value) -> Value {
-        let call = Cdp { body: json!({ "cmd": command, "params": params }).to_string() };
-        self.client.issue_cmd(call).await.unwrap_or_else(|error| panic!("{command}: {error}"))
+        self.client.issue_cmd(Cdp::new(command, &params)).await.unwrap_or_else(|error| panic!("{command}: {error}"))
     }
 }
 
-impl Drop for Page {
+impl Drop for Driver {
     fn drop(&mut self) {
-        let _ = self.driver.kill();
-        let _ = self.driver.wait();
-        let _ = &self.profile;
+        // Killed, it would leave its Chromium running. It answers when that has ended.
+        if let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)) {
+            let _ = stream.set_read_timeout(Some(PATIENCE));
+            let _ = stream.write_all(b"GET /shutdown HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
+            let _ = stream.read_exact(&mut [0]);
+        }
+        let _ = self.process.kill();
+        let _ = self.process.wait();
     }
 }
 
@@ -288,6 +358,7 @@ impl Element<'_> {
     pub async fn call(&self, function: &str) -> Value {
         let params = json!({ "objectId": self.object, "functionDeclaration": function, "returnByValue": true });
         let answer = self.page.cdp("Runtime.callFunctionOn", params).await;
+        self.page.drawn().await;
         assert!(answer["exceptionDetails"].is_null(), "{function}: {}", answer["exceptionDetails"]);
         answer["result"]["value"].clone()
     }
@@ -297,6 +368,12 @@ impl Element<'_> {
 #[derive(Debug)]
 struct Cdp {
     body: String,
+}
+
+impl Cdp {
+    fn new(command: &str, params: &Value) -> Self {
+        Self { body: json!({ "cmd": command, "params": params }).to_string() }
+    }
 }
 
 impl WebDriverCompatibleCommand for Cdp {

@@ -1,13 +1,15 @@
 //! The server behind a page under test: the page alone, or a cluster with its page.
 
 use std::{
+    net::TcpStream,
     path::PathBuf,
     process::{Child, Command, Stdio},
+    time::{Duration, Instant},
 };
 
 use serde_json::Value;
 
-use super::page::free_ports;
+use super::page::{PATIENCE, free_ports};
 
 /// A `kafka-lab` of this test's own, ended by pid when the test ends.
 pub struct Server {
@@ -22,7 +24,7 @@ impl Server {
     pub fn serve() -> Option<Self> {
         let http = format!("127.0.0.1:{}", free_ports());
         let child = Self::spawn(&["serve", "--http", &http])?;
-        Some(Self { child, http, dir: None, bootstrap: None })
+        Some(Self { child, http, dir: None, bootstrap: None }.listening())
     }
 
     pub fn up() -> Option<Self> {
@@ -35,7 +37,17 @@ impl Server {
         let path = dir.path().display().to_string();
         let port = free_ports().to_string();
         let child = Self::spawn(&[&["up", "--dir", &path, "--http", &http, "--port", &port], args].concat())?;
-        Some(Self { child, http, dir: Some(dir), bootstrap: Some(format!("127.0.0.1:{port}")) })
+        Some(Self { child, http, dir: Some(dir), bootstrap: Some(format!("127.0.0.1:{port}")) }.listening())
+    }
+
+    /// A browser may be up sooner than its server.
+    fn listening(self) -> Self {
+        let begun = Instant::now();
+        while TcpStream::connect(&self.http).is_err() {
+            assert!(begun.elapsed() < PATIENCE, "nobody listens at {}", self.http);
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        self
     }
 
     fn spawn(args: &[&str]) -> Option<Child> {

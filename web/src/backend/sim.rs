@@ -17,6 +17,7 @@ use lab_lessons::{
 };
 
 use super::{Branch, Step};
+use crate::luck;
 
 /// How much simulated time a step may look ahead before it says that nothing comes.
 const LOOK_AHEAD_MS: u64 = 30_000;
@@ -64,7 +65,7 @@ impl Sim {
     /// Where a lesson begins.
     pub fn lesson(lesson: &Lesson) -> Result<Self, String> {
         // Nobody knows an incident before it happens.
-        let seed = if lesson.boss { (js_sys::Math::random() * f64::from(u32::MAX)) as u64 } else { lesson.seed };
+        let seed = if lesson.boss { luck::seed() } else { lesson.seed };
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 

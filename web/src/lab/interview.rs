@@ -12,7 +12,7 @@ use wasm_bindgen_futures::spawn_local;
 use super::{Asked, Lab, State, course::Course, opening};
 use crate::{
     backend::{Backend, Sim},
-    library,
+    library, luck,
     memory::{Answer, Memory, Sitting},
 };
 
@@ -136,8 +136,8 @@ impl Lab {
 
     /// The questions are drawn anew each time.
     fn draw(&self, level: &str, modules: BTreeSet<String>, minutes: usize) {
-        let now_ms = js_sys::Date::now();
-        let wish = Wish { level: level.into(), modules, minutes, seed: now_ms as u64, due: Memory::load().due(now_ms) };
+        let due = Memory::load().due(js_sys::Date::now());
+        let wish = Wish { level: level.into(), modules, minutes, seed: luck::seed(), due };
         let rounds = interview::draw(&lessons(), &wish);
         let trouble = rounds
             .is_empty()

@@ -8,6 +8,7 @@ use lab_core::{
 };
 
 use super::{Lab, State};
+use crate::luck::draw;
 
 /// A slow network adds this to each way.
 const SLOW_MS: u64 = 700;
@@ -103,7 +104,6 @@ impl Lab {
             let running = view.nodes.iter().filter(|node| node.kind != NodeKind::Controller);
             let running: Vec<_> =
                 running.filter(|node| node.process == ProcessState::Alive).map(|node| node.id).collect();
-            let draw = |of: usize| (js_sys::Math::random() * of as f64) as usize;
             let Some(broker) = running.get(draw(running.len())).copied() else {
                 return Some("No broker runs that could break. Start one first.");
             };

@@ -119,9 +119,9 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
         question.source.as_ref().map(|source| format!("No cluster computes this. It is written in: {source}."));
     let says = match (asked.is_right(), asked.instead.is_some()) {
         _ if source.is_some() => source.as_deref().unwrap_or_default(),
+        _ if nothing_done => "Nothing had to happen to find out: the cluster as you see it says so.",
         (true, _) if question.kind == Kind::Words => "You had every point, and nothing that is not so.",
         (false, _) if question.kind == Kind::Words => "Read what you left out, or what is not so.",
-        _ if nothing_done => "Nothing had to happen to find out: the cluster as you see it says so.",
         (true, false) => "The fork of your cluster did the same.",
         (false, false) => "The fork of your cluster did something else: read why, or watch it.",
         (true, true) => "The simulated cluster did the same.",
