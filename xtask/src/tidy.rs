@@ -42,6 +42,9 @@ fn check(file: &Path, text: &str) -> Vec<String> {
         if text.lines().count() > MOST_LINES {
             complaints.push(format!("more than {MOST_LINES} lines: a part of it is a file of its own"));
         }
+        if name.starts_with("web/") && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
+            complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
+        }
         for (number, line) in text.lines().enumerate() {
             for (banned, instead) in BANNED {
                 // The table of banned words is the one place that may hold them.
@@ -104,6 +107,7 @@ mod tests {
         assert_eq!(rs("//! Fine.\n"), 0);
         assert_eq!(rs("fn a() {}\n"), 1);
         assert_eq!(rs("//! No end."), 1);
+        assert_eq!(check(Path::new("web/a.rs"), "//! x\n#[test]\nfn a() {}\n").len(), 1);
         assert_eq!(rs("//! x\nfn a() { todo!() }\n"), 1);
         assert_eq!((rs(&"//! x\n".repeat(600)), rs(&"//! x\n".repeat(601))), (0, 1));
         assert_eq!(check(Path::new("a.md"), "# One\n# Two\n").len(), 1);

@@ -95,6 +95,8 @@ pub enum Family {
 
 #[cfg(test)]
 mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
     use std::collections::BTreeSet;
 
     use lab_core::seam::Listener;

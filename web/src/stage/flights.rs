@@ -138,6 +138,8 @@ fn short(label: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
     use super::free_side;
 
     #[test]
