@@ -110,7 +110,7 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> 
         },
         Chart {
             title: "Acknowledged to producers, all partitions",
-            lines: vec![line("records/s", Ink::Ok, acked(events), true)],
+            lines: vec![line("records/s", Ink::Ok, acked(events, past.now), true)],
             before: Vec::new(),
             seconds,
             least_top: 4.0,
@@ -176,7 +176,7 @@ impl Readings {
 }
 
 /// Records acknowledged in each whole second.
-fn acked(events: &[Event]) -> Vec<(f64, f64)> {
+fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
     let mut points: Vec<(f64, f64)> = Vec::new();
     let mut add = |second: u64, records: f64| match points.last_mut() {
         Some((at, sum)) if *at as u64 == second => *sum += records,
@@ -195,6 +195,9 @@ fn acked(events: &[Event]) -> Vec<(f64, f64)> {
             add(event.at.as_ms() / 1000, f64::from(records));
         }
     }
+    // So is the silence since, once it has lasted a whole second.
+    let silent = points.last().map(|(last, _)| last + 1.0).filter(|since| since + 1.0 <= secs(now));
+    points.extend(silent.map(|since| (since, 0.0)));
     points
 }
 
@@ -314,6 +317,7 @@ mod tests {
         assert_eq!(points(0, 1), [(1.6, 10.0)]);
         assert_eq!(points(1, 0), [(1.6, 10.0), (2.0, 3.0)]);
         assert_eq!(points(2, 0), [(1.0, 5.0), (2.0, 0.0), (4.0, 2.0)]);
+        assert_eq!(acked(&events, Time::from_ms(6000)).last(), Some(&(5.0, 0.0)), "nothing is acknowledged any more");
         assert!(charts[1].words().contains("lag: 10 at 1.6 s, 3 now, highest 10 at 1.6 s"), "{}", charts[1].words());
         assert_eq!(charts[0].rows().last(), Some(&("5.0".into(), vec!["10".into(), "10".into()])));
     }
