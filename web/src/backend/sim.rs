@@ -291,3 +291,16 @@ fn said(action: &Action) -> String {
         other => sim::print_action(other).replace(':', " "),
     }
 }
+
+#[cfg(test)]
+impl Sim {
+    /// A scenario after lines of the console, a second after each.
+    pub fn after(scenario: &str, lines: &[&str]) -> Self {
+        let mut sim = Self::scenario(scenario, 1).expect("a scenario");
+        for line in lines {
+            crate::words::parse(line, &sim.view()).and_then(|action| sim.act(&action)).expect(line);
+            sim.seek(sim.now().plus_ms(1000));
+        }
+        sim
+    }
+}

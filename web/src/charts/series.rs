@@ -89,6 +89,7 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> 
         isr.push((0.0, before.unwrap_or(h.partition.isr.len()) as f64));
     }
     let min = headline.as_ref().map_or(1, |h| h.partition.min_insync_replicas);
+    let is_under_min = isr.last().is_some_and(|(_, size)| *size < f64::from(min));
     let line = |name, ink, points: Vec<(f64, f64)>, filled| Line { name, ink, points: clip(points, seconds), filled };
     vec![
         Chart {
@@ -118,7 +119,7 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> 
         Chart {
             title: "In-sync replicas",
             lines: vec![
-                line("ISR", Ink::Ok, isr, true),
+                line("ISR", if is_under_min { Ink::Warn } else { Ink::Ok }, isr, true),
                 line("min.insync.replicas", Ink::Plain, vec![(0.0, f64::from(min))], false),
             ],
             before: Vec::new(),

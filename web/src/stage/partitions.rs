@@ -203,11 +203,12 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     let (Some(first), Some(last)) = (rows.first(), rows.last()) else { return Html::default() };
     let y = |row: usize| rows_top + ROW * row as f64 + 26.0;
     let (top, bottom) = (y(*first) - 11.0, y(*last) + 11.0);
+    let class = classes!("bracket", strips.iter().any(|(_, strip)| strip.under_min).then_some("under"));
     let ticks: String = rows.iter().map(|row| format!("M{} {}h5", LEFT - 17.0, y(*row))).collect();
     html! {
         <>
-            <path class="bracket" d={format!("M{} {top}H{}V{bottom}H{}", LEFT - 12.0, LEFT - 17.0, LEFT - 12.0)} />
-            <path class="bracket" d={ticks} />
+            <path class={class.clone()} d={format!("M{} {top}H{}V{bottom}H{}", LEFT - 12.0, LEFT - 17.0, LEFT - 12.0)} />
+            <path {class} d={ticks} />
             if rows.len() > 1 {
                 <rect x={(LEFT - 50.0).to_string()} y={((top + bottom) / 2.0 + 2.0).to_string()} width="42" height="18" fill="var(--panel)" />
                 <text class="t b to-mid" x={(LEFT - 29.0).to_string()} y={((top + bottom) / 2.0 + 15.0).to_string()}>{ format!("ISR {}/{}", rows.len(), strips.len()) }</text>

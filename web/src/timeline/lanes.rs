@@ -6,6 +6,7 @@ use lab_core::{
     id::{NodeId, TopicPartition},
     seam::Time,
     trace::{Event, EventKind, leaders},
+    view::PartitionView,
 };
 use yew::prelude::*;
 
@@ -22,7 +23,7 @@ pub struct MarksProps {
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
     /// The ISR at the playhead: all there is to know of it while nothing has changed it.
-    pub isr: String,
+    pub isr: Isr,
     /// Leader and leader epoch at the playhead, for the same reason.
     pub leader: (i32, i32),
     /// The group that has a row, and its generation at the playhead.
@@ -33,6 +34,20 @@ pub struct MarksProps {
     pub clients: Vec<(NodeId, String)>,
     pub acts_from: Time,
     pub width: f64,
+}
+
+/// Who is in sync, and how many of how many have to be.
+#[derive(Default, PartialEq)]
+pub struct Isr {
+    members: Vec<NodeId>,
+    min: usize,
+    replicas: usize,
+}
+
+impl Isr {
+    pub fn of(p: &PartitionView) -> Self {
+        Self { members: p.isr.clone(), min: p.min_insync_replicas.max(0) as usize, replicas: p.replicas.len() }
+    }
 }
 
 /// Where the rows stand: with a group there are five.
@@ -206,6 +221,7 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64) -> Html {
             Kind::Plain => "tb",
             Kind::Lead => "tb lead",
             Kind::Ok => "tb ok",
+            Kind::UnderMin => "tb under",
             Kind::None => "tb none",
         };
         if right <= x {
@@ -243,7 +259,7 @@ fn behind(ghost: &Ghost, partition: &TopicPartition, scale: &Scale, rows: Rows) 
     };
     html! {
         <>
-            { line(isr(&ghost.events(), partition, &model::list(&p.isr, " "), begins(&leading)), rows.isr) }
+            { line(isr(&ghost.events(), partition, &Isr::of(&p), begins(&leading)), rows.isr) }
             { line(leading, rows.leader) }
         </>
     }
@@ -254,6 +270,7 @@ enum Kind {
     Plain,
     Lead,
     Ok,
+    UnderMin,
     None,
 }
 
@@ -280,24 +297,42 @@ fn begins(leading: &[(Time, String, Kind)]) -> Time {
     leading.first().map_or(Time::ZERO, |(at, ..)| *at)
 }
 
-fn isr(events: &[Event], partition: &TopicPartition, now: &str, since: Time) -> Vec<(Time, String, Kind)> {
-    let mut changes: Vec<(Time, String, Kind)> = Vec::new();
+/// Each ISR is held against the minimum of its time: the topic's own, else the cluster's.
+fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
-        EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => {
-            Some(model::list(previous_isr, " "))
-        }
+        EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),
         _ => None,
     });
-    changes.push((since, first.unwrap_or_else(|| now.into()), Kind::Ok));
+    let span = |at: Time, members: &[NodeId], min: Option<usize>| {
+        let (names, min) = (model::list(members, " "), min.unwrap_or(now.min).min(now.replicas));
+        match members.len() {
+            0 => (at, "nobody".into(), Kind::UnderMin),
+            size if size < min => (at, format!("{names}, under min {min}"), Kind::UnderMin),
+            _ => (at, names, Kind::Ok),
+        }
+    };
+    let (mut members, mut of_topic, mut of_cluster) = (first.unwrap_or(&now.members), None, None);
+    let mut changes = vec![span(since, members, None)];
     for event in events {
-        if let EventKind::PartitionChanged { partition: p, isr, .. } = &event.kind {
-            let text = model::list(isr, " ");
-            if p == partition && changes.last().is_none_or(|last| last.1 != text) {
-                changes.push((event.at, text, Kind::Ok));
+        match &event.kind {
+            EventKind::PartitionChanged { partition: p, isr, .. } if p == partition => members = isr,
+            EventKind::ConfigChanged { resource, key, value, .. } if key == "min.insync.replicas" => {
+                let min = value.as_ref().and_then(|value| value.parse().ok());
+                match resource.strip_prefix("topic ") {
+                    Some(topic) if *topic == *partition.topic => of_topic = min,
+                    Some(_) => {}
+                    None => of_cluster = min,
+                }
             }
+            _ => continue,
+        }
+        let next = span(event.at.max(since), members, of_topic.or(of_cluster));
+        if changes.last().is_none_or(|last| last.1 != next.1) {
+            changes.push(next);
         }
     }
-    changes
+    // Of a partition that nobody has made there is nothing to say.
+    if first.is_none() && now.replicas == 0 { Vec::new() } else { changes }
 }
 
 /// Generations of a group, and the rebalances between them.
@@ -359,5 +394,24 @@ fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
             <path d={good} stroke="var(--ok)" stroke-width="2" fill="none" />
             <path d={bad} stroke="var(--warn)" stroke-width="2" fill="none" />
         </>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    #[test]
+    fn the_isr_begins_with_its_partition_and_is_not_green_under_the_minimum_of_its_time() {
+        let sim =
+            Sim::after("sandbox", &["topics create shop 1 3", "stop 1", "admin config shop min.insync.replicas 3"]);
+        let (events, name) = (sim.events_since(0), TopicPartition::new("shop", 0));
+        let p = sim.view().headline().into_iter().find(|h| h.partition.name == name).expect("it was made").partition;
+        let spans = isr(&events, &name, &Isr::of(&p), begins(&leader(&events, &name, (p.leader, p.leader_epoch))));
+        let seconds: Vec<_> = spans.iter().map(|(at, _, kind)| (at.as_ms() / 1000, *kind == Kind::Ok)).collect();
+        assert_eq!(seconds, [(15, true), (16, true), (17, false)]);
     }
 }

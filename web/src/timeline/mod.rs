@@ -18,7 +18,7 @@ use scale::width;
 use crate::{context::use_lab, hooks::use_window_width, lab::Snapshot, model, pace};
 use bar::Bar;
 use branches::Branches;
-use lanes::Marks;
+use lanes::{Isr, Marks};
 
 /// Left edge of the lanes, and the margin at the right.
 pub const LEFT: f64 = 104.0;
@@ -45,7 +45,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
         })
     };
     let headline = model::headlines(&snapshot.view).into_iter().find(|h| h.partition.name == props.partition);
-    let isr = headline.as_ref().map(|h| model::list(&h.partition.isr, " ")).unwrap_or_default();
+    let isr = headline.as_ref().map(|h| Isr::of(&h.partition)).unwrap_or_default();
     let leader = headline.map_or((-1, -1), |h| (h.partition.leader, h.partition.leader_epoch));
     let group = model::group::first(&snapshot.view);
     let clients = model::client_names(&snapshot.view);
