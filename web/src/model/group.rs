@@ -166,6 +166,7 @@ impl Reader<'_> {
         // What it says itself; of somebody else's client, and of one that is gone, what the coordinator gave it.
         let told = consumer.filter(|c| !gone && !c.foreign);
         let shares = told.map_or(&member.partitions, |c| &c.positions);
+        let has_not_heard = shares.is_empty() && !member.partitions.is_empty();
         let shares = shares.iter().map(|p| {
             let partition = p.name.clone();
             let words = if gone { self.unread_words(&partition) } else { String::new() };
@@ -183,6 +184,7 @@ impl Reader<'_> {
             ProcessState::Alive if member.awaiting_join => "joined, waits for the others".into(),
             ProcessState::Alive if member.awaiting_sync => "waits for its share".into(),
             ProcessState::Alive if preparing => "has to join again".into(),
+            ProcessState::Alive if has_not_heard => "waits for its share".into(),
             ProcessState::Alive => String::new(),
         };
         Member {
@@ -312,4 +314,26 @@ fn ends(kind: &EventKind) -> bool {
 
 fn seconds(ms: u64) -> String {
     format!("{}.{} s", ms / 1000, ms % 1000 / 100)
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::{Sim, Step};
+
+    #[test]
+    fn at_no_instant_of_a_rebalance_is_a_member_called_idle_that_has_a_share() {
+        let mut sim = Sim::after("fan-out", &[]);
+        for _ in 0..4 {
+            sim.act(&lab_core::view::Action::AddConsumer { consumer: None }).expect("one more");
+        }
+        let (end, mut idle) = (sim.now().plus_ms(5000), BTreeSet::new());
+        while sim.step(Step::Next, false).is_some_and(|event| event.at < end) {
+            let members = groups(&sim.view(), &[]).remove(0).members.into_iter();
+            idle.extend(members.filter(|member| member.words.starts_with("idle")).map(|member| member.name));
+        }
+        assert_eq!(idle.len(), 1, "five members, four partitions: {idle:?}");
+    }
 }
