@@ -72,8 +72,12 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let Some((verb, rest)) = words.split_first() else { return Err("type a command, or help".into()) };
+    let needs = match *verb {
+        "cut" | "reset" => format!("{verb} needs the ids of two nodes, as in: {verb} 1 2"),
+        _ => format!("{verb} needs the id of a node, as in: {verb} 1"),
+    };
     let node = |i: usize| -> Result<NodeId, String> {
-        let word = rest.get(i).ok_or_else(|| format!("{verb} needs the id of a node, as in: {verb} 1"))?;
+        let word = rest.get(i).ok_or(&*needs)?;
         // Clients are called by their names on the stage.
         let named = || model::client_names(view).into_iter().find(|(_, name)| name == word).map(|(id, _)| id);
         let unknown = || format!("{word:?} is not a node id, nor is a client called so; brokers are {}", brokers(view));
@@ -244,6 +248,7 @@ mod tests {
     #[test]
     fn what_is_wrong_is_said() {
         assert!(read("kill").unwrap_err().contains("kill 1"));
+        assert!(read("cut 1").unwrap_err().contains("cut 1 2"));
         assert!(read("kill one").unwrap_err().contains("not a node id"));
         assert!(read("kill 1 2").unwrap_err().contains("does not take"));
         assert!(read("remove-consumer").unwrap_err().contains("needs the id"));
