@@ -112,3 +112,24 @@ fn lasts(event: &Event) -> bool {
             EventKind::ConfigChanged { .. } | EventKind::PartitionChanged { .. } | EventKind::BrokerFenced { .. }
         )
 }
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn a_long_story_keeps_what_was_done_and_says_that_it_has_forgotten() {
+        let (node, count) = (NodeId(1), 2 * KEPT);
+        let event = |ms: u64| {
+            let kind =
+                if ms == 5 { EventKind::Killed } else { EventKind::GroupStable { group: "g".into(), generation: 1 } };
+            Event { id: lab_core::id::EventId::new(node, ms), at: Time::from_ms(ms), node, cause: None, kind }
+        };
+        let mut story = Story::default();
+        story.extend((0..count as u64).map(event).collect(), count, false);
+        assert_eq!((story.all().len(), story.all()[0].at), (KEPT + 1, Time::from_ms(5)));
+        assert!(story.has_forgotten(Time::from_ms(1)) && !story.has_forgotten(Time::from_ms(count as u64)));
+    }
+}

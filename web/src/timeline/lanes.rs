@@ -97,12 +97,12 @@ pub fn Marks(props: &MarksProps) -> Html {
                         if i > 0 { <path class="thin" d={format!("M16 {}H{}", y - 12.5, props.width - 16.0)} /> }
                     </>
                 }) }
-                { you(&events[events.partition_point(|event| event.at < props.acts_from)..], scale, &props.clients) }
+                { you(scale.within(&events[events.partition_point(|event| event.at < props.acts_from)..]), scale, &props.clients) }
                 { spans(leading, scale, rows.leader) }
                 { spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr) }
                 if let Some(ghost) = &props.ghost { { behind(ghost, &props.partition, scale, rows) } }
                 if let Some((id, generation)) = &props.group { { group(events, scale, id, *generation, rows.group) } }
-                { clients(events, scale, rows.clients - 6.0) }
+                { clients(scale.within(events), scale, rows.clients - 6.0) }
                 <path class="thin2" d={format!("M{LEFT} 79.5H{}", scale.right())} />
                 { for ticks }
             </>

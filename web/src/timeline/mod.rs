@@ -37,9 +37,8 @@ pub fn Timeline(props: &TimelineProps) -> Html {
     let width = use_window_width();
     let scale = {
         let lab = lab.clone();
-        // The axis grows in steps of half a second, so that it does not crawl at every frame.
         let head = snapshot.branches.iter().map(|branch| branch.head).max().unwrap_or(snapshot.head).max(snapshot.head);
-        let end = Time((head.0 / 500_000 + 1) * 500_000);
+        let end = Scale::end(snapshot.now, head);
         use_memo((snapshot.story, end, width as i64, snapshot.from), move |(_, end, width, from)| {
             lab.story(|story| Scale::new(story.all(), *from, *end, LEFT, *width as f64 - RIGHT))
         })

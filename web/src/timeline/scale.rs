@@ -11,7 +11,7 @@ const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
 const MOST_NOTABLE: f64 = 14.0;
-/// A real cluster's past is shown this far back.
+/// So much time is on the axis at once.
 const LONGEST_US: u64 = 180_000_000;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -38,9 +38,24 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
+    /// Where the axis ends. It grows in steps of half a second, so that it does not crawl at every frame; whoever goes back further
+    /// than it reaches gets the stretch in which the playhead is.
+    pub fn end(now: Time, head: Time) -> Time {
+        let end = (head.max(now).0 / 500_000 + 1) * 500_000;
+        if end - now.0 <= LONGEST_US {
+            return Time(end);
+        }
+        Time(now.0.max(1).next_multiple_of(LONGEST_US))
+    }
+
+    /// Those of the events that lie on the axis.
+    pub fn within<'a>(&self, events: &'a [Event]) -> &'a [Event] {
+        between(events, self.start, self.start + (self.edges.len() as u64 - 1) * self.slice)
+    }
+
     pub fn new(events: &[Event], from: Time, end: Time, left: f64, right: f64) -> Self {
         let start = from.0.max(end.0.saturating_sub(LONGEST_US)).min(end.0);
-        let events = &events[events.partition_point(|event| event.at.0 < start)..];
+        let events = between(events, start, end.0);
         let slice = SLICE_US.max((end.0 - start) / 4000);
         let slices = ((end.0 - start).div_ceil(slice) as usize).max(1);
         let index = |at: u64| ((at.saturating_sub(start) / slice) as usize).min(slices - 1);
@@ -126,6 +141,11 @@ impl Scale {
     }
 }
 
+fn between(events: &[Event], from_us: u64, to_us: u64) -> &[Event] {
+    let events = &events[events.partition_point(|event| event.at.0 < from_us)..];
+    &events[..events.partition_point(|event| event.at.0 <= to_us)]
+}
+
 /// What repeats for seconds is not worth room each time.
 pub fn is_repeated(event: &Event) -> bool {
     matches!(event.kind, lab_core::trace::EventKind::BatchRetried { .. })
@@ -158,6 +178,17 @@ mod tests {
         for ms in [0, 6000, 9_999, 15_100] {
             let back = scale.time(scale.x(Time::from_ms(ms)));
             assert!(back.0.abs_diff(ms * 1000) < 1000, "{ms} {back:?}");
+        }
+    }
+
+    #[test]
+    fn the_playhead_is_on_the_axis_however_long_the_run() {
+        let (events, head) = ([event(1_500_000, EventKind::Killed)], Time::from_ms(1_531_000));
+        for (now, marks) in [(19_500, 0), (700_000, 0), (1_400_000, 1), (1_531_000, 1)] {
+            let now = Time::from_ms(now);
+            let scale = Scale::new(&events, Time::from_ms(14_000), Scale::end(now, head), 100.0, 1100.0);
+            assert!(scale.time(scale.x(now)).0.abs_diff(now.0) < 1000, "{now:?}");
+            assert_eq!(scale.within(&events).len(), marks, "{now:?}");
         }
     }
 }
