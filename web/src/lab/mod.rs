@@ -148,7 +148,7 @@ impl State {
         let is_free = self.course.is_none() && self.interview.is_none() && self.mystery.is_none();
         let Some(session) = self.backend.session().filter(|_| is_free) else { return };
         if *kept != session {
-            run::keep(address, &session);
+            run::keep(address, &session, self.backend.head());
             *kept = session;
         }
     }

@@ -25,7 +25,15 @@ impl Lab {
             return Self::live_lesson(name);
         }
         let is_free = fragment.is_empty() || fragment.starts_with("s=") || fragment.starts_with("scenario=");
-        if let Some(sim) = run::kept(fragment).filter(|_| is_free).and_then(|session| Sim::from_link(&session).ok()) {
+        if let Some((session, head)) = run::kept(fragment).filter(|_| is_free)
+            && let Ok(mut sim) = Sim::from_link(&session)
+        {
+            // Who had gone back still has what came later.
+            let now = sim.now();
+            if head > now {
+                sim.seek(head);
+                sim.seek(now);
+            }
             return (Self::kept(Backend::Sim(Box::new(sim)), fragment), None);
         }
         let (backend, trouble) = match fragment.split_once('=') {
