@@ -73,7 +73,8 @@ pub fn Pane(props: &PaneProps) -> Html {
                     <section class="passed">
                         <h2 role="status"><Icon name="check" />{ rich(lesson.words.heading("done"), variables) }</h2>
                         { for told(lesson.words.paragraphs("done"), variables).map(|p| html! { <p class="text">{ p }</p> }) }
-                        if let Some((did, enough)) = course.acts { <p class={(!course.boss).then_some("small dim")}>{ if course.boss { credit(did, lesson) } else { par(did, enough) } }</p> }
+                        // A lesson's steps may order more than its goals need: nobody is told off for following them.
+                        if let Some((did, enough)) = course.acts.filter(|(did, enough)| course.boss || did <= enough) { <p class={(!course.boss).then_some("small dim")}>{ if course.boss { credit(did, lesson) } else { par(did, enough) } }</p> }
                         if lesson.turn.is_some() && !course.showing && !lab.is_live() { { turn(&lab, lesson, variables) } }
                         <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />
                     </section>
