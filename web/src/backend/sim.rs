@@ -25,6 +25,8 @@ const LOOK_AHEAD_MS: u64 = 30_000;
 const STEPS: usize = 20_000;
 /// What was sent before so many events has arrived, or is held back for long.
 const LOOKED_BACK: usize = 600;
+/// So many letters of an act stand in the name of its branch.
+const LONGEST_ACT: usize = 60;
 
 pub struct Sim {
     timeline: Timeline,
@@ -207,7 +209,10 @@ impl Sim {
             Some((_, at)) => {
                 // Actions of the parent lie before the fork; the first one from there on is what made it another story.
                 let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| said(action));
-                let own: String = own.unwrap_or_else(|| "nothing done yet".into()).chars().take(28).collect();
+                let mut own = own.unwrap_or_else(|| "nothing done yet".into());
+                if let Some((end, _)) = own.char_indices().nth(LONGEST_ACT) {
+                    own.replace_range(end.., "…");
+                }
                 format!("fork {i}, {}.{:03} s: {own}", at.as_ms() / 1000, at.as_ms() % 1000)
             }
         };
