@@ -119,6 +119,10 @@ fn Stacked(props: &StackedProps) -> Html {
     let height = top + ROW * strips.len() as f64 + 4.0;
     let leader =
         if p.leader < 0 { "no leader".into() } else { format!("leader {}, epoch {}", p.leader, p.leader_epoch) };
+    let axis_words = match strips.iter().any(|(_, strip)| Size::KEYS.apart(strip)) {
+        true => "a replica that is far behind is not on the offset axis",
+        false => "all replicas share one offset axis; each keeps its own HW",
+    };
     let row_of = |id: NodeId| strips.iter().position(|(_, s)| s.broker == id);
     html! {
         <section class="card">
@@ -127,7 +131,7 @@ fn Stacked(props: &StackedProps) -> Html {
                 <h2>{ name.to_string() }</h2>
                 <span class={classes!("badge", if p.leader < 0 { "fault" } else { "lead" })}>{ leader }</span>
                 <span class={classes!("badge", ((p.isr.len() as i32) < p.min_insync_replicas).then_some("fault"))}>{ model::isr_words(p) }</span>
-                <span class="end micro" style="padding-right:6px">{ "all replicas share one offset axis; each keeps its own HW" }</span>
+                <span class="end micro" style="padding-right:6px">{ axis_words }</span>
             </header>
             <div style={format!("position:relative;height:{height}px")}>
                 <svg width="738" height={height.to_string()} style="position:absolute;left:0;top:0" aria-hidden="true">
@@ -209,9 +213,9 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
         <>
             <path class={class.clone()} d={format!("M{} {top}H{}V{bottom}H{}", LEFT - 12.0, LEFT - 17.0, LEFT - 12.0)} />
             <path {class} d={ticks} />
+            // Between two rows: in the middle of the bracket there may be the words of one.
             if rows.len() > 1 {
-                <rect x={(LEFT - 50.0).to_string()} y={((top + bottom) / 2.0 + 2.0).to_string()} width="42" height="18" fill="var(--panel)" />
-                <text class="t b to-mid" x={(LEFT - 29.0).to_string()} y={((top + bottom) / 2.0 + 15.0).to_string()}>{ format!("ISR {}/{}", rows.len(), strips.len()) }</text>
+                <text class="t b to-end" x={(LEFT - 22.0).to_string()} y={(y(*first) + 61.0).to_string()}>{ format!("ISR {}/{}", rows.len(), strips.len()) }</text>
             }
         </>
     }
@@ -252,7 +256,7 @@ fn replica(view: &ClusterView, strip: &Strip, order: usize, top: f64) -> Html {
         }
         Role::InSync if behind > 0 => format!("in sync, {behind} behind"),
         Role::InSync => "in sync".into(),
-        Role::Out => format!("out of ISR, behind {behind}"),
+        Role::Out => "out of ISR".into(),
     };
     let fault = process == ProcessState::Down || strip.role == Role::Out;
     let description = node.map(|node| model::broker_words(view, node, &model::headlines(view))).unwrap_or_default();

@@ -27,9 +27,9 @@ pub struct Size {
 impl Size {
     pub const BIG: Self = Self {
         wide: 6,
-        wide_pitch: 20.0,
-        narrow: 5,
-        pitch: 8.0,
+        wide_pitch: 22.0,
+        narrow: 4,
+        pitch: 7.0,
         tail: 4,
         top: 15.0,
         height: 20.0,

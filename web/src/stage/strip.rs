@@ -178,9 +178,12 @@ fn words(strip: &Strip, size: Size, from: i64, solid_end: i64) -> Html {
     };
     let word = |record: &Record| {
         let counts = matches!(record.transaction, InTransaction::None | InTransaction::Committed);
-        let class = classes!("key", (record.offset < solid_end && counts).then_some("on"));
+        // The axis above a replica that is far behind is not its own.
+        let name = name(record, size.keys && !size.apart(strip));
+        let is_long = name.chars().count() > 2;
+        let class = classes!("key", (record.offset < solid_end && counts).then_some("on"), is_long.then_some("long"));
         let middle = size.x(strip, record.offset) + (size.wide_pitch - 1.0) / 2.0;
-        html! { <text key={record.offset} {class} x={px(middle)} y={px(y)}>{ name(record, size.keys) }</text> }
+        html! { <text key={record.offset} {class} x={px(middle)} y={px(y)}>{ name }</text> }
     };
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
