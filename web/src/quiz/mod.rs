@@ -10,7 +10,6 @@ mod order;
 mod stage;
 mod words;
 
-use gloo::timers::callback::Timeout;
 use lab_lessons::{Kind, quiz::Question};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
@@ -47,9 +46,10 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let next = use_node_ref();
     use_focus_after(asked.locked, &next);
     use_subject(asked);
+    let focus = use_focus_soon();
     let question = match &asked.question {
         Ok(question) => question.clone(),
-        Err(waits) => return html! { <offered::Waiting name={asked.name.clone()} waits={waits.clone()} /> },
+        Err(waits) => return html! { <offered::Waiting name={asked.name.clone()} waits={waits.clone()} {focus} /> },
     };
     let onsubmit = Callback::from(move |event: SubmitEvent| {
         event.prevent_default();
@@ -66,7 +66,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
                 <legend>{ stem }</legend>
                 if let Some(instead) = &asked.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
                 if let Some((command, printed)) = output {
-                    <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(|line| html! { <span>{ format!("{line}\n") }</span> }) }</pre></figure>
+                    <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
                 }
                 if let Some(code) = code {
                     <figure class="printed" tabindex="0" role="group" aria-label="Program"><pre class="code">{ code }</pre></figure>
@@ -86,6 +86,14 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
             }
         </form>
     }
+}
+
+/// It is broken between its fields, not between a name and its value.
+fn printed_line(line: &str) -> Html {
+    if !line.contains('\t') {
+        return html! { <span>{ format!("{line}\n") }</span> };
+    }
+    html! { <span>{ for line.split_inclusive('\t').map(|field| html! { <span>{ field }</span> }) }</span> }
 }
 
 /// Lock in is gone: the focus goes on to what follows, and with it the view.
@@ -141,16 +149,22 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     }
 }
 
-/// Gives the focus to what will be there once the page is drawn anew.
-fn focus_soon(selector: String) {
-    Timeout::new(0, move || {
-        let document = web_sys::window().and_then(|window| window.document());
-        let found = document.and_then(|document| document.query_selector(&selector).ok().flatten());
+/// Gives the focus to what a selector will find once the page is drawn anew. A timer would come too soon on a slow machine.
+#[hook]
+fn use_focus_soon() -> Callback<String> {
+    let (wanted, anew) = (use_mut_ref(|| None::<String>), use_force_update());
+    let selector = wanted.clone();
+    use_effect(move || {
+        let found =
+            selector.take().and_then(|selector| web_sys::window()?.document()?.query_selector(&selector).ok()?);
         if let Some(element) = found.and_then(|found| found.dyn_into::<HtmlElement>().ok()) {
             let _ = element.focus();
         }
+    });
+    Callback::from(move |selector| {
+        wanted.replace(Some(selector));
+        anew.force_update();
     })
-    .forget();
 }
 
 #[derive(Properties, PartialEq)]

@@ -2,22 +2,23 @@
 
 use yew::prelude::*;
 
-use super::focus_soon;
+use super::use_focus_soon;
 use crate::{
     context::use_lab,
     lab::{Lab, Offered, Waits},
 };
 
 /// Asks, and brings the question to who asked for it: it may stand out of sight.
-fn ask(lab: &Lab, name: &str) {
+fn ask(lab: &Lab, name: &str, focus: &Callback<String>) {
     lab.ask(name);
-    focus_soon("form.question :is(input, textarea, .move)".into());
+    focus.emit("form.question :is(input, textarea, .move)".into());
 }
 
 #[derive(Properties, PartialEq)]
 pub(super) struct WaitingProps {
     pub name: String,
     pub waits: Waits,
+    pub focus: Callback<String>,
 }
 
 /// In the place of a question that is not asked: why, and as soon as it can be asked a button for it.
@@ -25,8 +26,8 @@ pub(super) struct WaitingProps {
 pub(super) fn Waiting(props: &WaitingProps) -> Html {
     let lab = use_lab();
     let onclick = {
-        let name = props.name.clone();
-        Callback::from(move |_: MouseEvent| ask(&lab, &name))
+        let (name, focus) = (props.name.clone(), props.focus.clone());
+        Callback::from(move |_: MouseEvent| ask(&lab, &name, &focus))
     };
     html! {
         <div class="question">
@@ -48,6 +49,7 @@ pub struct QuestionsProps {
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();
+    let focus = use_focus_soon();
     let (now, later): (Vec<&Offered>, Vec<&Offered>) = props.questions.iter().partition(|q| q.not_now.is_none());
     let now = grouped(&now, |question| &question.concept);
     let later = grouped(&later, |question| question.not_now.as_deref().unwrap_or_default());
@@ -58,8 +60,8 @@ pub fn Questions(props: &QuestionsProps) -> Html {
                     { for now.iter().map(|(concept, questions)| {
                         // The one after that on screen: each press asks another.
                         let at = questions.iter().position(|q| Some(&q.name) == props.asked.as_ref()).map_or(0, |at| at + 1);
-                        let (lab, name) = (lab.clone(), questions[at % questions.len()].name.clone());
-                        let onclick = Callback::from(move |_: MouseEvent| ask(&lab, &name));
+                        let (lab, focus, name) = (lab.clone(), focus.clone(), questions[at % questions.len()].name.clone());
+                        let onclick = Callback::from(move |_: MouseEvent| ask(&lab, &name, &focus));
                         html! { <button key={concept.to_string()} class="btn low" {onclick}>{ *concept }</button> }
                     }) }
                 </div>

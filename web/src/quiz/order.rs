@@ -3,7 +3,7 @@
 use lab_lessons::quiz::Offer;
 use yew::prelude::*;
 
-use super::{AnswerProps, choices::reason, focus_soon};
+use super::{AnswerProps, choices::reason, use_focus_soon};
 use crate::{context::use_lab, icon::Icon, lesson::filled};
 
 #[component]
@@ -11,6 +11,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     let lab = use_lab();
     let AnswerProps { asked, question } = props;
     let moved = use_state(String::new);
+    let focus = use_focus_soon();
     let put = &asked.draft.chosen;
     if asked.locked {
         let rows = question.in_order().into_iter().enumerate().map(|(place, i)| {
@@ -28,13 +29,14 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
         let option = &question.options[*i];
         let button = |later: bool| {
             let (lab, moved, name, text) = (lab.clone(), moved.clone(), option.name.clone(), option.text.clone());
+            let focus = focus.clone();
             let to = if later { place + 1 } else { place.wrapping_sub(1) };
             let onclick = Callback::from(move |_: MouseEvent| {
                 if to < count {
                     lab.draft(|draft| draft.shift(place, later));
                     moved.set(format!("{text}: now {} of {count}", to + 1));
                     // What moves in the list loses the focus, and gets it back.
-                    focus_soon(format!("[data-move=\"{name}-{}\"]", way(later)));
+                    focus.emit(format!("[data-move=\"{name}-{}\"]", way(later)));
                 }
             });
             arrow(option, later, to < count, onclick)
