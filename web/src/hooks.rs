@@ -1,5 +1,5 @@
 //! Hooks that hold a browser resource and give it back: frames, media queries, the window's width,
-//! an element's height, keys.
+//! an element's size, keys.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -73,20 +73,20 @@ fn window_width() -> f64 {
     width.and_then(|width| width.as_f64()).unwrap_or(1440.0)
 }
 
-/// Height of an element in CSS pixels, as it changes.
+/// Width and height of an element in CSS pixels, as it changes.
 #[hook]
-pub fn use_height(node: &NodeRef) -> f64 {
+pub fn use_size(node: &NodeRef) -> (f64, f64) {
     // Until it is there: what a large window leaves.
-    let height = use_state(|| 600.0);
+    let size = use_state(|| (window_width(), 600.0));
     {
-        let (height, node) = (height.setter(), node.clone());
+        let (size, node) = (size.setter(), node.clone());
         use_effect_with((), move |()| {
             let element = node.cast::<Element>();
             let read = {
                 let element = element.clone();
                 Closure::<dyn Fn()>::new(move || {
                     if let Some(element) = &element {
-                        height.set(f64::from(element.client_height()));
+                        size.set((f64::from(element.client_width()), f64::from(element.client_height())));
                     }
                 })
             };
@@ -102,7 +102,7 @@ pub fn use_height(node: &NodeRef) -> f64 {
             }
         });
     }
-    *height
+    *size
 }
 
 /// Calls `on_key` for every key pressed anywhere in the page.

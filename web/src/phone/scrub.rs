@@ -7,7 +7,7 @@ use yew::prelude::*;
 
 use crate::{
     context::use_lab,
-    hooks::use_window_width,
+    hooks::use_size,
     lab::Snapshot,
     timeline::{Scale, slider_text},
 };
@@ -21,7 +21,8 @@ pub struct ScrubStripProps {
 pub fn ScrubStrip(props: &ScrubStripProps) -> Html {
     let lab = use_lab();
     let s = &props.snapshot;
-    let width = use_window_width();
+    let strip = use_node_ref();
+    let (width, _) = use_size(&strip);
     if let Some(why) = &s.no_rewind {
         return html! { <p class="small dim" style="padding:6px 14px">{ why }</p> };
     }
@@ -55,7 +56,7 @@ pub fn ScrubStrip(props: &ScrubStripProps) -> Html {
     let max = 1000;
     let shown = ((x - 14.0) / (scale.right() - 14.0) * max as f64) as u64;
     html! {
-        <>
+        <div ref={strip}>
             <svg width={width.to_string()} height="48" aria-hidden="true">
                 <path d={ticks.0} stroke="var(--ink-3)" fill="none" stroke-width="1.5" />
                 <path d={ticks.1} stroke="var(--warn)" fill="none" stroke-width="2" />
@@ -65,6 +66,6 @@ pub fn ScrubStrip(props: &ScrubStripProps) -> Html {
                 <text class="t d to-end" x={(width - 14.0).to_string()} y="44">{ format!("event {} of {}", s.position.0, s.position.1) }</text>
             </svg>
             <input type="range" aria-label="Time" min="0" max={max.to_string()} value={shown.to_string()} {oninput} aria-valuetext={slider_text(s)} />
-        </>
+        </div>
     }
 }

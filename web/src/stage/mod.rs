@@ -37,7 +37,7 @@ pub use producers::ProduceForm;
 
 use crate::{
     context::{use_choose, use_lab},
-    hooks::use_height,
+    hooks::use_size,
     icon::Hotkey,
     lab::Snapshot,
     model,
@@ -66,7 +66,7 @@ pub struct StageProps {
 pub fn Stage(props: &StageProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let scroll = use_node_ref();
-    let room = use_height(&scroll);
+    let (_, room) = use_size(&scroll);
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let layout = |layout: Layout| {
         let choose = choose.clone();
