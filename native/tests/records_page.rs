@@ -52,7 +52,13 @@ async fn browser_nothing_that_is_looked_for_stays_folded() {
     // A lesson speaks of its whole topic, however low the window.
     let page = Page::open(&server.url("/#lesson=keys"), 1024, 640).await;
     page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
+    // With room, records tell key and offset in whichever partition they land.
+    page.look(1440, 900, &[]).await;
+    page.act("produce orders bob 1; produce orders ana 2; produce orders eve 3; wait 1s").await;
+    page.rest().await;
+    assert_eq!(page.text(".replica .key").await, "b0\na0\ne0");
 
+    page.look(1024, 640, &[]).await;
     page.goto(&server.url("/#")).await;
     page.until("what there is room for", DRAWN, |drawn| drawn == "orders-1").await;
     page.press_button("Show 2 more partitions of broker 1").await;

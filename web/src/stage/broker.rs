@@ -51,7 +51,8 @@ pub struct Card {
 /// Draws the partitions of `shown`.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
-    let records = |h: &Headline| if h.partition.name == shown.picked { Size::BIG.cells() as usize } else { 0 };
+    let records =
+        |h: &Headline| if h.partition.name == shown.picked || !shown.flat { Size::BIG.cells() as usize } else { 0 };
     let drawn = shown.partitions.iter().filter_map(|at| headlines.get(*at));
     let strips: Vec<Strip> = drawn.filter_map(|h| model::strip(view, h, node.id, records(h))).collect();
     let condition = model::condition(view, node);
@@ -281,7 +282,7 @@ fn Replica(props: &ReplicaProps) -> Html {
         props.big.then_some("sel"),
         (props.flat && !props.big).then_some("flat")
     );
-    let little = if props.flat { Size::FLAT } else { Size::LITTLE };
+    let little = if props.flat { Size::FLAT } else { Size::LOW };
     let offsets = strip.offsets();
     html! {
         <div {class} data-partition={name.to_string()}>
@@ -292,7 +293,7 @@ fn Replica(props: &ReplicaProps) -> Html {
                 <span class="end">
                     if props.big {
                         if strip.role != Role::Out && !strip.under_min { <svg width="11" height="11" viewBox="0 0 11 11" aria-hidden="true"><path class="tick" d="M2 5.8 4.5 8.3 9 3" /></svg> }
-                        <span data-word="in-sync replicas">{ &strip.isr }</span>
+                        <span data-word="in-sync replicas" class={strip.under_min.then_some("warn")}>{ &strip.isr }</span>
                     } else if !props.flat {
                         <span class="dim">{ format!("HW {}\u{2002}LEO {}", strip.high_watermark, strip.log_end) }</span>
                     }

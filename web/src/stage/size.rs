@@ -49,6 +49,8 @@ impl Size {
         word_below: 0,
         ..Self::BIG
     };
+    /// Under the name of its partition on a card: low, but its records say what they are.
+    pub const LOW: Self = Self { top: 1.0, height: 14.0, inset: 1.0, labels: false, ..Self::BIG };
     /// Beside the name of its partition.
     pub const FLAT: Self = Self { narrow: 16, pitch: 6.0, ..Self::LITTLE };
     pub const KEYS: Self = Self {
