@@ -229,5 +229,26 @@ pub fn up_words(view: &ClusterView) -> String {
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
     let (brokers, controllers) =
         (brokers(view).map(|(n, _)| n).filter(up).count(), controllers(view).filter(up).count());
-    format!("{brokers} of {all_brokers} brokers up, {controllers} of {all_controllers} controllers")
+    let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
+    format!("{brokers} {} up, {controllers} {}", of(all_brokers, "broker"), of(all_controllers, "controller"))
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    #[test]
+    fn one_thing_is_not_many_and_clients_have_names() {
+        let sim = Sim::after("fan-out", &["topics create shop 2 3", "add-consumer", "kill A", "stop 1"]);
+        let view = sim.view();
+        for text in sim.events_since(0).iter().map(|event| event.text(&view)) {
+            for wrong in [" 1 partitions", " 1 bytes", " 1 records", " 1 members", "Broker 1000", "its disk stays"] {
+                assert!(!text.contains(wrong), "{text}");
+            }
+        }
+        assert_eq!(with_names(&view, "fork 1: kill 1104"), "fork 1: kill D");
+    }
 }

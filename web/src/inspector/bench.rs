@@ -73,7 +73,7 @@ fn Topic(props: &TopicProps) -> Html {
                 <select class="field" ref={key} {onchange} aria-label={format!("Setting of {}", props.topic)}>
                     { for TOPIC_ACTED_ON.iter().map(|name| html! { <option key={*name} value={*name} selected={*chosen == *name}>{ *name }</option> }) }
                 </select>
-                <input class="field" ref={value} aria-label={format!("Value of {}", *chosen)} placeholder={known.and_then(|key| key.default)} />
+                <input class="field" ref={value} aria-label={format!("Value of {}", *chosen)} placeholder="value" title={known.and_then(|key| key.default).map(|default| format!("Kafka's default: {default}"))} />
                 <button class="btn">{ "Set" }</button>
             </form>
             <p class="small dim">{ known.map(|key| key.documentation) }</p>
