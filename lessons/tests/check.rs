@@ -197,6 +197,15 @@ fn a_question_that_is_false_at_some_moment_is_found() {
     assert!(later.contains("it does not have one right option") && later.contains("seed 1, script"), "{later}");
 }
 
+/// Here it is the right one, which is missed.
+#[test]
+fn an_option_whose_claim_is_false_is_not_offered() {
+    let option = "name = \"together\"\n";
+    let lesson = broken_in(folder("keys"), "quiz.toml", option, &format!("{option}claims = 'count == 4'\n"));
+    let all = check::check(&lesson, once(1)).troubles.join("\n");
+    assert!(all.contains("it does not have one right option"), "{all}");
+}
+
 #[test]
 fn a_sentence_that_nobody_ever_reads_is_found() {
     let lesson = broken_in(folder("first-record"), "lesson.toml", "read > 0", "read > 100");

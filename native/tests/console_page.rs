@@ -105,6 +105,9 @@ async fn browser_time_runs_until_something_is_the_case() {
     page.press("/").await;
     page.find("log", "Output").await;
     type_line(&page, "until len(t(\"orders\").p(0).isr", "the expression").await;
+    // What the cluster may still refuse is not called done.
+    type_line(&page, "topics create orders", "already exists").await;
+    type_line(&page, "produce nosuch a b", "asked for").await;
     type_line(&page, "kill 2", "done").await;
     type_line(&page, "until len(t(\"orders\").p(0).isr) == 2", "time runs until then").await;
     page.find("button", "Play").await;

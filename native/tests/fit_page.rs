@@ -62,6 +62,63 @@ async fn open(page: &Page, server: &Server, address: &str) {
 async fn check(page: &Page, place: &str) {
     page.rest().await;
     page.screenshot(&format!("fit-{place}")).await;
+    assert!(page.sees("#cluster .log").await, "{place}: the log that it is about is out of sight");
+    assert!(page.sees(".now-label, .scrub circle").await, "{place}: the playhead is out of sight");
     assert_eq!(page.misfits().await, Vec::<String>::new(), "{place}");
     assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");
+}
+
+/// Words for acts on the time line that leave the page, touch the next one or are crossed by the playhead.
+const ACTS_IN_THE_WAY: &str = "[...document.querySelectorAll('.timeline text.b[y=\"12\"]')].filter((word, i, all) => { \
+    const [box, next, now] = [word, all[i + 1], document.querySelector('.now-line')].map(e => e?.getBoundingClientRect()); \
+    return box.right > (next?.left ?? innerWidth) || box.bottom > now.top; }).map(word => word.textContent)";
+
+#[tokio::test]
+async fn browser_what_is_crowded_fits() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let fits = async |place: &str| {
+        let misfits = page.misfits().await;
+        page.screenshot(&format!("crowded-{place}")).await;
+        assert_eq!(misfits, Vec::<String>::new(), "{place}");
+        assert_eq!(page.eval(ACTS_IN_THE_WAY).await, serde_json::json!([]), "{place}");
+    };
+    // Messages between controllers travel along the upper edge.
+    page.press("b").await;
+    page.act("kill 2; until ever(Fenced{})").await;
+    let mut highest = f64::MAX;
+    for _ in 0..6 {
+        page.act("wait 2ms").await;
+        fits("controllers").await;
+        let top = "Math.min(999, ...[...document.querySelectorAll('.world .chip .box')].map(e => e.getBoundingClientRect().top)) \
+            - document.querySelector('.world').getBoundingClientRect().top";
+        highest = highest.min(page.eval(top).await.as_f64().expect("pixels"));
+    }
+    assert!(highest < 1.0, "no message was up there: {highest}");
+    page.press("b").await;
+    page.act("wait 20s; slow 1 3 5; wait 100ms; heal; wait 1s; pause 103").await;
+    page.press_button("Partitions").await;
+    fits("far-behind").await;
+    assert!(page.text(".plist header").await.contains("far behind is not on the offset axis"));
+    assert_eq!(page.text("[data-node='2'] .key").await, "a0\na1\na2\na3\na4", "it tells its own offsets");
+    assert!(page.text("[data-node='1'] .key").await.starts_with("ana\n"));
+    page.press("-").await;
+    for (act, place) in [("start 2", "fenced"), ("wait 5s; stop 2; wait 1ms", "stopping")] {
+        page.act(act).await;
+        fits(place).await;
+        assert_eq!(page.text(".broker[data-node='2'] header .badge").await, place.to_uppercase());
+    }
+
+    page.act("topics create shop 60 1; wait 1s").await;
+    page.press_button("Fleet").await;
+    fits("fleet").await;
+    let scrolled = "(m => (m.scrollLeft = 9999, m.scrollLeft > 0))(document.querySelector('.matrix'))";
+    assert_eq!(page.eval(scrolled).await, true);
+    assert!(page.sees(".matrix [data-node] .who").await, "the names of brokers stay");
+
+    page.goto(&server.url("/#scenario=fan-out")).await;
+    page.act("add-consumer B; add-consumer F; wait 8s").await;
+    fits("two-groups").await;
+    assert!(page.sees("[aria-label='Group audit']").await);
+    page.close().await;
 }

@@ -154,3 +154,19 @@ fn take(view: &mut ReplicaView, data: &PartitionData) {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_oldest_record_that_is_seen_is_not_called_the_start_of_its_epoch() {
+        let record = |(offset, epoch)| RecordView { offset, epoch, ..RecordView::default() };
+        for (log_start_offset, start) in [(0, -1), (40, 40)] {
+            let tail = [(40, 2), (41, 3)].map(record).into();
+            let mut view = ReplicaView { log_start_offset, tail, ..ReplicaView::default() };
+            take(&mut view, &PartitionData::default());
+            assert_eq!(view.epochs, [(2, start), (3, 41)]);
+        }
+    }
+}

@@ -59,6 +59,12 @@
     if (isShown(e) && e.scrollWidth > e.clientWidth + 1) found.push(`the fact "${nameOf(e)}" is cut off`);
   }
 
+  // Nobody can scroll to what stands above the stage.
+  for (const chip of document.querySelectorAll("#cluster .scroll .chip .box")) {
+    const stage = chip.closest(".scroll");
+    if (chip.getBoundingClientRect().top + stage.scrollTop < stage.getBoundingClientRect().top - 1) found.push("a message is cut by the top of the stage");
+  }
+
   const { scrollWidth, scrollHeight } = document.documentElement;
   if (scrollWidth > innerWidth + 1 || scrollHeight > innerHeight + 1) found.push(`the page is ${scrollWidth} x ${scrollHeight} pixels large`);
   const stage = document.querySelector("#cluster .scroll");

@@ -136,6 +136,16 @@ impl Page {
         panic!("time ran in vain for {what}; last: {}", self.eval(expression).await);
     }
 
+    /// Whether the first element of a selector is seen whole, without scrolling.
+    pub async fn sees(&self, selector: &str) -> bool {
+        self.rest().await;
+        let observer =
+            "new IntersectionObserver(([seen], it) => (it.disconnect(), tell(seen.intersectionRatio > 0.99)))";
+        self.eval(&format!("new Promise(tell => {observer}.observe(document.querySelector({})))", json!(selector)))
+            .await
+            == true
+    }
+
     /// What the elements of a selector say, a line each.
     pub async fn text(&self, selector: &str) -> String {
         let all = format!("[...document.querySelectorAll({})]", json!(selector));

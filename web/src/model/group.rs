@@ -325,7 +325,8 @@ mod tests {
 
     #[test]
     fn at_no_instant_of_a_rebalance_is_a_member_called_idle_that_has_a_share() {
-        let mut sim = Sim::after("fan-out", &[]);
+        // A hears of its share later than the others.
+        let mut sim = Sim::after("fan-out", &["slow A 1 20", "slow A 2 20", "slow A 3 20"]);
         for _ in 0..4 {
             sim.act(&lab_core::view::Action::AddConsumer { consumer: None }).expect("one more");
         }

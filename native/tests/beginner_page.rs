@@ -1,0 +1,165 @@
+//! Where a beginner stumbled, in the tour, the first lesson and the sandbox. The numbers are those of `docs/page.md`.
+
+#[path = "browser/page.rs"]
+#[allow(dead_code, reason = "other tests of the page use the rest")]
+mod page;
+#[path = "browser/server.rs"]
+#[allow(dead_code, reason = "other tests of the page use the rest")]
+mod server;
+
+use page::Page;
+use server::Server;
+
+const DONE: &str = ".lesson .foot [role=status]";
+const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
+/// How many buttons have the colour of the lesson's main one.
+const PRIMARY: &str = "(all => all.filter(colour => colour === all[0]).length)\
+    ([...document.querySelectorAll('.btn.main')].map(e => getComputedStyle(e).backgroundColor))";
+
+async fn plays(page: &Page) -> bool {
+    page.try_find("button", "Pause").await.is_some()
+}
+
+/// A step of the tour fits (D2), has one button that stands out, and is done by this and not before.
+async fn step(page: &Page, work: impl Future<Output = ()>) {
+    let title = page.text(".lesson h1").await;
+    assert_eq!(page.misfits().await, Vec::<String>::new(), "{title}");
+    assert_eq!(page.eval(PRIMARY).await, 1, "{title}");
+    assert_eq!(page.text(DONE).await, "", "{title}");
+    work.await;
+    assert_eq!(page.text(DONE).await, "done", "{title}");
+    if page.try_find("button", "Next step").await.is_some() {
+        page.press_button("Next step").await;
+    }
+}
+
+#[tokio::test]
+async fn browser_the_tour_ticks_what_was_done() {
+    let Some(server) = Server::serve() else { return };
+    // B16: neither a cluster that is not there nor just any event has started one.
+    let page = Page::open(&server.url("/#live"), 1440, 900).await;
+    assert_eq!(page.text(DONE).await, "");
+    page.goto(&server.url("/#")).await;
+    page.act("slow 1 2 1; heal").await;
+    step(&page, page.act("wait 1s")).await;
+    step(&page, page.act("kill 1")).await;
+    step(&page, page.act("wait 12s")).await;
+    step(&page, page.press_button("Why does it lead?")).await;
+    step(&page, async {
+        page.press_button("Back to before the kill").await;
+        page.act("stop 1").await;
+    })
+    .await;
+    // B8: any key is one's own.
+    step(&page, page.act("produce orders me hello")).await;
+    page.try_find_begins("link", "Next: 1 ").await.expect("after the tour comes the first lesson");
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_the_first_lesson_waits_for_its_reader() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=first-record"), 1440, 900).await;
+    page.act("produce orders coffee").await;
+    assert!(page.text(".caption").await.starts_with("Asked for: "), "an act answers while time stands");
+    // B10: Space plays, and does not press the button that has the focus. Time stops when the step is done.
+    page.find("button", "Produce").await.focus().await;
+    page.press(" ").await;
+    page.find("button", "Next step").await;
+    page.rest().await;
+    assert!(!page.text(".caption").await.contains("time stopped"), "it ran on until nothing happened");
+    assert_eq!(page.text(".replica.big [data-word='log end offset']").await, "LEO 1");
+    page.press(" ").await;
+    page.press_button("Next step").await;
+    assert!(!plays(&page).await, "a step is entered stopped");
+
+    // Anew: in which frame time stopped is the machine's matter.
+    page.eval("localStorage.clear()").await;
+    page.reload().await;
+    page.act("produce orders coffee; produce orders tea; produce orders milk; wait 6s").await;
+    // B9: no Why? without an inspector, and its key says so.
+    assert!(page.try_find("button", "Why?").await.is_none());
+    page.press("w").await;
+    assert!(page.text(".say").await.contains("later step"));
+    // B4: nobody has read as long as no reader is seen.
+    assert_eq!(page.eval(GOALS).await, "true,false,false");
+    page.press_button("Next step").await;
+    // D5: a reader at the first record stands where the epoch is written.
+    page.act("add-consumer A").await;
+    for _ in 0..100 {
+        if page.text(".pin-name").await.is_empty() {
+            page.act("wait 4ms").await;
+        }
+    }
+    assert_eq!(page.text(".pin-name, [aria-label=Consumers] td:nth-child(3)").await, "A\n0");
+    assert_eq!(page.misfits().await, Vec::<String>::new());
+    page.act("add-consumer B; wait 4s").await;
+    assert_eq!(page.eval(GOALS).await, "true,true,true");
+    assert!(page.sees("[aria-label=Consumers]").await);
+
+    // B12: a question comes to who asked for it.
+    for concept in ["offset", "reading"] {
+        page.press_button(concept).await;
+        assert!(page.sees("form.question legend").await && page.sees("form.question :focus").await, "{concept}");
+    }
+    // A word is explained under the pointer, by focus and by touch, and in the list of those on the stage.
+    for event in ["pointerover", "focusin", "click"] {
+        page.press("Escape").await;
+        assert_eq!(page.text("[role=tooltip]").await, "");
+        let word = "document.querySelector('#cluster [data-word=\"high watermark\"]')";
+        page.eval(&format!("{word}.dispatchEvent(new Event('{event}', {{ bubbles: true }})); steady.drawn()")).await;
+        assert!(page.text("[role=tooltip]").await.starts_with("high watermark"), "{event}");
+    }
+    page.press_button("Words").await;
+    let here = page.text(".dialog dl:first-of-type dt").await;
+    assert!(here.contains("high watermark") && !here.contains("generation"), "{here}");
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+/// What the page asks for or changes during thirty frames.
+const STIRS: &str = "(async () => { const stirs = [], frame = requestAnimationFrame; \
+    for (const name of ['requestAnimationFrame', 'setTimeout']) { \
+        const ask = window[name]; window[name] = (...args) => (stirs.push(name), ask(...args)); } \
+    new MutationObserver(() => stirs.push('drawn')) \
+        .observe(document, { subtree: true, childList: true, attributes: true, characterData: true }); \
+    for (let i = 0; i < 30; i++) await new Promise(next => frame(next)); \
+    return stirs.join(); })()";
+
+#[tokio::test]
+async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    // B13: a consumer that was killed is still there to be started.
+    page.act("kill A; wait 1s").await;
+    page.try_find_begins("button", "Start consumer").await.expect("its button").focus().await;
+    page.press("Enter").await;
+    assert!(page.try_find_begins("button", "Start consumer").await.is_none());
+    // B7: under the minimum there is no tick, and the lane is not green.
+    page.act("stop 1; wait 2s; stop 2; wait 5s").await;
+    assert!(page.text(".replica.big .head").await.contains("UNDER MIN"));
+    assert_eq!(page.text(".replica.big .head:has(.tick)").await, "");
+    assert_eq!(page.text(".tb.under + text").await, "3, under min 2");
+    page.rest().await;
+    assert_eq!(page.eval(STIRS).await, "", "while time stands");
+
+    // B19: going back stops time. A reload and the back button find the same instant, and what came after it.
+    page.press(" ").await;
+    assert!(plays(&page).await);
+    page.press("Home").await;
+    assert!(!plays(&page).await);
+    let place = "(slider => slider && [slider.value, slider.max])(document.querySelector('[aria-label=Time]'))";
+    let before = page.eval(place).await;
+    page.reload().await;
+    assert_eq!(page.eval(place).await, before);
+    page.goto(&server.url("/#interview")).await;
+    page.eval("history.back()").await;
+    page.until("the run that was left", place, |now| *now == before).await;
+
+    // D12: a link that was copied is no trouble.
+    page.press_button("Share").await;
+    let said = page.until("a message", "document.querySelector('.say')?.className", |class| class.is_string()).await;
+    assert_eq!(said, "say plain");
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
