@@ -298,6 +298,10 @@ impl<'a> Pupil<'a> {
             }
             Line::Mark(name) => self.progress.evidence.mark(&name),
             Line::Answer { quiz, .. } => {
+                // Its step began before the cluster was as the question needs it.
+                if self.page.try_find("button", "Ask me now").await.is_some() {
+                    self.press("Ask me now").await;
+                }
                 self.answer(false).await;
                 self.show_me().await;
                 // Asked anew by going on and coming back.
@@ -429,6 +433,11 @@ async fn browser_a_reload_goes_on_where_one_was() {
     let page = Page::open(&server.url("/#lesson=kill-the-leader"), 1440, 900).await;
     let press = async |name: &str| page.press_button(name).await;
     page.until("the lesson", PLACE, |place| is_step(place, 1)).await;
+    // Its question comes back by itself, however few frames time ran.
+    page.act("wait 1ms").await;
+    page.find("form", "Question").await;
+    page.eval("localStorage.clear()").await;
+    page.reload().await;
     press("Skip step").await;
     page.until("the second step", PLACE, |place| is_step(place, 2)).await;
     // Done at the lesson's first instant, and it counts all the same.

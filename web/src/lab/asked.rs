@@ -114,7 +114,8 @@ impl Course {
     pub(super) fn keep_true(&mut self, backend: &Backend, playing: bool) {
         let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
         match &mut asked.question {
-            Ok(question) if asked.of != Instant::of(backend) => {
+            // From the moment that time runs: a short wait may be over within one frame.
+            Ok(question) if playing || asked.of != Instant::of(backend) => {
                 let why = if playing {
                     "You are asked again when time stands."
                 } else {
