@@ -21,7 +21,7 @@ pub struct Chromium {
     driver: Child,
     address: String,
     session: String,
-    _profile: tempfile::TempDir,
+    profile: tempfile::TempDir,
 }
 
 impl Chromium {
@@ -35,7 +35,7 @@ impl Chromium {
             .spawn()
             .context("starting chromedriver")?;
         let profile = tempfile::tempdir()?;
-        let mut chromium = Self { driver, address, session: String::new(), _profile: profile };
+        let mut chromium = Self { driver, address, session: String::new(), profile };
         let arguments = json!([
             "--headless",
             "--no-sandbox",
@@ -43,7 +43,7 @@ impl Chromium {
             "--no-first-run",
             "--disable-background-networking",
             "--window-size=1440,900",
-            format!("--user-data-dir={}", chromium._profile.path().display()),
+            format!("--user-data-dir={}", chromium.profile.path().display()),
         ]);
         let wanted = json!({ "capabilities": { "alwaysMatch": {
             "goog:chromeOptions": { "args": arguments }, "timeouts": { "script": SCRIPT_MS },
@@ -64,6 +64,17 @@ impl Chromium {
         let value = self.post(&path, &json!({ "script": script, "args": [] }))?;
         ensure!(value["error"].is_null(), "in the page: {}", value["error"]);
         Ok(value)
+    }
+
+    /// The processes that hold its tabs.
+    pub fn tabs(&self) -> Vec<u32> {
+        let profile = self.profile.path().to_string_lossy();
+        let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+        let tabs = processes.filter(|process| {
+            let line = std::fs::read_to_string(process.path().join("cmdline")).unwrap_or_default();
+            line.contains("--type=renderer") && line.contains(&*profile)
+        });
+        tabs.filter_map(|process| process.file_name().to_str()?.parse().ok()).collect()
     }
 
     fn post(&self, path: &str, body: &Value) -> Result<Value> {

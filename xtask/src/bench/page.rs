@@ -1,9 +1,10 @@
-//! The simulator's speed in Chromium, and the page's frame times.
+//! The simulator's speed in Chromium, the page's frame times, and its memory.
 
 use std::path::Path;
 
 use anyhow::Result;
 
+use super::usage;
 use crate::{
     chromium::Chromium,
     lab,
@@ -48,9 +49,47 @@ pub fn chromium(binary: &Path) -> Result<()> {
          (median; p95 {})",
         out["seconds"], out["between"][0], out["between"][1]
     );
+    drop(page);
+    an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/"))?)?;
     drop(server);
     Ok(())
 }
+
+/// The first screen, then memory and frames at the highest speed as the sandbox gets older.
+fn an_hour(page: &Chromium) -> Result<()> {
+    let first = page.eval(FIRST_SCREEN)?;
+    println!("page, the first screen is there after {first} ms at most (aim 1000)");
+    for minutes in [1, 10, 25, 60] {
+        while page.eval("return lab.view().at")?.as_u64() < Some(minutes * 60_000_000) {
+            page.eval(A_MINUTE)?;
+        }
+        let (frames, wasm) = (page.eval(FRAME_TIMES)?, page.eval(WASM_MIB)?);
+        let tab = page.tabs().into_iter().map(|pid| usage::rss_mib(&[pid])).fold(0.0, f64::max);
+        println!(
+            "page, the sandbox after {minutes} simulated minutes: {wasm} MiB of WASM memory (aim 128), the tab's process {tab:.0} MiB; \
+             at x16 a frame takes {} ms (median; p95 {})",
+            frames["work"][0], frames["work"][1]
+        );
+    }
+    Ok(())
+}
+
+const FIRST_SCREEN: &str = "
+    while (!window.lab) await new Promise(r => setTimeout(r, 5));
+    await new Promise(requestAnimationFrame);
+    return Math.round(performance.now());";
+
+/// Lets a minute pass, and leaves the highest speed chosen.
+const A_MINUTE: &str = "
+    for (let i = 0; i < 4; i++) dispatchEvent(new KeyboardEvent('keydown', {key: ']'}));
+    const end = lab.view().at + 60e6;
+    lab.act('wait 60s');
+    while (lab.view().at < end) await new Promise(r => setTimeout(r, 200));";
+
+/// The page's script gives the program that runs to whoever starts it again.
+const WASM_MIB: &str = r#"
+    const script = await import(document.querySelector('script[type=module]').text.match(/from "(.*)"/)[1]);
+    return Math.round((await script.default()).memory.buffer.byteLength / 2 ** 20);"#;
 
 /// Asks for 50 seeds of the first minute, and plays until they are there.
 const MANY_SEEDS: &str = "
