@@ -29,6 +29,7 @@ const HELP: &str = "\
 cargo xtask lab [--check] [--http HOST:PORT]   set up what is missing, build, serve the lab
 cargo xtask up [ARGS]                          the same build, then `kafka-lab up ARGS`: a real cluster
 cargo xtask test [STAGE]...                    set up what is missing, then run every check (or the named stages)
+cargo xtask pictures [--rewrite]               hold twelve screens of the page against their pictures, or take these anew
 cargo xtask tools                              only set up
 cargo xtask tidy                               only the checks of files and of the architecture
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their folder)
@@ -58,6 +59,7 @@ fn run() -> Result<()> {
         Some("lab") => lab::lab(rest),
         Some("up") => lab::up(rest),
         Some("test") => test::test(rest),
+        Some("pictures") => test::pictures(rest),
         Some("tools") => tools::ensure_all().map(drop),
         Some("tidy") => tidy::tidy().and_then(|()| invariants::check()),
         Some("schemas") => schemas::run(rest),

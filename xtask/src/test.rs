@@ -71,6 +71,19 @@ pub fn test(names: &[String]) -> Result<()> {
     Ok(())
 }
 
+/// `cargo xtask pictures`. It is no stage: what they show depends on the fonts of the machine.
+pub fn pictures(args: &[String]) -> Result<()> {
+    let wish = match args {
+        [] => "compare",
+        [flag] if flag == "--rewrite" => "rewrite",
+        _ => bail!("pictures takes --rewrite and nothing else"),
+    };
+    tools::ensure_all()?;
+    let (sh, binary) = (tools::shell()?, lab::build(Build::Quick)?);
+    let args = ["--test", "pictures", "--", "--nocapture"].map(String::from);
+    Ok(test_host(&sh, &args).env("KAFKA_LAB", binary).env("PICTURES", wish).run()?)
+}
+
 fn print_times(times: &[(&str, Duration, &str)]) {
     for (name, time, note) in times {
         println!("{name:<12} {:>7.1} s  {note}", time.as_secs_f64());
@@ -196,7 +209,7 @@ fn wasm(sh: &Shell, tools: &Tools) -> Result<Outcome> {
 /// Real processes on loopback. The tests use the release binary: it is what people run.
 fn native(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     let binary = crate::root().join("target/release/kafka-lab");
-    let names = test_files("native")?.into_iter().filter(|name| !needs_browser(name));
+    let names = test_files("native")?.into_iter().filter(|name| !needs_browser(name) && name != "pictures");
     let targets: Vec<String> = names.flat_map(|name| ["--test".to_owned(), name]).collect();
     test_host(sh, &targets).env("KAFKA_LAB", binary).run()?;
     Ok(if tools.kcat.is_none() { Outcome::Skipped("kcat was absent: its tests were skipped") } else { Outcome::Passed })
