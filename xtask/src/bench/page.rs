@@ -98,8 +98,7 @@ const MANY_SEEDS: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     await until(() => window.lab && button('Play'));
     lab.act('wait 45s');
-    await until(() => button('Pause'));
-    await until(() => button('Play'));
+    await until(() => lab.view().at >= 60e6 && button('Play'));
     document.body.dispatchEvent(new KeyboardEvent('keydown', {key: 'c', bubbles: true}));
     const setting = await until(() => document.querySelector('#setting'));
     setting.value = 'broker.session.timeout.ms=3000';
@@ -123,7 +122,7 @@ const MANY_SEEDS: &str = "
 /// frame's first callback is delivered after script, style and layout of that frame.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
-    for (let i = 0; i < 200 && !button('Play'); i++) await new Promise(r => setTimeout(r, 50));
+    for (let i = 0; i < 200 && !(window.lab && button('Play')); i++) await new Promise(r => setTimeout(r, 50));
     button('Play').click();
     const between = [], work = [], channel = new MessageChannel();
     let last = 0, began = 0;
