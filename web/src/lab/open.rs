@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, rc::Rc};
 
+use lab_core::seam::Time;
 use lab_lessons::Lesson;
 
 use super::{Lab, course::Course};
@@ -25,15 +26,7 @@ impl Lab {
             return Self::live_lesson(name);
         }
         let is_free = fragment.is_empty() || fragment.starts_with("s=") || fragment.starts_with("scenario=");
-        if let Some((session, head)) = run::kept(fragment).filter(|_| is_free)
-            && let Ok(mut sim) = Sim::from_link(&session)
-        {
-            // Who had gone back still has what came later.
-            let now = sim.now();
-            if head > now {
-                sim.seek(head);
-                sim.seek(now);
-            }
+        if let Some(sim) = run::kept(fragment).filter(|_| is_free).and_then(|(session, head)| as_left(&session, head)) {
             return (Self::kept(Backend::Sim(Box::new(sim)), fragment), None);
         }
         let (backend, trouble) = match fragment.split_once('=') {
@@ -165,4 +158,15 @@ impl Lab {
             .forget();
         }
     }
+}
+
+/// Who had gone back still has what came later, up to `head`.
+fn as_left(session: &str, head: Time) -> Option<Sim> {
+    let mut sim = Sim::from_link(session).ok()?;
+    let now = sim.now();
+    if head > now {
+        sim.seek(head);
+        sim.seek(now);
+    }
+    Some(sim)
 }
