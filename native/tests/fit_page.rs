@@ -8,8 +8,6 @@ mod page;
 #[allow(dead_code, reason = "other tests of the page use the rest")]
 mod server;
 
-use std::time::Duration;
-
 use page::Page;
 use server::Server;
 
@@ -31,45 +29,96 @@ async fn browser_everything_fits_at_every_size() {
             page.look(width, height, features).await;
             let place = format!("{width}x{height}-{look}");
             // A leader is dead, another broker stops: every state of a card. The dead one's past is another branch.
-            let broken = "lab.act('kill 1'); lab.act('stop 2')";
-            check(&page, &server, "/#scenario=sandbox", &format!("{place}-broken"), &[broken, PLAY, FORK]).await;
+            open(&page, &server, "/#scenario=sandbox").await;
+            page.act("kill 1; stop 2; wait 10s").await;
+            page.press("ArrowLeft").await;
+            page.act("pause 3").await;
+            check(&page, &format!("{place}-broken")).await;
             if look != "light" {
                 continue;
             }
             if width > 900 {
-                for dock in ["Console", "Compare"] {
-                    let open = format!(
-                        "[...document.querySelectorAll('.dock .head button')].find(b => b.innerText.startsWith('{dock}')).click()"
-                    );
-                    check(&page, &server, "", &format!("{place}-{dock}"), &[&open]).await;
+                for (key, dock) in [("c", "Compare"), ("/", "Console")] {
+                    page.press(key).await;
+                    check(&page, &format!("{place}-{dock}")).await;
                 }
             }
-            check(&page, &server, "/#", &place, &[]).await;
-            check(&page, &server, "/#question=min-insync/printed", &format!("{place}-question"), &[]).await;
+            open(&page, &server, "/#").await;
+            check(&page, &place).await;
+            open(&page, &server, "/#question=min-insync/printed").await;
+            check(&page, &format!("{place}-question")).await;
         }
     }
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
 
-/// Some seconds of the cluster pass, fast.
-const PLAY: &str = "for (let i = 0; i < 4; i++) dispatchEvent(new KeyboardEvent('keydown', { key: ']' })); \
-    dispatchEvent(new KeyboardEvent('keydown', { key: ' ' })); new Promise(r => setTimeout(r, 1500)).then(() => \
-    dispatchEvent(new KeyboardEvent('keydown', { key: ' ' })))";
-/// One goes back and does something else.
-const FORK: &str = "dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft' })); lab.act('pause 3')";
+/// Anew, also where one is already.
+async fn open(page: &Page, server: &Server, address: &str) {
+    page.goto(&server.url("/#interview")).await;
+    page.goto(&server.url(address)).await;
+}
 
-async fn check(page: &Page, server: &Server, address: &str, place: &str, acts: &[&str]) {
-    if !address.is_empty() {
-        page.goto(&server.url("/#interview")).await;
-        page.goto(&server.url(address)).await;
-    }
-    for act in acts {
-        page.eval(act).await;
-    }
-    // What moves comes to its place.
-    tokio::time::sleep(Duration::from_millis(400)).await;
+async fn check(page: &Page, place: &str) {
+    page.rest().await;
     page.screenshot(&format!("fit-{place}")).await;
+    assert!(page.sees("#cluster .log").await, "{place}: the log that it is about is out of sight");
+    assert!(page.sees(".now-label, .scrub circle").await, "{place}: the playhead is out of sight");
     assert_eq!(page.misfits().await, Vec::<String>::new(), "{place}");
     assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");
+}
+
+/// Words for acts on the time line that leave the page, touch the next one or are crossed by the playhead.
+const ACTS_IN_THE_WAY: &str = "[...document.querySelectorAll('.timeline text.b[y=\"12\"]')].filter((word, i, all) => { \
+    const [box, next, now] = [word, all[i + 1], document.querySelector('.now-line')].map(e => e?.getBoundingClientRect()); \
+    return box.right > (next?.left ?? innerWidth) || box.bottom > now.top; }).map(word => word.textContent)";
+
+#[tokio::test]
+async fn browser_what_is_crowded_fits() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let fits = async |place: &str| {
+        let misfits = page.misfits().await;
+        page.screenshot(&format!("crowded-{place}")).await;
+        assert_eq!(misfits, Vec::<String>::new(), "{place}");
+        assert_eq!(page.eval(ACTS_IN_THE_WAY).await, serde_json::json!([]), "{place}");
+    };
+    // Messages between controllers travel along the upper edge.
+    page.press("b").await;
+    page.act("kill 2; until ever(Fenced{})").await;
+    let mut highest = f64::MAX;
+    for _ in 0..6 {
+        page.act("wait 2ms").await;
+        fits("controllers").await;
+        let top = "Math.min(999, ...[...document.querySelectorAll('.world .chip .box')].map(e => e.getBoundingClientRect().top)) \
+            - document.querySelector('.world').getBoundingClientRect().top";
+        highest = highest.min(page.eval(top).await.as_f64().expect("pixels"));
+    }
+    assert!(highest < 1.0, "no message was up there: {highest}");
+    page.press("b").await;
+    page.act("wait 20s; slow 1 3 5; wait 100ms; heal; wait 1s; pause 103").await;
+    page.press_button("Partitions").await;
+    fits("far-behind").await;
+    assert!(page.text(".plist header").await.contains("far behind is not on the offset axis"));
+    assert_eq!(page.text("[data-node='2'] .key").await, "a0\na1\na2\na3\na4", "it tells its own offsets");
+    assert!(page.text("[data-node='1'] .key").await.starts_with("ana\n"));
+    page.press("-").await;
+    for (act, place) in [("start 2", "fenced"), ("wait 5s; stop 2; wait 1ms", "stopping")] {
+        page.act(act).await;
+        fits(place).await;
+        assert_eq!(page.text(".broker[data-node='2'] header .badge").await, place.to_uppercase());
+    }
+
+    page.act("topics create shop 60 1; wait 1s").await;
+    page.press_button("Fleet").await;
+    fits("fleet").await;
+    let scrolled = "(m => (m.scrollLeft = 9999, m.scrollLeft > 0))(document.querySelector('.matrix'))";
+    assert_eq!(page.eval(scrolled).await, true);
+    assert!(page.sees(".matrix [data-node] .who").await, "the names of brokers stay");
+
+    page.goto(&server.url("/#scenario=fan-out")).await;
+    page.act("add-consumer B; add-consumer F; wait 8s").await;
+    fits("two-groups").await;
+    assert!(page.sees("[aria-label='Group audit']").await);
+    page.close().await;
 }

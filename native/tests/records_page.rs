@@ -11,22 +11,11 @@ mod server;
 use page::Page;
 use server::Server;
 
-/// Lets time run until the expression is true; time may stop by itself before.
-async fn play_until(page: &Page, what: &str, expression: &str) {
-    let play = "[...document.querySelectorAll('button')].find(b => b.innerText.trim().startsWith('Play'))?.click()";
-    page.until(what, &format!("(() => {{ const done = {expression}; if (!done) {play}; return done; }})()"), |v| {
-        v == true
-    })
-    .await;
-}
-
 #[tokio::test]
 async fn browser_a_record_tells_what_it_is_and_its_journey() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=read-again"), 1440, 900).await;
-    // Time stands, so that everything happens at the same instants each time.
-    assert!(page.eval("lab.act('produce orders alice 1')").await.is_null());
-    play_until(&page, "both readers are done with it", "lab.view().at > 10e6").await;
+    page.act("produce orders alice 1; wait 2s").await;
 
     let card = "document.querySelector('[role=tooltip]')?.innerText ?? ''";
     page.find("button", "Record 0 of orders-0 on broker 1").await.focus().await;
@@ -63,7 +52,13 @@ async fn browser_nothing_that_is_looked_for_stays_folded() {
     // A lesson speaks of its whole topic, however low the window.
     let page = Page::open(&server.url("/#lesson=keys"), 1024, 640).await;
     page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
+    // With room, records tell key and offset in whichever partition they land.
+    page.look(1440, 900, &[]).await;
+    page.act("produce orders bob 1; produce orders ana 2; produce orders eve 3; wait 1s").await;
+    page.rest().await;
+    assert_eq!(page.text(".replica .key").await, "b0\na0\ne0");
 
+    page.look(1024, 640, &[]).await;
     page.goto(&server.url("/#")).await;
     page.until("what there is room for", DRAWN, |drawn| drawn == "orders-1").await;
     page.press_button("Show 2 more partitions of broker 1").await;
@@ -72,8 +67,9 @@ async fn browser_nothing_that_is_looked_for_stays_folded() {
     page.until("as before", DRAWN, |drawn| drawn == "orders-1").await;
 
     // What was just made is drawn large.
-    assert!(page.eval("lab.act('topics create shop 5 3')").await.is_null());
-    play_until(&page, "the new topic", "!!document.querySelector('.replica.big[data-partition=\"shop-0\"]')").await;
+    page.act("topics create shop 5 3").await;
+    let large = "document.querySelector('.replica.big')?.dataset.partition";
+    page.run_until("the new topic", large, |large| large == "shop-0").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -90,6 +86,9 @@ async fn browser_time_stops_where_nothing_happens_and_each_step_is_seen() {
     let idle = page.eval(clock).await.as_f64().unwrap_or_default() - before;
     assert!((10.0..12.0).contains(&idle), "{idle} s went by");
 
+    // Anew: in which frame time stopped is the machine's matter.
+    page.eval("localStorage.clear()").await;
+    page.reload().await;
     for _ in 0..2 {
         page.press_button("Skip step").await;
     }

@@ -17,6 +17,7 @@ use lab_lessons::{
 };
 
 use super::{Branch, Step};
+use crate::luck;
 
 /// How much simulated time a step may look ahead before it says that nothing comes.
 const LOOK_AHEAD_MS: u64 = 30_000;
@@ -24,6 +25,8 @@ const LOOK_AHEAD_MS: u64 = 30_000;
 const STEPS: usize = 20_000;
 /// What was sent before so many events has arrived, or is held back for long.
 const LOOKED_BACK: usize = 600;
+/// So many letters of an act stand in the name of its branch.
+const LONGEST_ACT: usize = 60;
 
 pub struct Sim {
     timeline: Timeline,
@@ -64,7 +67,7 @@ impl Sim {
     /// Where a lesson begins.
     pub fn lesson(lesson: &Lesson) -> Result<Self, String> {
         // Nobody knows an incident before it happens.
-        let seed = if lesson.boss { (js_sys::Math::random() * f64::from(u32::MAX)) as u64 } else { lesson.seed };
+        let seed = if lesson.boss { luck::seed() } else { lesson.seed };
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
@@ -206,7 +209,10 @@ impl Sim {
             Some((_, at)) => {
                 // Actions of the parent lie before the fork; the first one from there on is what made it another story.
                 let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| said(action));
-                let own: String = own.unwrap_or_else(|| "nothing done yet".into()).chars().take(28).collect();
+                let mut own = own.unwrap_or_else(|| "nothing done yet".into());
+                if let Some((end, _)) = own.char_indices().nth(LONGEST_ACT) {
+                    own.replace_range(end.., "…");
+                }
                 format!("fork {i}, {}.{:03} s: {own}", at.as_ms() / 1000, at.as_ms() % 1000)
             }
         };
@@ -288,5 +294,18 @@ fn said(action: &Action) -> String {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
         Action::Produce { .. } => "produce".into(),
         other => sim::print_action(other).replace(':', " "),
+    }
+}
+
+#[cfg(test)]
+impl Sim {
+    /// A scenario after lines of the console, a second after each.
+    pub fn after(scenario: &str, lines: &[&str]) -> Self {
+        let mut sim = Self::scenario(scenario, 1).expect("a scenario");
+        for line in lines {
+            crate::words::parse(line, &sim.view()).and_then(|action| sim.act(&action)).expect(line);
+            sim.seek(sim.now().plus_ms(1000));
+        }
+        sim
     }
 }

@@ -18,7 +18,7 @@ use scale::width;
 use crate::{context::use_lab, hooks::use_window_width, lab::Snapshot, model, pace};
 use bar::Bar;
 use branches::Branches;
-use lanes::Marks;
+use lanes::{Isr, Marks};
 
 /// Left edge of the lanes, and the margin at the right.
 pub const LEFT: f64 = 104.0;
@@ -37,15 +37,14 @@ pub fn Timeline(props: &TimelineProps) -> Html {
     let width = use_window_width();
     let scale = {
         let lab = lab.clone();
-        // The axis grows in steps of half a second, so that it does not crawl at every frame.
         let head = snapshot.branches.iter().map(|branch| branch.head).max().unwrap_or(snapshot.head).max(snapshot.head);
-        let end = Time((head.0 / 500_000 + 1) * 500_000);
+        let end = Scale::end(snapshot.now, head);
         use_memo((snapshot.story, end, width as i64, snapshot.from), move |(_, end, width, from)| {
             lab.story(|story| Scale::new(story.all(), *from, *end, LEFT, *width as f64 - RIGHT))
         })
     };
     let headline = model::headlines(&snapshot.view).into_iter().find(|h| h.partition.name == props.partition);
-    let isr = headline.as_ref().map(|h| model::list(&h.partition.isr, " ")).unwrap_or_default();
+    let isr = headline.as_ref().map(|h| Isr::of(&h.partition)).unwrap_or_default();
     let leader = headline.map_or((-1, -1), |h| (h.partition.leader, h.partition.leader_epoch));
     let group = model::group::first(&snapshot.view);
     let clients = model::client_names(&snapshot.view);
