@@ -139,7 +139,7 @@ impl Broker {
             self.verifier.later = later;
             let due: Vec<(Time, ProducePlan, u32)> = due;
             for (_, plan, retries) in due {
-                // From the beginning: the marker that it waited for has made the guards void.
+                // From the beginning: what was appended meanwhile may have made the guards void.
                 ctx.out.because(plan.reply.cause);
                 self.verify_produce(ctx, plan, retries);
             }

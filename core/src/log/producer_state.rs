@@ -194,7 +194,7 @@ impl ProducerStates {
         if !header.has_producer_id() {
             return None;
         }
-        self.transactions.verified(header.producer_id);
+        self.transactions.appended(header.producer_id, header.is_control().then_some(header.producer_epoch));
         if header.is_control() {
             return self.update_marker(header, records);
         }

@@ -90,10 +90,30 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// A batch or a marker was appended: the next transaction is another one.
-    pub fn verified(&mut self, producer_id: i64) {
-        if !self.verifications.is_empty() {
+    /// A batch was appended, or a marker with that epoch: the next transaction is another one. But where a marker brings the epoch
+    /// of the next transaction, what was asked in that epoch was asked about the next already (`UnifiedLog.updateProducers`).
+    pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
+        let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
+        if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {
             self.verifications.remove(&producer_id);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// As the bytecode of 4.3.1 has it. Whose guard is void is told `INVALID_TXN_STATE`.
+    #[test]
+    fn only_the_marker_of_the_transaction_before_leaves_a_guard_alone() {
+        for (epoch_bump, marker_epoch, stays) in
+            [(true, Some(5), true), (true, Some(6), false), (true, None, false), (false, Some(5), false)]
+        {
+            let mut transactions = Transactions::default();
+            transactions.verify(1, 5, 0, epoch_bump);
+            transactions.appended(1, marker_epoch);
+            assert_eq!(transactions.verification(1).is_some(), stays, "{epoch_bump}, {marker_epoch:?}");
         }
     }
 }
