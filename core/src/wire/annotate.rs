@@ -253,7 +253,8 @@ impl<'a> Walk<'a> {
     fn array(&mut self, name: &str, element: &'static Kind, format: Format) -> Result<(), Stop> {
         let from = self.reader.position();
         let count = self.reader.length(format)?;
-        let text = count.map_or_else(|| "null".to_owned(), |count| format!("{count} elements"));
+        let text = count
+            .map_or_else(|| "null".to_owned(), |count| format!("{count} element{}", if count == 1 { "" } else { "s" }));
         self.note(from, Kind::Array(element).name(format.flexible), text)?;
         let (count, left) = (count.unwrap_or(0), self.reader.remaining());
         if count > left {
@@ -501,8 +502,8 @@ impl Kind {
 fn number(field: &str, value: i64) -> String {
     let code = i16::try_from(value).unwrap_or(i16::MIN);
     let meaning = match field {
-        "error_code" if value != 0 => ErrorCode::from_code(code).name(),
-        "error_code" => "no error",
+        "error_code" | "partition_error_code" if value != 0 => ErrorCode::from_code(code).name(),
+        "error_code" | "partition_error_code" => "no error",
         "api_key" | "request_api_key" => ApiKey::from_code(code).map_or("unknown", ApiKey::name),
         "isolation_level" => ["read uncommitted", "read committed"].get(value as usize).copied().unwrap_or("unknown"),
         "acks" if value == -1 => "all in-sync replicas",
