@@ -78,6 +78,8 @@ impl Draw {
         }
         self.option(100, "cleanup.policy", &["compact", "compact", "\"compact,delete\""]);
         // A segment for each batch, and all of them copied for each new one, would take minutes.
+        let stays = |said: &&str| !said.starts_with("segment.index.bytes=") && !said.starts_with("file.delete.delay");
+        self.text = self.text.split(',').filter(stays).collect::<Vec<_>>().join(",");
         self.text.push_str(",segment.index.bytes=1000,file.delete.delay.ms=1000");
         self.option(100, "log.cleaner.min.cleanable.ratio", &["0.03", "0.1", "0.3"]);
         self.option(100, "log.cleaner.backoff.ms", &["500", "1000", "5000"]);
