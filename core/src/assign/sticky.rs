@@ -59,10 +59,12 @@ impl Claims {
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
+        // A topic may have been made again, with fewer partitions.
+        let exists = |p: &&TopicPartition| topics.get(&p.topic).is_some_and(|&count| (0..count).contains(&p.partition));
         for member in in_java_order(members) {
             let generation = member.generation.unwrap_or(NO_GENERATION);
             claims.owned.insert(member.id.clone(), Vec::new());
-            for partition in member.owned.iter().filter(|p| topics.contains_key(&p.topic)) {
+            for partition in member.owned.iter().filter(exists) {
                 let claim = (member.id.clone(), generation);
                 let known = owners.get(partition).cloned();
                 match known.map(|(id, of)| (id, if eager { NO_GENERATION } else { of })) {

@@ -58,3 +58,25 @@ fn partitions_go_where_the_java_client_sends_them() {
     }
     assert!(count >= 300, "only {count} cases");
 }
+
+/// Members say what they own, and the topic may have been made again since, with fewer partitions.
+#[test]
+fn whatever_members_claim_each_partition_that_exists_is_given_once() {
+    let mut rng = fastrand::Rng::with_seed(1);
+    for _ in 0..2000 {
+        let topics = BTreeMap::from([("a".to_owned(), rng.i32(1..5))]);
+        let members: Vec<Member> = (0..rng.u8(1..4))
+            .map(|id| Member {
+                id: id.to_string(),
+                topics: if rng.u8(..4) == 0 { vec!["a".into(), "gone".into()] } else { vec!["a".into()] },
+                owned: (-1..7).filter(|_| rng.u8(..3) == 0).map(|index| TopicPartition::new("a", index)).collect(),
+                generation: Some(rng.i32(0..3)),
+                ..Member::default()
+            })
+            .collect();
+        let assigned = Assignor::Sticky.assign(&topics, &members);
+        let mut given: Vec<i32> = assigned.values().flatten().map(|p| p.partition).collect();
+        given.sort_unstable();
+        assert!(given.into_iter().eq(0..topics["a"]), "{members:?}");
+    }
+}
