@@ -14,10 +14,14 @@ impl MemDisk {
     }
 
     /// The power failed. Everything synced is there; of the rest, any prefix of what was appended to a file may be
-    /// (sometimes with garbage where its last bytes should be), and the first so many of the creations, renames and
+    /// (sometimes with garbage where its last bytes should be), and the first so many of the creations, truncations, renames and
     /// removals since the last sync of a path: journaling file systems keep their order.
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
         self.handles.clear();
+        let kept = random::index(rng, self.journal.len() + 1);
+        self.sync_names(kept);
+        self.journal.clear();
+        self.cuts.clear();
         for file in self.files.values_mut() {
             if file.safe < file.synced.len() && rng.bool() {
                 file.content = file.synced.clone();
@@ -28,9 +32,6 @@ impl MemDisk {
             self.generations += 1;
             file.generation = self.generations;
         }
-        let kept = random::index(rng, self.journal.len() + 1);
-        self.sync_names(kept);
-        self.journal.clear();
         self.names = self.synced_names.clone();
         self.recount();
     }

@@ -25,6 +25,8 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Changes of names since then, in order: as on a journaling file system, a power loss keeps some first ones.
     journal: Vec<NameChange>,
+    /// Truncations are in the same journal: a file that was made after one does not survive without it.
+    cuts: Vec<Cut>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
     next_handle: u32,
@@ -37,6 +39,15 @@ pub struct MemDisk {
 
 /// A path leads to a file from now on, or to none.
 type NameChange = (String, Option<u64>);
+
+/// A truncation of what was synced.
+#[derive(Clone, Debug)]
+struct Cut {
+    file: u64,
+    len: usize,
+    /// So many changes of names in the journal came before it.
+    after: usize,
+}
 
 /// So many changes of names wait for a sync; then the oldest half reaches the platter by itself, as it does after some
 /// seconds on a real disk.
@@ -154,13 +165,22 @@ impl MemDisk {
     }
 
     fn sync_file(&mut self, file: u64) {
+        self.cuts.retain(|cut| cut.file != file);
         self.files.get_mut(&file).expect("names and handles point at files").set_synced();
     }
 
-    /// The first `count` changes of names are durable.
+    /// The first `count` changes of names are durable, and the truncations before the last of them.
     fn sync_names(&mut self, count: usize) {
+        let count = count.min(self.journal.len());
+        for cut in std::mem::take(&mut self.cuts) {
+            if cut.after >= count {
+                self.cuts.push(Cut { after: cut.after - count, ..cut });
+            } else if let Some(file) = self.files.get_mut(&cut.file) {
+                file.synced.truncate(cut.len);
+            }
+        }
         let mut released = Vec::new();
-        for (path, file) in self.journal.drain(..count.min(self.journal.len())) {
+        for (path, file) in self.journal.drain(..count) {
             let before = match file {
                 Some(file) => self.synced_names.insert(path, file),
                 None => self.synced_names.remove(&path),
@@ -286,6 +306,9 @@ impl Disk for MemDisk {
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()> {
         let file = self.handle(file)?;
         self.check_broken_file(file)?;
+        if (len as usize) < self.files[&file].safe {
+            self.cuts.push(Cut { file, len: len as usize, after: self.journal.len() });
+        }
         self.generations += 1;
         let generation = self.generations;
         let file = self.files.get_mut(&file).expect("handles point at files");

@@ -104,3 +104,18 @@ fn faults_are_errors_and_change_nothing() {
     disk.break_file("d", None);
     assert_eq!(disk.read("d/a").unwrap(), "helloxy");
 }
+
+/// Or a log would come back with records that were cut off, and behind them those that took their place.
+#[test]
+fn a_file_made_after_a_truncation_does_not_survive_without_it() {
+    let outcomes = (0..100).map(|seed| {
+        let mut disk = MemDisk::new();
+        let file = written(&mut disk, "a", b"hello");
+        disk.sync(&SyncTarget::Path("a".into())).unwrap();
+        disk.truncate(file, 2).unwrap();
+        written(&mut disk, "b", b"y");
+        disk.power_loss(&mut fastrand::Rng::with_seed(seed));
+        (disk.read("a").unwrap().len(), disk.read("b").is_ok())
+    });
+    assert_eq!(outcomes.collect::<std::collections::BTreeSet<_>>(), [(2, false), (2, true), (5, false)].into());
+}
