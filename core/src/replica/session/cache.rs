@@ -82,6 +82,10 @@ impl Session {
             // The name that the id once had stays: so it is noticed that another topic has it now.
             let topic = Arc::clone(&cached.planned.topic);
             let before = std::mem::replace(&mut cached.planned, PlannedPartition { topic, order, ..planned });
+            // A fetcher throws away what it was told for the epoch before.
+            if before.current_leader_epoch != cached.planned.current_leader_epoch {
+                cached.high_watermark = -1;
+            }
             let key = before.key.ok()?;
             return self.wake(key).map(|_| key);
         }
