@@ -129,7 +129,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
-        "preallocate is stored and has no effect: a segment's file is as long as its batches. Kafka then makes the active one segment.bytes long, with zeros at its end.",
+        "preallocate makes a segment's file segment.bytes long with its first batch, and only on a real disk. Kafka does so when it makes the file.",
     ),
     of(
         Area::Replication,

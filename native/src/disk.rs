@@ -180,7 +180,7 @@ impl FileDisk {
             return Err(DiskError::NotFound(open.path.clone()));
         }
         let path = self.path(&open.path)?;
-        let file = Arc::new(self.with_room(|| open_append(&path)).map_err(disk_error)?);
+        let file = Arc::new(self.with_room(|| open_or_create(&path)).map_err(disk_error)?);
         *open.file.borrow_mut() = Some(file.clone());
         self.used(number, open);
         self.close_idle();
@@ -254,10 +254,10 @@ impl Disk for FileDisk {
             return Ok(id);
         }
         let full = self.path(path)?;
-        let file = match self.with_room(|| open_append(&full)) {
+        let file = match self.with_room(|| open_or_create(&full)) {
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 fs::create_dir_all(full.parent().unwrap_or(&self.root)).map_err(disk_error)?;
-                self.with_room(|| open_append(&full))
+                self.with_room(|| open_or_create(&full))
             }
             file => file,
         }
@@ -314,7 +314,7 @@ impl Disk for FileDisk {
         let number = self.number(file)?;
         let (open, handle) = self.opened(file)?;
         let position = open.len;
-        match write_all(&handle, parts) {
+        match write_all(&handle, position, parts) {
             Ok(written) => {
                 self.files[number].len += written;
                 Ok(position)
@@ -352,6 +352,11 @@ impl Disk for FileDisk {
         self.files[number].len = shorter;
         self.files[number].generation += 1;
         Ok(())
+    }
+
+    fn preallocate(&mut self, file: FileId, len: u64) -> DiskResult<()> {
+        let (open, handle) = self.opened(file)?;
+        handle.set_len(len.max(open.len)).map_err(disk_error)
     }
 
     fn generation(&self, file: FileId) -> u32 {
@@ -469,18 +474,18 @@ fn holds_a_file(entry: &fs::DirEntry) -> io::Result<bool> {
 }
 
 /// Opened for appending, so that the system finds the end by itself: a write never lands anywhere else.
-fn open_append(path: &Path) -> io::Result<File> {
-    OpenOptions::new().read(true).append(true).create(true).open(path)
+fn open_or_create(path: &Path) -> io::Result<File> {
+    OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)
 }
 
 /// Writes all parts, in one call when the system takes them at once. Returns their length.
-fn write_all(mut file: &File, parts: &[&[u8]]) -> io::Result<u64> {
+fn write_all(file: &File, position: u64, parts: &[&[u8]]) -> io::Result<u64> {
     let mut slices: Vec<IoSlice<'_>> = parts.iter().map(|part| IoSlice::new(part)).collect();
     let mut rest = &mut slices[..];
     IoSlice::advance_slices(&mut rest, 0);
     let mut written = 0;
     while !rest.is_empty() {
-        match file.write_vectored(rest) {
+        match rustix::io::pwritev(file, rest, position + written).map_err(io::Error::from) {
             Ok(0) => return Err(ErrorKind::WriteZero.into()),
             Ok(n) => {
                 written += n as u64;

@@ -90,8 +90,14 @@ pub trait Disk {
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64>;
     /// Up to `len` bytes from `position`; fewer at the end of the file.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
-    /// Shortens the file and begins a new generation.
+    /// Shortens the file and begins a new generation. After a power loss the old bytes may be back, but not beside a file that was
+    /// made later: logs count on a file system that journals both in their order, as Kafka's do.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
+    /// Makes the file `len` long, with zeros behind what is written; 0 takes them away. They count for nothing while it is open,
+    /// and are part of it for whoever opens it after a crash. A disk that gains nothing by it does nothing.
+    fn preallocate(&mut self, _file: FileId, _len: u64) -> DiskResult<()> {
+        Ok(())
+    }
     fn generation(&self, file: FileId) -> u32;
     /// Whole content of a small file.
     fn read(&self, path: &str) -> DiskResult<Bytes>;

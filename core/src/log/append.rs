@@ -3,6 +3,7 @@
 use bytes::Bytes;
 
 use super::{
+    config::LogConfig,
     error::AppendError,
     partition_log::Log,
     validator::{Origin, RecordRules, ValidBatch, validate},
@@ -181,7 +182,11 @@ impl Log {
     }
 
     fn maybe_roll(&mut self, disk: &mut dyn Disk, batch: &BatchHeader) -> DiskResult<()> {
-        if self.active().should_roll(&self.config, batch) { self.roll(disk) } else { Ok(()) }
+        if self.active().should_roll(&self.config, batch) {
+            self.roll(disk)?;
+        }
+        let LogConfig { preallocate, segment_bytes, .. } = self.config;
+        if preallocate && self.active().size == 0 { self.active_mut().preallocate(disk, segment_bytes) } else { Ok(()) }
     }
 }
 

@@ -14,6 +14,8 @@ pub struct LogConfig {
     pub retention_bytes: i64,
     pub index_interval_bytes: u32,
     pub segment_index_bytes: u32,
+    /// The file of the active segment is `segment_bytes` long from its first batch on (KIP-20).
+    pub preallocate: bool,
     pub max_message_bytes: u32,
     pub file_delete_delay_ms: u64,
     pub producer_id_expiration_ms: u64,
@@ -47,6 +49,7 @@ impl From<&NodeConfig> for LogConfig {
             max_message_bytes: node.message_max_bytes,
             file_delete_delay_ms: node.log_segment_delete_delay_ms,
             producer_id_expiration_ms: node.producer_id_expiration_ms,
+            preallocate: false,
             compacted: false,
             min_cleanable_dirty_ratio: node.log_cleaner_min_cleanable_ratio,
             min_compaction_lag_ms: node.log_cleaner_min_compaction_lag_ms,

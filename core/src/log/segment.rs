@@ -31,6 +31,8 @@ pub(super) struct Segment {
     /// Of the first batch: the age of the segment counts from here.
     pub(super) first_timestamp: Option<i64>,
     bytes_since_index: u64,
+    /// Its file may be longer than its batches.
+    is_preallocated: bool,
     /// The directory is durable as far as this segment is concerned: its name is there, and what was removed when the log
     /// was truncated here is not.
     pub(super) name_synced: bool,
@@ -74,6 +76,7 @@ impl Segment {
             offset_of_max_timestamp: -1,
             first_timestamp: None,
             bytes_since_index: 0,
+            is_preallocated: false,
             name_synced: false,
             indexes_synced: false,
         }
@@ -105,6 +108,12 @@ impl Segment {
             || self.times.bytes() + 12 > config.segment_index_bytes as usize;
         let too_far = batch.last_offset() - self.base_offset > i64::from(i32::MAX);
         too_large || too_old || index_full || too_far
+    }
+
+    /// Before the first batch, where the topic asks for it.
+    pub(super) fn preallocate(&mut self, disk: &mut dyn Disk, bytes: u32) -> DiskResult<()> {
+        self.is_preallocated = true;
+        disk.preallocate(self.file, bytes.into())
     }
 
     /// Closes and removes its files.
@@ -164,6 +173,10 @@ impl Segment {
 
     /// Completes and writes the indexes: the segment is rolled or the log closed.
     pub(super) fn seal(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
+        // Recovery would take the zeros for the end of the whole log (`FileRecords.trim`).
+        if self.is_preallocated {
+            disk.preallocate(self.file, 0)?;
+        }
         self.indexes_synced = false;
         self.index_time(disk);
         self.offsets.write(disk)?;

@@ -168,6 +168,10 @@ impl Disk for WatchedDisk<'_> {
         Ok(())
     }
 
+    fn preallocate(&mut self, file: FileId, len: u64) -> DiskResult<()> {
+        self.watch.call(|| self.disk.preallocate(file, len))
+    }
+
     fn generation(&self, file: FileId) -> u32 {
         self.disk.generation(file)
     }

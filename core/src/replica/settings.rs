@@ -48,6 +48,7 @@ impl Settings {
                 retention_bytes: if deletes { number("retention.bytes", base.retention_bytes) } else { -1 },
                 index_interval_bytes: size("index.interval.bytes", base.index_interval_bytes),
                 segment_index_bytes: size("segment.index.bytes", base.segment_index_bytes),
+                preallocate: text("preallocate").trim().eq_ignore_ascii_case("true"),
                 max_message_bytes: size("max.message.bytes", base.max_message_bytes),
                 file_delete_delay_ms: time("file.delete.delay.ms", base.file_delete_delay_ms),
                 producer_id_expiration_ms: configs::Layers::of(image, node)

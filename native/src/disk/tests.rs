@@ -118,7 +118,7 @@ fn a_full_disk_is_called_that() {
     let (dir, mut disk) = scratch();
     std::os::unix::fs::symlink("/dev/full", dir.path().join("full")).unwrap();
     let file = disk.open("full").unwrap();
-    assert_eq!(write_all(&disk.opened(file).unwrap().1, &[b"x"]).map_err(disk_error), Err(DiskError::Full));
+    assert_eq!(write_all(&disk.opened(file).unwrap().1, 0, &[b"x"]).map_err(disk_error), Err(DiskError::Full));
 }
 
 #[test]
@@ -142,4 +142,26 @@ fn a_log_lives_in_files_and_comes_back() {
     assert_eq!(bytes.len(), 1000);
     let first = lab_core::wire::batch::batches(&bytes).next().unwrap();
     assert_eq!(first.unwrap().header.base_offset, 17);
+}
+
+/// The lengths are those of Apache Kafka 4.3.1 after the same three records, and after `kill -9` and a new start.
+#[test]
+fn only_the_active_segment_is_preallocated_and_a_crash_costs_no_record() {
+    for is_clean in [false, true] {
+        let (dir, mut disk) = scratch();
+        let lengths = || [0, 2].map(|base| fs::metadata(dir.path().join(format!("t-0/{base:020}.log"))).unwrap().len());
+        let config = LogConfig { preallocate: true, segment_bytes: 1 << 20, ..LogConfig::default() };
+        let (mut log, _) = Log::open(&mut disk, "t-0", config.clone(), false).unwrap();
+        for _ in 0..3 {
+            let mut batch = BatchBuilder::new();
+            batch.push(0, None, Some(&vec![0; 400_000]), &[]);
+            log.validate_and_append(&mut disk, &batch.build(), 0, 0).unwrap();
+        }
+        assert_eq!(lengths(), [800_144, 1_048_576]);
+        if is_clean {
+            log.close(&mut disk).unwrap();
+        }
+        let (log, recovery) = Log::open(&mut FileDisk::new(dir.path()).unwrap(), "t-0", config, is_clean).unwrap();
+        assert_eq!((log.log_end_offset(), lengths(), recovery.cut_bytes == 0), (3, [800_144, 400_072], is_clean));
+    }
 }
