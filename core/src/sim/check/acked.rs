@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, ledger::Ledger, producers::Producers};
+use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMap};
 use crate::{
     broker::Broker,
     client::Delivery,
@@ -15,9 +15,9 @@ use crate::{
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acked {
     /// By partition and base offset: producer id, epoch, sequence, number of records.
-    batches: BTreeMap<TopicPartition, BTreeMap<i64, Batch>>,
+    batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
     /// By producer and partition: handle of the last record acknowledged, and its offset.
-    order: BTreeMap<(NodeId, TopicPartition), BTreeMap<u64, i64>>,
+    order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
     /// Leader epochs at whose beginning a leader's log was looked at.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,
 }
@@ -46,8 +46,8 @@ impl Acked {
         }
         let order = self.order.entry((producer, delivery.partition.clone())).or_default();
         for (handle, offset) in delivery.handles.iter().zip(base_offset..) {
-            let before = order.range(..handle).next_back().is_none_or(|(_, before)| *before < offset);
-            let after = order.range(handle + 1..).next().is_none_or(|(_, after)| *after > offset);
+            let before = order.before(*handle).is_none_or(|(_, before)| *before < offset);
+            let after = order.since(handle + 1).next().is_none_or(|(_, after)| *after > offset);
             let is_sure = delivery.producer_id >= 0 && producers.is_sure(producer, &delivery.partition, *handle);
             if is_sure && !(before && after) {
                 let detail = format!("{} of {producer}: record {handle} got offset {offset}", delivery.partition);
@@ -56,9 +56,7 @@ impl Acked {
             order.insert(*handle, offset);
         }
         // Only neighbours are ever compared: a window is enough.
-        while order.len() > 10_000 {
-            order.pop_first();
-        }
+        order.keep_last(10_000);
     }
 
     /// A broker that has just begun to lead must have it all.
@@ -105,7 +103,7 @@ impl Acked {
                 (h.base_offset, batch)
             }));
         }
-        for (offset, batch) in acked.range(partition.log.log_start_offset()..) {
+        for (offset, batch) in acked.since(partition.log.log_start_offset()) {
             if there.get(offset) != Some(batch) {
                 let (name, epoch) = (&partition.name, partition.leader_epoch());
                 let has = there.get(offset);
@@ -121,7 +119,7 @@ impl Acked {
     /// Forgets what was acknowledged from this offset on.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         if let Some(batches) = self.batches.get_mut(partition) {
-            batches.split_off(&from);
+            batches.retain(|offset, _| offset < from);
         }
         let orders = self.order.iter_mut().filter(|((_, p), _)| p == partition);
         orders.for_each(|(_, order)| order.retain(|_, offset| *offset < from));
@@ -134,7 +132,7 @@ impl Acked {
     }
 
     pub(super) fn len(&self) -> usize {
-        self.batches.values().map(BTreeMap::len).sum()
+        self.batches.values().map(SharedMap::len).sum()
     }
 }
 

@@ -13,6 +13,7 @@ use super::{
     memories::Memories,
     once::{Once, Restarts},
     producers::Producers,
+    shared_map::SharedMap,
     transactions::{Transactions, Verdicts},
 };
 use crate::{
@@ -44,7 +45,7 @@ pub(super) struct Committed {
 #[derive(Clone, Debug, Default)]
 struct CommittedLog {
     /// By base offset: what identifies a batch.
-    batches: BTreeMap<i64, Identity>,
+    batches: SharedMap<i64, Identity>,
     end: i64,
     /// By producer id: the newest epoch, and the last sequence in it.
     sequences: BTreeMap<i64, (i16, i32)>,
@@ -190,11 +191,15 @@ impl Committed {
                 let wrong = batches
                     .iter()
                     .map(|batch| (batch.header.base_offset, Identity::of(&batch.header)))
-                    .find(|(at, is)| !log.batches.get(at).is_some_and(|known| is.fits(known, log.is_compacted)));
+                    .find(|(at, is)| !log.batches.get(*at).is_some_and(|known| is.fits(known, log.is_compacted)));
                 if let Some((at, is)) = wrong {
-                    let known = log.batches.get(&at);
+                    let known = log.batches.get(at);
                     found.add("logs are equal at rest", format!("{name} on {id}: {is:?} at {at}, not {known:?}"));
                 }
+            }
+            // Its last records went for newer values, which an unclean election has lost since.
+            if log.is_compacted && log.has_lost {
+                next = partition.log.log_end_offset();
             }
             if next != log.end {
                 found.add("logs are equal at rest", format!("{name} on {id} ends at {next}, not at {}", log.end));
@@ -217,7 +222,7 @@ impl Committed {
         if log.is_compacted {
             return i64::MAX;
         }
-        while let Some((&at, batch)) = log.batches.range(..=from).next_back()
+        while let Some(&(at, batch)) = log.batches.before(from + 1)
             && batch.last_offset >= from
             && log.transactions.is_left_out(at, read_committed)
         {
@@ -233,15 +238,15 @@ impl Committed {
 
     /// Whose batch was committed that ends with this offset.
     pub(super) fn producer_at(&self, key: PartitionKey, last_offset: i64) -> Option<i64> {
-        let (_, batch) = self.logs.get(&key)?.batches.range(..=last_offset).next_back()?;
+        let (_, batch) = self.logs.get(&key)?.batches.before(last_offset + 1)?;
         (batch.last_offset == last_offset).then_some(batch.producer_id)
     }
 
     /// Somebody who reads only what is committed was given this.
     pub(super) fn read(&self, record: &FetchedRecord, found: &mut Findings) {
         let Some(key) = self.names.get(&record.partition) else { return };
-        let batch = self.logs[key].batches.range(..=record.offset).next_back();
-        let is_uncommitted = |(at, batch): (&i64, &Identity)| {
+        let batch = self.logs[key].batches.before(record.offset + 1);
+        let is_uncommitted = |(at, batch): &(i64, Identity)| {
             batch.leader_epoch == record.leader_epoch && self.logs[key].transactions.is_uncommitted(*at)
         };
         if batch.is_some_and(is_uncommitted) {
@@ -260,7 +265,7 @@ impl Committed {
     ) -> bool {
         let partition = &delivery.partition;
         let key = self.names.get(partition);
-        let batch = |key: &PartitionKey| self.logs[key].batches.get(&base_offset);
+        let batch = |key: &PartitionKey| self.logs[key].batches.get(base_offset);
         let is = key.and_then(batch);
         let numbers = (delivery.producer_id, delivery.producer_epoch, delivery.base_sequence);
         let fits = |is: &Identity| (is.producer_id, is.producer_epoch, is.base_sequence) == numbers;
@@ -289,7 +294,7 @@ impl Committed {
                 break;
             }
             for header in batches.iter().map(|batch| &batch.header) {
-                let known = log.batches.get(&header.base_offset);
+                let known = log.batches.get(header.base_offset);
                 if !known.is_some_and(|known| Identity::of(header).fits(known, log.is_compacted)) {
                     break 'log;
                 }
@@ -359,7 +364,7 @@ impl CommittedLog {
         let identity = Identity::of(header);
         let at = header.base_offset;
         if at < self.end {
-            match self.batches.get(&at) {
+            match self.batches.get(at) {
                 Some(known) if identity.fits(known, self.is_compacted) => {}
                 known => {
                     let detail = format!("{name} on {id} has {identity:?} at {at}, where {known:?} was committed");
@@ -377,7 +382,9 @@ impl CommittedLog {
         self.outputs.committed(batch);
         if header.has_producer_id() {
             let leader = known.ledger.leader_in(partition.key, header.partition_leader_epoch);
-            let wrote_since = |begin| self.batches.range(begin..at).any(|(_, b)| b.producer_id == header.producer_id);
+            let wrote_since = |begin| {
+                self.batches.since(begin).any(|(offset, b)| *offset < at && b.producer_id == header.producer_id)
+            };
             let is_forgotten = self.sequences.contains_key(&header.producer_id)
                 && self.memories.begin(leader).is_some_and(|begin| !wrote_since(begin));
             if is_forgotten {
@@ -394,12 +401,12 @@ impl CommittedLog {
 
     /// Everything from `from` on is lost. What lies before `start` was deleted, and its producers may be forgotten.
     fn lose(&mut self, from: i64, start: i64) {
-        self.batches.split_off(&from);
+        self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
         self.once.lose(from);
         self.transactions.lose(from);
         self.sequences.clear();
-        for (at, batch) in self.batches.range(start..).filter(|(_, batch)| batch.producer_id >= 0) {
+        for (at, batch) in self.batches.since(start).filter(|(_, batch)| batch.producer_id >= 0) {
             self.sequences.insert(batch.producer_id, (batch.producer_epoch, batch.last_sequence(*at)));
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{Findings, committed::Committed};
+use super::{Findings, committed::Committed, shared_map::SharedMap};
 use crate::{
     disk::MemDisk,
     hash::Fold,
@@ -25,7 +25,7 @@ pub(super) struct Compaction {
 /// All that was ever committed in a compacted partition.
 #[derive(Clone, Debug, Default)]
 struct History {
-    records: BTreeMap<i64, Written>,
+    records: SharedMap<i64, Written>,
     end: i64,
     /// Of each producer without transactions: the last offset that any replica was seen to have of it.
     producers: BTreeMap<i64, i64>,
@@ -71,9 +71,10 @@ impl Compaction {
             }
             let (from, to) = (history.end, partition.high_watermark());
             if from < to {
-                history
-                    .records
-                    .extend(records(partition, disk, from).into_iter().filter(|(at, _)| (from..to).contains(at)));
+                for (at, record) in records(partition, disk, from).into_iter().filter(|(at, _)| (from..to).contains(at))
+                {
+                    history.records.insert(at, record);
+                }
                 history.end = to;
             }
             history.meet_producers(partition);
@@ -143,15 +144,15 @@ impl History {
         let (start, end) = (partition.log.log_start_offset(), partition.high_watermark());
         let there = records(partition, disk, start);
         for (offset, is) in there.range(..self.end.min(end)) {
-            let was = self.records.get(offset);
+            let was = self.records.get(*offset);
             if was.is_none_or(|was| (&was.key, was.value) != (&is.key, is.value)) {
                 let detail = format!("{name} on {id}: {is:?} at offset {offset}, where {was:?} was committed");
                 found.add("compaction leaves records as they were", detail);
             }
         }
         let mut newest = BTreeMap::new();
-        let decided = self.records.iter().filter(|(_, record)| !committed.is_void(partition.key, record.batch));
-        decided.for_each(|(&offset, record)| _ = newest.insert(&record.key, (offset, record)));
+        let decided = self.records.since(0).filter(|(_, record)| !committed.is_void(partition.key, record.batch));
+        decided.for_each(|(offset, record)| _ = newest.insert(&record.key, (*offset, record)));
         let retention_ms = partition.settings.log.delete_retention_ms as i64;
         for (key, (offset, record)) in newest {
             if !(start..end).contains(&offset) || there.contains_key(&offset) {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Findings, committed::Committed, groups::Groups, reads::Reads};
+use super::{Findings, committed::Committed, groups::Groups, reads::Reads, shared_map::SharedMap};
 use crate::{
     broker::Broker,
     client::source_of,
@@ -58,7 +58,7 @@ impl Outputs {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
     /// By group and input: which of its records have a result that counts, and where that is.
-    done: BTreeMap<(String, TopicPartition), BTreeMap<i64, (TopicPartition, i64)>>,
+    done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
     /// The first record that the application has ever worked on.
     first: BTreeMap<(String, TopicPartition), i64>,
     /// Topics that were deleted: others may have their names.
@@ -107,7 +107,7 @@ impl ExactlyOnce {
                     continue;
                 }
                 let results = self.done.get(&(group.clone(), input.clone()));
-                let has_result = |offset: i64| results.is_some_and(|results| results.contains_key(&offset));
+                let has_result = |offset: i64| results.is_some_and(|results| results.get(offset).is_some());
                 let mut next = committed.next_to_read(input, reads.first_kept(input).max(*first), true);
                 while next < reached.offset && has_result(next) {
                     next = committed.next_to_read(input, next + 1, true);
@@ -116,7 +116,7 @@ impl ExactlyOnce {
                     let detail = format!("{group} has committed {} in {input}, and {next} has none", reached.offset);
                     found.add("what an application has read has a result", detail);
                 }
-                let beyond = results.and_then(|results| results.range(reached.offset..).next());
+                let beyond = results.and_then(|results| results.since(reached.offset).next());
                 if let Some((offset, _)) = beyond {
                     let detail = format!("{group} has committed {} in {input}, and {offset} has one", reached.offset);
                     found.add("what has a result was read by the application", detail);

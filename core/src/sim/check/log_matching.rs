@@ -3,14 +3,14 @@
 
 use std::{collections::BTreeMap, fmt::Display};
 
-use super::Findings;
+use super::{Findings, shared_map::SharedMap};
 use crate::{id::NodeId, wire::batch::Batch};
 
 /// All replicas of one log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogMatching {
     /// By base offset and leader epoch: last offset and checksum, from whomever had it first.
-    known: BTreeMap<(i64, i32), (i64, u32)>,
+    known: SharedMap<(i64, i32), (i64, u32)>,
     /// How far each replica's log was looked at.
     looked: BTreeMap<NodeId, i64>,
 }
@@ -35,7 +35,7 @@ impl LogMatching {
             let Some(last) = batches.last() else { break };
             for h in batches.iter().map(|batch| &batch.header) {
                 let (at, is) = ((h.base_offset, h.partition_leader_epoch), (h.last_offset(), h.crc));
-                let known = *self.known.entry(at).or_insert(is);
+                let known = self.known.first_said(at, is);
                 if known != is {
                     let detail =
                         format!("{what} on {id}: {is:?} at offset {} in epoch {}, elsewhere {known:?}", at.0, at.1);

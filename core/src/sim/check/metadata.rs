@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, log_matching::LogMatching};
+use super::{Findings, log_matching::LogMatching, shared_map::SharedMap};
 use crate::{disk::MemDisk, id::NodeId, metadata::image::MetadataImage, raft::Raft, wire::batch::Batch};
 
 /// Images are compared with those of this many offsets before the newest.
@@ -14,13 +14,13 @@ const KEPT_IMAGES: usize = 1000;
 pub(super) struct MetadataCheck {
     matching: LogMatching,
     /// By base offset: next offset, epoch and checksum of each committed batch.
-    committed: BTreeMap<i64, (i64, i32, u32)>,
+    committed: SharedMap<i64, (i64, i32, u32)>,
     end: i64,
     /// High watermark up to which each replica was compared.
     compared: BTreeMap<NodeId, i64>,
     /// Newest epoch at whose beginning a leader was looked at.
     led: i32,
-    images: BTreeMap<i64, MetadataImage>,
+    images: SharedMap<i64, MetadataImage>,
     /// Offset of the last image that was looked at, by node.
     seen: BTreeMap<NodeId, i64>,
 }
@@ -48,7 +48,7 @@ impl MetadataCheck {
                 if h.base_offset == self.end {
                     committed.push(batch.clone());
                 }
-                let known = *self.committed.entry(h.base_offset).or_insert(is);
+                let known = self.committed.first_said(h.base_offset, is);
                 if known != is {
                     let detail = format!("{id} has {is:?} at {}, where {known:?} was committed", h.base_offset);
                     found.add("committed metadata never changes", detail);
@@ -67,14 +67,14 @@ impl MetadataCheck {
 
     /// Log matching says that what comes before an equal batch is equal, so the last committed batch tells all.
     fn leader_is_complete(&self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) {
-        let Some((&offset, committed)) = self.committed.last_key_value() else { return };
+        let Some(&(offset, committed)) = self.committed.before(i64::MAX) else { return };
         // A snapshot holds what is committed.
         if offset < raft.log_start_offset() {
             return;
         }
         let has = raft.batches(disk, offset, 1).first().map(|b| b.header);
         let has = has.map(|h| (h.next_offset(), h.partition_leader_epoch, h.crc));
-        if has != Some(*committed) {
+        if has != Some(committed) {
             let epoch = raft.epoch();
             let detail =
                 format!("{id} leads epoch {epoch} with {has:?} at {offset}, where {committed:?} was committed");
@@ -91,7 +91,7 @@ impl MetadataCheck {
             }
             _ => {}
         }
-        match self.images.get(&offset) {
+        match self.images.get(offset) {
             Some(known) if known != image => {
                 let detail = format!("{id} at {offset} has {image:?}, another node {known:?}");
                 found.add("metadata images at one offset are equal", detail);
@@ -99,9 +99,7 @@ impl MetadataCheck {
             Some(_) => {}
             None => {
                 self.images.insert(offset, image.clone());
-                while self.images.len() > KEPT_IMAGES {
-                    self.images.pop_first();
-                }
+                self.images.keep_last(KEPT_IMAGES);
             }
         }
     }

@@ -31,6 +31,9 @@ mod sessions;
 // What servers answer.
 mod answers;
 
+// What they remember it in.
+mod shared_map;
+
 use std::collections::BTreeMap;
 
 use bytes::Bytes;

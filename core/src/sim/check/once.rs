@@ -10,9 +10,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, committed::Known};
+use super::{Findings, committed::Known, shared_map::SharedMap};
 use crate::{
-    hash::Fold,
     id::NodeId,
     replica::partition::Partition,
     wire::batch::{Batch, HEADER_LEN},
@@ -21,8 +20,8 @@ use crate::{
 /// The batches of a partition by what is in them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Once {
-    /// By producer id and content: offset and epoch.
-    stored: BTreeMap<(i64, u64), (i64, i16)>,
+    /// By time, producer id and content: offset and epoch.
+    stored: SharedMap<(i64, i64, u32), (i64, i16)>,
 }
 
 /// When the process of each server last ended (Unix milliseconds).
@@ -38,11 +37,10 @@ impl Once {
         found: &mut Findings,
     ) {
         let h = &batch.header;
-        let mut content = Fold::default();
-        content.word(h.base_timestamp as u64);
-        content.bytes(&batch.bytes[HEADER_LEN..]);
+        // Records of one instant differ in a few digits, which a checksum always tells apart.
+        let content = crc32c::crc32c(&batch.bytes[HEADER_LEN..]);
         let now = (h.base_offset, h.producer_epoch);
-        let Some(before) = self.stored.insert((h.producer_id, content.finish()), now) else { return };
+        let Some(before) = self.stored.insert((h.base_timestamp, h.producer_id, content), now) else { return };
         // Another epoch is another transaction, in which an application does again what was aborted (`exactly_once`).
         if h.is_transactional() && before.1 != now.1 {
             return;

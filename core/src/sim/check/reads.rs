@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Findings;
+use super::{Findings, shared_map::SharedMap};
 
 use crate::{
     client::FetchedRecord,
@@ -14,7 +14,7 @@ use crate::{
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reads {
     /// Hash of the record that was read at each offset; the newest 100,000 of each partition.
-    records: BTreeMap<TopicPartition, BTreeMap<i64, u64>>,
+    records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
     /// Of each consumer: the generation in which it read, and how far it came.
     came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
     /// When the topic was made that has this name now (Unix milliseconds), where there was another before.
@@ -40,17 +40,14 @@ impl Reads {
         hash.bytes(record.value.as_deref().unwrap_or_default());
         let hash = hash.finish();
         if !self.records.contains_key(&record.partition) {
-            self.records.insert(record.partition.clone(), BTreeMap::new());
+            self.records.insert(record.partition.clone(), SharedMap::default());
         }
         let records = self.records.get_mut(&record.partition).expect("just made");
-        let before = records.insert(record.offset, hash);
-        if before.is_some_and(|before| before != hash) {
+        if records.first_said(record.offset, hash) != hash {
             let detail = format!("{} offset {} was another record before", record.partition, record.offset);
             found.add("reads are consistent", detail);
         }
-        if records.len() > 100_000 {
-            records.pop_first();
-        }
+        records.keep_last(100_000);
     }
 
     /// `generation`: in a new one a consumer begins where its group has come to. `next_to_read`: it passes over markers, and perhaps
@@ -114,7 +111,7 @@ impl Reads {
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         self.sought(partition);
         if let Some(records) = self.records.get_mut(partition) {
-            records.split_off(&from);
+            records.retain(|offset, _| offset < from);
         }
     }
 }

@@ -85,10 +85,11 @@ impl Transactions {
     /// Of a leader that knows all that is committed.
     pub(super) fn stable(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
-        let first = self.open.values().filter_map(|(_, batches)| batches.first()).min();
-        // Retention waits for no transaction (`UnifiedLog.maybeIncrementFirstUnstableOffset`).
+        // Retention waits for no transaction (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and one of which nothing is left may
+        // be forgotten at the next start.
         let start = partition.log.log_start_offset();
-        if let Some(first) = first.filter(|&&first| stable > first.max(start) && !self.has_lost) {
+        let first = self.open.values().filter_map(|(_, batches)| batches.iter().find(|&&at| at >= start)).min();
+        if let Some(first) = first.filter(|&&first| stable > first && !self.has_lost) {
             let detail = format!("{}: {stable}, with a transaction open since {first}", partition.name);
             found.add("the last stable offset does not pass an open transaction", detail);
         }
