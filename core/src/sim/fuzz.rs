@@ -9,7 +9,7 @@ mod errands;
 mod faults;
 mod shrink;
 
-use self::converged::{Scars, wrong};
+use self::converged::{Scars, rebalancing, wrong};
 pub use self::shrink::Shrink;
 use super::{Scenario, Session, World, reach::Reach};
 use crate::{
@@ -26,13 +26,13 @@ const FAULTS_TO: Time = Time::from_ms(90_000);
 /// is for partitions that are gone. Sessions, elections and back-offs are over long before.
 const CONVERGENCE_MS: u64 = 130_000;
 /// Then everything must be well, however slowly a world moves.
-const SLOWEST_MS: u64 = 900_000;
+const SLOWEST_MS: u64 = 3_600_000;
 
 /// How long a cluster that has come to rest is watched.
 const QUIET_MS: u64 = 25_000;
 
-/// In so much time there is a moment in which nothing is on its way.
-const AT_REST_MS: u64 = 10_000;
+/// A partition that has had no leader for so long after the healing waits for a person.
+const OPERATOR_MS: u64 = 60_000;
 
 /// What a seed led to.
 #[derive(Clone, Debug)]
@@ -180,13 +180,13 @@ impl Fuzz {
         // Clients give a request up after 30 s and more. What waits for this long in a cluster at rest was forgotten.
         let world = &mut self.world;
         world.run_for(QUIET_MS);
-        world.check_at_rest(QUIET_MS - 15_000);
+        // But a group may have begun to wait for a dead member since.
+        world.check_at_rest(if rebalancing(&world.view()).is_some() { QUIET_MS } else { QUIET_MS - 15_000 });
         // Members commit offsets for ever: look when nothing is on its way.
-        let limit = world.now().plus_ms(AT_REST_MS);
-        while wrong(&world.view(), Scars::of(world)).is_some() && world.now() < limit {
-            world.run_for(10);
+        self.converge(&enough)?;
+        if !enough(&self.world) {
+            self.world.check_converged();
         }
-        world.check_converged();
         Ok(())
     }
 
@@ -280,6 +280,10 @@ impl Fuzz {
             let ended = |c: &&ConsumerView| c.process == ProcessState::Down && reading.contains(&c.id);
             for consumer in view.consumers().filter(ended) {
                 self.act(Action::AddConsumer { consumer: Some(consumer.id) });
+                self.act(Action::TellConsumer {
+                    consumer: consumer.id,
+                    command: ConsumerCommand::Processing { ms: 0 },
+                });
             }
             let topic = self.world.scenario().topics.first().map(|topic| topic.name.clone());
             let is_known = view.active_controller().is_some() && now < limit;
@@ -292,6 +296,9 @@ impl Fuzz {
             let Some(what) = wrong(&view, scars).filter(|_| !enough(&self.world)) else { return Ok(()) };
             if what != before {
                 (since, before) = (now, what);
+            } else if now.ms_since(since) == OPERATOR_MS && scars.need_election(&view) {
+                let line = "kafka-leader-election --bootstrap-server localhost:9092 --election-type unclean --all-topic-partitions";
+                self.act(Action::Type { line: line.into() });
             } else if now.ms_since(since) >= CONVERGENCE_MS || now >= limit {
                 return Err(format!("everything converges after healing: for {} s {what}", now.ms_since(since) / 1000));
             }

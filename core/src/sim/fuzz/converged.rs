@@ -16,15 +16,33 @@ pub(super) struct Scars {
     /// A member may have committed an offset of the old topic for the new one. Whoever begins there waits for a leader of that
     /// offset's epoch (`Metadata.updateLastSeenEpochIfNewer`).
     has_deleted: bool,
+    /// A static member that leads its group and comes back assigns nothing (KIP-814), also not the partitions that are new since:
+    /// nobody reads them until the next rebalance.
+    may_miss_partitions: bool,
+    /// A change of `min.insync.replicas` forgets who was eligible, and who led last (`ClearElrRecord`).
+    has_cleared_elr: bool,
 }
 
 impl Scars {
     pub(super) fn of(world: &World) -> Self {
-        let deletes = |action: &Action| matches!(action, Action::Admin { command: AdminCommand::DeleteTopic { .. } });
+        let was_done = |is_it: fn(&AdminCommand) -> bool| {
+            world.actions().iter().any(|(_, action)| matches!(action, Action::Admin { command } if is_it(command)))
+        };
+        let has_deleted = was_done(|command| matches!(command, AdminCommand::DeleteTopic { .. }));
+        let has_grown = was_done(|command| matches!(command, AdminCommand::Grow { .. }));
         Self {
             has_lost: world.records_lost() > 0,
-            has_deleted: world.actions().iter().any(|(_, action)| deletes(action)),
+            has_deleted,
+            may_miss_partitions: (has_grown || has_deleted) && world.scenario().name.contains("group.instance.id"),
+            has_cleared_elr: was_done(
+                |command| matches!(command, AdminCommand::Config { key, .. } if key == "min.insync.replicas"),
+            ),
         }
+    }
+
+    /// Whether a partition gets no leader unless a person asks for an unclean election.
+    pub(super) fn need_election(self, view: &ClusterView) -> bool {
+        self.has_cleared_elr && view.headline().iter().any(|h| h.partition.isr.is_empty() && h.partition.elr.is_empty())
     }
 }
 
@@ -65,14 +83,14 @@ pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
         }
     }
     if hanging.is_some() {
-        return hanging.filter(|_| !scars.has_lost);
+        return if scars.has_lost { rebalancing(view) } else { hanging };
     }
     for producer in view.writers().filter(|p| p.process == ProcessState::Alive) {
         if producer.waiting > 0 {
             return Some(format!("{} still waits for {} records", producer.name, producer.waiting));
         }
     }
-    if let Some(what) = ungrouped(view) {
+    if let Some(what) = rebalancing(view).or_else(|| ungrouped(view, scars)) {
         return Some(what);
     }
     let may_wait = |p: &PositionView| scars.has_deleted && p.high_watermark < 0;
@@ -89,21 +107,26 @@ pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
     None
 }
 
+/// A group with live members that is not stable.
+pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
+    let is_used = |id| view.consumers().any(|c| c.group_id.as_ref() == Some(id) && c.process == ProcessState::Alive);
+    let groups = view.groups();
+    let group = groups.iter().find(|group| group.state != GroupState::Stable && is_used(&group.id))?;
+    Some(format!("group {} is {}", group.id, group.state.name()))
+}
+
 /// What is not yet as it should be in a group that is left in peace: each partition is read by one of its members.
-fn ungrouped(view: &ClusterView) -> Option<String> {
+fn ungrouped(view: &ClusterView, scars: Scars) -> Option<String> {
     let members = |group: &str| {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(group) && c.process == ProcessState::Alive;
         view.consumers().filter(mine).collect::<Vec<_>>()
     };
     for group in view.groups().iter().filter(|group| !members(&group.id).is_empty()) {
-        if group.state != GroupState::Stable {
-            return Some(format!("group {} is {}", group.id, group.state.name()));
-        }
         for h in view.headline().iter().filter(|h| h.partition.name.topic == "orders") {
             let name = &h.partition.name;
             let reads = |c: &&&ConsumerView| c.positions.iter().any(|p| p.name == *name);
             let readers = members(&group.id).iter().filter(reads).count();
-            if readers != 1 {
+            if readers > 1 || (readers == 0 && !scars.may_miss_partitions) {
                 return Some(format!("{readers} members of {} read {name}", group.id));
             }
         }
