@@ -16,6 +16,7 @@ mod peers;
 mod programs;
 mod recording;
 mod schemas;
+mod swarm;
 mod test;
 mod tidy;
 mod tools;
@@ -35,6 +36,7 @@ cargo xtask tidy                               only the checks of files and of t
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their folder)
 cargo xtask compare [--seeds N] [--start N]    ask Apache Kafka and the lab the same, and print where the answers differ
 cargo xtask hammer [KIND] [--inputs N] [--seed N]   hostile requests, responses, batches, snapshots and files
+cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   the fuzz, built for speed: 100,000 seeds
 cargo xtask zoo [BUG]...                       let bugs out, one at a time, and print who catches them
 cargo xtask bench [NAME]...                    print throughput, CPU, latency, memory, start-up, simulator speed, many partitions
 cargo xtask peers [--kafka] [--only NAME]...   what 13 client libraries can do, and members by six of them in one group
@@ -68,6 +70,7 @@ fn run() -> Result<()> {
         Some("peers") => peers::peers(rest),
         Some("librdkafka") => librdkafka::librdkafka(rest),
         Some("exactly-once") => exactly_once::exactly_once(rest),
+        Some("swarm") => swarm::swarm(rest),
         Some("zoo") => zoo::zoo(rest),
         Some("bench") => bench::bench(rest),
         None | Some("help" | "--help" | "-h") => {
