@@ -1,5 +1,7 @@
 //! The fuzz and nothing else, for `cargo xtask swarm`: `swarm SCENARIO FIRST COUNT` prints each seed that breaks a promise.
 
+#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it tells how fast it is")]
+
 use std::{
     panic::catch_unwind,
     process::ExitCode,

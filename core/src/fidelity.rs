@@ -129,6 +129,18 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
+        "A segment whose first record has no timestamp is not rolled by segment.ms. Kafka then counts from when it made the segment.",
+    ),
+    of(
+        Area::Replication,
+        "A partition with aborted transactions has one more file, aborted-checkpoint, by which a lost .txnindex is missed and made anew. Kafka makes it anew only when the .index is lost too.",
+    ),
+    of(
+        Area::Replication,
+        "flush.messages and flush.ms are stored and have no effect. A log is synced at a clean stop and within a minute after a segment was rolled; Kafka does it at the roll.",
+    ),
+    of(
+        Area::Replication,
         "preallocate makes a segment's file segment.bytes long with its first batch, and only on a real disk. Kafka does so when it makes the file.",
     ),
     of(

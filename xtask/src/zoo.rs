@@ -120,6 +120,16 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "cleaning_changes_nothing_of_what_counts",
         "a reader has to stand in that gap before the next segment is cleaned",
     ),
+    (
+        "CommitTakenBack",
+        "stories_end_as_they_are_written",
+        "the answer to a commit has to take longer than its producer waits",
+    ),
+    (
+        "FencedCoordinatorAwaited",
+        "a_producer_looks_for_another_coordinator",
+        "a coordinator has to be fenced between two attempts to connect",
+    ),
     ("CommitOfUnread", "stories_end_as_they_are_written", "no promise speaks of records that nobody was given"),
 ];
 
@@ -248,7 +258,10 @@ fn hunt(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     }
     let Some(&(_, name, why)) = by_test else { return Ok(None) };
     let sh = shell()?;
-    let test = cmd!(sh, "cargo test --quiet --lib --test datadriven").args(test::HOST).arg(name).env("LAB_BUG", bug);
+    let test = cmd!(sh, "cargo test --quiet --lib --test datadriven --test fuzz")
+        .args(test::HOST)
+        .arg(name)
+        .env("LAB_BUG", bug);
     let printed = test.quiet().ignore_status().ignore_stderr().read()?;
     Ok(printed.contains("1 failed").then_some(By::Test { name, why }))
 }

@@ -182,7 +182,7 @@ impl Log {
     }
 
     fn maybe_roll(&mut self, disk: &mut dyn Disk, batch: &BatchHeader) -> DiskResult<()> {
-        if self.active().should_roll(&self.config, batch) {
+        if self.active().should_roll(&self.dir, &self.config, batch) {
             self.roll(disk)?;
         }
         let LogConfig { preallocate, segment_bytes, .. } = self.config;

@@ -8,6 +8,8 @@ pub struct LogConfig {
     pub segment_bytes: u32,
     /// `segment.ms`: a segment older than this is rolled at the next append.
     pub segment_ms: u64,
+    /// Up to so much is taken off that, for each segment another time, so that partitions do not all roll at once.
+    pub segment_jitter_ms: u64,
     /// -1: no limit.
     pub retention_ms: i64,
     /// -1: no limit.
@@ -42,6 +44,7 @@ impl From<&NodeConfig> for LogConfig {
         Self {
             segment_bytes: node.log_segment_bytes,
             segment_ms: node.log_roll_ms,
+            segment_jitter_ms: 0,
             retention_ms: node.log_retention_ms,
             retention_bytes: node.log_retention_bytes,
             index_interval_bytes: node.log_index_interval_bytes,

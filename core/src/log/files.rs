@@ -58,9 +58,9 @@ pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> 
     ALL.into_iter().map(mark).collect()
 }
 
-/// Base offsets of the segments in `dir`, smallest first. Removes what an interrupted deletion left, and finishes with an
-/// interrupted cleaning.
-pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<i64>> {
+/// Base offsets of the segments in `dir`, smallest first, and whether each has its indexes.
+/// Removes what an interrupted deletion left, and finishes with an interrupted cleaning.
+pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<(i64, bool)>> {
     swap::finish_or_undo(disk, dir)?;
     let names = disk.list(dir)?;
     let of_segments = || names.iter().filter_map(|name| Some((name, parse(name)?)));
@@ -70,7 +70,8 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<i64>> {
     for name in names.iter().filter(|name| name.ends_with(".deleted")).chain(left_over) {
         disk.remove(&format!("{dir}/{name}"))?;
     }
-    Ok(bases)
+    let is_whole = |base: i64| ALL.iter().all(|kind| names.binary_search(&format!("{base:020}.{kind}")).is_ok());
+    Ok(bases.into_iter().map(|base| (base, is_whole(base))).collect())
 }
 
 /// Base offset and kind, if it is a segment's file.

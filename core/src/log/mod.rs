@@ -14,6 +14,7 @@ pub mod validator;
 
 // What a log is made of.
 mod aborted;
+mod aborted_checkpoint;
 mod epoch_cache;
 mod files;
 mod index;

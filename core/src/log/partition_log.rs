@@ -207,6 +207,7 @@ impl Log {
         }
         let base = self.log_end_offset();
         self.active_mut().seal(disk)?;
+        self.checkpoint_aborted(disk)?;
         self.producers.write_snapshot(disk, &self.dir, base)?;
         let segment = Segment::create(disk, &self.dir, base)?;
         self.active_mut().tail.clear();
@@ -270,6 +271,7 @@ impl Log {
         }
         self.active_mut().seal(disk)?;
         let end = self.log_end_offset();
+        self.checkpoint_aborted(disk)?;
         self.producers.write_snapshot(disk, &self.dir, end)?;
         for offset in snapshots(disk, &self.dir)?.into_iter().filter(|&offset| offset > end) {
             disk.remove(&super::producer_state::snapshot_path(&self.dir, offset))?;

@@ -347,3 +347,26 @@ fn a_fork_does_not_touch_its_origin() {
     let again: Vec<Bytes> = log.read_batches(&disk, 0, usize::MAX).unwrap().into_iter().map(|b| b.bytes).collect();
     assert_eq!(again, stored);
 }
+
+/// Records a second apart, and how many of them Apache Kafka 4.3.1 puts into a segment.
+#[test]
+fn segments_roll_by_every_rule() {
+    let lengths = |config: LogConfig| {
+        let (mut disk, mut log) = (MemDisk::new(), Log::of_new_partition(DIR, config, TOPIC));
+        for second in 0..33 {
+            let mut batch = BatchBuilder::new();
+            batch.push(second * 1000, Some(b"k"), None, &[]);
+            log.validate_and_append(&mut disk, &batch.build(), 0, 0).unwrap();
+        }
+        let bases: Vec<i64> = log.segment_base_offsets().collect();
+        bases.windows(2).map(|pair| pair[1] - pair[0]).collect::<std::collections::BTreeSet<_>>()
+    };
+    let plain = || LogConfig { segment_ms: 10_000, ..LogConfig::default() };
+    assert_eq!(lengths(plain()), [11].into());
+    assert_eq!(lengths(LogConfig { compacted: true, max_compaction_lag_ms: 5000, ..plain() }), [6].into());
+    for (segment_index_bytes, index_interval_bytes, length) in [(24, 0, 2), (48, 0, 4), (12, 4096, 1)] {
+        assert_eq!(lengths(LogConfig { segment_index_bytes, index_interval_bytes, ..plain() }), [length].into());
+    }
+    let drawn = lengths(LogConfig { segment_jitter_ms: 10_000, ..plain() });
+    assert!(drawn.len() > 2 && drawn.last() <= Some(&11), "{drawn:?}");
+}

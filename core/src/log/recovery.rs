@@ -73,7 +73,8 @@ impl Log {
             has_files: true,
         };
         let epochs_known = log.epochs.load(disk);
-        let mut recovery = log.open_segments(disk, &from)?;
+        let bases = files::find(disk, dir)?;
+        let mut recovery = log.open_segments(disk, &bases, &from)?;
         if log.segments.is_empty() {
             log.segments.push(Segment::create(disk, dir, from.log_start_offset.max(0))?);
         }
@@ -87,18 +88,25 @@ impl Log {
         let trusted = if from.clean_shutdown { end } else { from.recovery_point };
         // A clean stop need not have synced anything: what was not durable before is not durable now.
         log.recovery_point = from.recovery_point.min(end);
-        log.rebuild_producers(disk, trusted.min(end))?;
+        // Whoever took a segment's index may have taken that of its aborted transactions too (`LogLoader.recoverSegment`).
+        let unindexed = bases.iter().find(|(_, has_indexes)| !has_indexes).map(|(base, _)| *base);
+        let lacking = log.first_lacking_aborted(disk);
+        log.rebuild_producers(disk, [unindexed, lacking].into_iter().flatten().fold(trusted.min(end), i64::min))?;
+        if lacking.is_some() {
+            disk.remove(&log.aborted_checkpoint())?;
+            // A full disk keeps no log closed for this.
+            let _ = log.checkpoint_aborted(disk);
+        }
         recovery.log_end_offset = end;
         Ok((log, recovery))
     }
 
     /// Segments are trusted as far as they were durable. Of the others every batch is read, and where one is bad the log ends.
-    fn open_segments(&mut self, disk: &mut dyn Disk, from: &OpenFrom) -> DiskResult<Recovery> {
+    fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
-        let bases = files::find(disk, &self.dir)?;
         // Set when a segment was cut: what follows it does not continue it.
         let mut torn = false;
-        for (i, &base) in bases.iter().enumerate() {
+        for (i, &(base, has_indexes)) in bases.iter().enumerate() {
             let mut segment = Segment::open(disk, &self.dir, base)?;
             // Behind the recovery point a segment follows the one before without a hole; compaction never works there.
             let unsure = !from.clean_shutdown && base > from.recovery_point;
@@ -110,9 +118,9 @@ impl Log {
                 continue;
             }
             let active = i + 1 == bases.len();
-            let end = bases.get(i + 1).copied();
+            let end = bases.get(i + 1).map(|next| next.0);
             let durable = from.clean_shutdown || end.is_some_and(|end| end < from.recovery_point);
-            let loaded = durable && load(&mut segment, disk, active, end, from.clean_shutdown)?;
+            let loaded = durable && has_indexes && load(&mut segment, disk, active, end, from.clean_shutdown)?;
             if !loaded {
                 recovery.segments_recovered += 1;
                 let cut = segment.recover(disk, self.config.index_interval_bytes, |disk, batch| {

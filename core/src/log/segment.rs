@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     disk::{Disk, DiskResult, FileId},
+    hash::{child_seed, java_hash},
     wire::batch::{Batch, BatchError, BatchHeader},
 };
 
@@ -99,13 +100,21 @@ impl Segment {
     /// Whether a batch has to begin a new segment: by size, by age (counted in the records' own time), because an index is
     /// full, or because its offset is too far from the base (`LogSegment.shouldRoll`). A segment that begins without a time
     /// has no age here; Kafka counts from when its file was made.
-    pub(super) fn should_roll(&self, config: &LogConfig, batch: &BatchHeader) -> bool {
+    pub(super) fn should_roll(&self, dir: &str, config: &LogConfig, batch: &BatchHeader) -> bool {
         let too_large = self.size + batch.total_len() as u64 > u64::from(config.segment_bytes);
-        let segment_ms = i64::try_from(config.segment_ms).unwrap_or(i64::MAX);
+        // `LogConfig.randomSegmentJitter`, drawn from the segment's name.
+        let jitter_ms = match config.segment_jitter_ms.min(config.segment_ms) {
+            0 => 0,
+            most => child_seed(java_hash(dir) as u64, self.base_offset as u64) % most,
+        };
+        // What is to be compacted soon must leave the active segment by then (`LogConfig.maxSegmentMs`).
+        let lag_ms = if config.compacted { config.max_compaction_lag_ms } else { u64::MAX };
+        let segment_ms = i64::try_from(config.segment_ms.min(lag_ms).saturating_sub(jitter_ms)).unwrap_or(i64::MAX);
         let first = self.first_timestamp.filter(|&first| first >= 0);
         let too_old = first.is_some_and(|first| batch.max_timestamp.saturating_sub(first) > segment_ms);
+        // The time index keeps a place for the entry that is written at the roll (`TimeIndex.isFull`).
         let index_full = self.offsets.bytes() + 8 > config.segment_index_bytes as usize
-            || self.times.bytes() + 12 > config.segment_index_bytes as usize;
+            || self.times.bytes() + 2 * 12 > config.segment_index_bytes as usize;
         let too_far = batch.last_offset() - self.base_offset > i64::from(i32::MAX);
         too_large || too_old || index_full || too_far
     }

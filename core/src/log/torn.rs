@@ -99,6 +99,31 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     }
     assert_eq!(
         kinds.into_iter().collect::<Vec<_>>(),
-        ["index", "leader-epoch-checkpoint", "snapshot", "timeindex", "txnindex"]
+        ["aborted-checkpoint", "index", "leader-epoch-checkpoint", "snapshot", "timeindex", "txnindex"]
     );
+}
+
+/// `rm *index` is what people try first. Kafka 4.3.1 then makes all three anew; a `.txnindex` alone it does not miss.
+#[test]
+fn whatever_kinds_of_files_are_taken_away_they_are_made_anew() {
+    const KINDS: [&str; 5] = [".index", ".timeindex", ".snapshot", ".txnindex", "aborted-checkpoint"];
+    // Without the last two, and with all else, nothing says that something is missing.
+    for (taken, clean_shutdown) in
+        (0..32).filter(|&taken| taken != 0b11000).flat_map(|taken| [(taken, true), (taken, false)])
+    {
+        let (mut disk, mut log, _) = written();
+        let (expected, recovery_point) = (told(&log, &disk), log.log_end_offset());
+        log.close(&mut disk).unwrap();
+        let index = super::files::path(DIR, 0, "index");
+        let indexed = disk.read(&index).unwrap();
+        let is_taken = |path: &str| (0..5).any(|kind| taken >> kind & 1 == 1 && path.ends_with(KINDS[kind]));
+        disk.image().iter().filter(|(path, _)| is_taken(path)).for_each(|(path, _)| disk.remove(path).unwrap());
+        let from = OpenFrom { clean_shutdown, recovery_point, ..OpenFrom::default() };
+        let (log, _) = Log::open_from(&mut disk, DIR, config(), from).unwrap();
+        assert_eq!(
+            (told(&log, &disk), disk.read(&index).unwrap()),
+            (expected, indexed),
+            "{taken:05b}, {clean_shutdown}"
+        );
+    }
 }

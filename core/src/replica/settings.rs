@@ -43,6 +43,7 @@ impl Settings {
                 }),
                 segment_bytes: size("internal.segment.bytes", size("segment.bytes", base.segment_bytes)),
                 segment_ms: time("segment.ms", base.segment_ms),
+                segment_jitter_ms: time("segment.jitter.ms", 0),
                 // A topic that is only compacted keeps its old segments.
                 retention_ms: if deletes { number("retention.ms", base.retention_ms) } else { -1 },
                 retention_bytes: if deletes { number("retention.bytes", base.retention_bytes) } else { -1 },

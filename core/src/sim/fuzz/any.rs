@@ -63,7 +63,7 @@ impl Draw {
         self.option(50, "internal.segment.bytes", &["300", "1000", "5000", "20000"]);
         self.option(40, "index.interval.bytes", &["0", "100", "500"]);
         self.option(20, "segment.ms", &["1000", "10000"]);
-        self.option(15, "segment.index.bytes", &["12", "100"]);
+        self.option(15, "segment.index.bytes", &["24", "112"]);
         self.option(20, "retention.bytes", &["2000", "20000"]);
         self.option(20, "retention.ms", &["5000", "30000"]);
         self.option(30, "file.delete.delay.ms", &["0", "1000"]);
