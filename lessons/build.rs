@@ -37,9 +37,10 @@ fn main() {
             let minutes = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let steps = lesson.get("step").and_then(Value::as_array).map_or(0, Vec::len);
             let boss = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
+            let introduces = strong_in_steps(&words);
             writeln!(
                 list,
-                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {boss} }},"
+                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {boss}, introduces: &{introduces:?} }},"
             )
             .expect("text grows");
         }
@@ -51,6 +52,12 @@ fn main() {
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
+}
+
+/// What stands **so** in the steps of a lesson's words.
+fn strong_in_steps(words: &str) -> Vec<&str> {
+    let steps = words.split("\n## ").filter(|section| section.starts_with("step."));
+    steps.flat_map(|step| step.split("**").skip(1).step_by(2)).filter(|strong| !strong.contains('{')).collect()
 }
 
 fn read(path: &std::path::Path) -> Table {

@@ -29,6 +29,13 @@ pub fn word(form: &str) -> Option<&'static Word> {
 }
 
 impl Word {
+    /// Whether the lesson of this number or one before it explains it. A message explains itself when it is pointed at.
+    pub fn is_known_in(&self, lesson: u32) -> bool {
+        let mut explained =
+            crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
+        self.is_message || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
+    }
+
     fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.also.split(", ").filter(|form| !form.is_empty())
     }

@@ -28,6 +28,8 @@ pub struct Entry {
     pub minutes: u32,
     pub steps: usize,
     pub boss: bool,
+    /// What its steps set in bold type, where they explain it.
+    pub introduces: &'static [&'static str],
 }
 
 include!(concat!(env!("OUT_DIR"), "/library.rs"));

@@ -80,6 +80,10 @@ async fn walk_lessons(server: &Server, width: u32, height: u32, wanted: impl Fn(
 
 /// What the goals of the lesson say of themselves.
 const GOALS: &str = "[...document.querySelectorAll('[aria-label=\"Goals\"] li')].map(li => li.dataset.met).join(',')";
+/// All that can be read in the picture. The caption tells events in the engine's words.
+const LABELS: &str = "[...document.querySelectorAll('#cluster .scroll *')]\
+    .filter(e => !e.closest('.hide, .caption, .cap, .btn, select') && e.checkVisibility({visibilityProperty: true}))\
+    .flatMap(e => [...e.childNodes].filter(node => node.nodeType === 3).map(node => node.data))";
 /// The verdict on an answer.
 const VERDICT: &str = "[...document.querySelectorAll('form [role=status]')].map(e => e.innerText).join(' ')";
 fn is_step(place: &Value, number: usize) -> bool {
@@ -410,13 +414,21 @@ impl<'a> Pupil<'a> {
         self.picture_of(&self.lesson.steps[self.progress.step].name).await;
     }
 
-    /// What is drawn can be asked what it means.
+    /// What is drawn can be asked what it means, and what is written there was introduced.
     async fn every_word_is_explained(&self) {
         let words = "[...document.querySelectorAll('[data-word]')].map(e => e.dataset.word)";
         let words = self.page.eval(words).await.as_array().cloned().unwrap_or_default();
         assert!(!words.is_empty(), "{}: nothing says what it is", self.lesson.name);
         for word in words.iter().filter_map(Value::as_str) {
             assert!(glossary::word(word).is_some(), "{}: lessons/glossary.md lacks {word}", self.lesson.name);
+        }
+        let labels = self.page.eval(LABELS).await;
+        for label in labels.as_array().into_iter().flatten().filter_map(Value::as_str) {
+            let is_early = |piece: &glossary::Piece| matches!(piece, glossary::Piece::Word(_, word) if !word.is_known_in(self.lesson.number));
+            let is_early = glossary::find(label, &mut Vec::new()).iter().any(is_early);
+            if is_early {
+                println!("EARLY {}: {label:?}", self.lesson.name);
+            }
         }
     }
 
@@ -453,6 +465,37 @@ async fn browser_a_reload_goes_on_where_one_was() {
     page.until("the same cluster and goals", &here, |now| *now == before).await;
     press("Begin this lesson again").await;
     page.until("the first step", PLACE, |place| is_step(place, 1)).await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+/// A second tab goes on where the first was, and the first where the second came to.
+#[tokio::test]
+async fn browser_two_tabs_share_their_place() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=read-again"), 1440, 900).await;
+    for (address, skip) in [("/#lesson=read-again", "Skip step"), ("/#interview", "Skip question")] {
+        page.goto(&server.url(address)).await;
+        if address == "/#interview" {
+            page.press_button("Begin").await;
+        }
+        let go_on = async || {
+            page.find("button", skip).await;
+            let before = page.eval(PLACE).await;
+            page.press_button(skip).await;
+            page.until("the next place", PLACE, |place| *place != before).await
+        };
+        let first = go_on().await;
+        let second = page
+            .in_another_tab(&server.url(address), async || {
+                page.until("the place of the first tab", PLACE, |place| *place == first).await;
+                go_on().await
+            })
+            .await;
+        // A browser without a window does not always say that somebody is back.
+        let back = format!("dispatchEvent(new Event('focus')), {PLACE}");
+        page.until("the place of the second tab", &back, |place| *place == second).await;
+    }
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -20,7 +20,7 @@ use crate::{
     lesson::Lesson,
     library, model,
     phone::Phone,
-    shell::{Announcer, Dialogs, TopBar, WordCard},
+    shell::{Announcer, Dialogs, LaterWords, OneTab, TopBar, WordCard},
     stage::{Stage, WholeMirror},
     timeline::Timeline,
     ui::{Choose, Layout, Selection, Ui, UiHandle},
@@ -41,7 +41,7 @@ pub fn App() -> Html {
         });
     }
     // Another address is another cluster: everything below starts anew.
-    html! { <Opening key={address.to_string()} address={(*address).clone()} /> }
+    html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
 }
 
 /// Brings what the address is about before it is opened.
@@ -153,6 +153,7 @@ fn Cluster(props: &ClusterProps) -> Html {
             }
             <Announcer snapshot={snapshot.clone()} />
             <WordCard />
+            if let Some(course) = &snapshot.course { <LaterWords lesson={course.number} /> }
             if let Some(Said { text, is_trouble }) = &*said {
                 <div class={classes!("say", (!is_trouble).then_some("plain"))} role="alert"><span>{ text }</span>
                     <button class="btn low push" onclick={dismiss}>{ "Dismiss" }</button></div>

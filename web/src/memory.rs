@@ -17,7 +17,7 @@ use yew::prelude::*;
 
 const KEY: &str = "kafka-lab.learner";
 /// What browsers tell other tabs when storage has changed. This tab tells itself.
-const CHANGED: &str = "storage";
+pub const CHANGED: &str = "storage";
 /// Older answers are forgotten.
 const ANSWERS: usize = 400;
 /// As are places in lessons: each holds all that was done there.
@@ -203,6 +203,17 @@ impl Memory {
         memory.forget_old();
         memory.store();
     }
+}
+
+/// Whether what another tab has stored is another place in the lesson or interview at this address.
+pub fn has_moved(changed: &Event, address: &str) -> bool {
+    let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
+    let place = |field| {
+        let mut memory: Memory = text(field).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+        let left = address.strip_prefix("#lesson=").and_then(|lesson| memory.places.remove(lesson));
+        (left.map(|left| Left { at_ms: 0.0, ..left }), memory.sitting.filter(|_| address == "#interview"))
+    };
+    text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
 }
 
 /// The memory as it is, also after another tab or a file has changed it.

@@ -30,7 +30,7 @@ pub fn swarm(args: &[String]) -> Result<()> {
         count(&sh, &profile)?;
     }
     say("building the fuzz for speed");
-    build(&sh, &format!("-Cprofile-use={}", profile.display()))?;
+    build(&sh, &format!("-Cprofile-use={}\x1f-Cllvm-args=-no-pgo-warn-mismatch", profile.display()))?;
     let (start, seeds) = (start.to_string(), seeds.to_string());
     let again = format!("`kafka-lab fuzz --scenario {scenario} --seeds 1 --start SEED` makes a seed small");
     cmd!(sh, "{PROGRAM} {scenario} {start} {seeds}").quiet().run().context(again)

@@ -94,6 +94,19 @@ impl Page {
         self.ready().await;
     }
 
+    /// Does something in a new tab, and comes back.
+    pub async fn in_another_tab<T>(&self, url: &str, there: impl AsyncFnOnce() -> T) -> T {
+        let first = self.client.window().await.expect("a tab");
+        let second = self.client.new_window(true).await.expect("another tab");
+        self.client.switch_to_window(second.handle).await.expect("it is open");
+        self.before_each_load(&format!("({})(1)", include_str!("steady.js"))).await;
+        self.goto(url).await;
+        let done = there().await;
+        self.client.close_window().await.expect("it closes");
+        self.client.switch_to_window(first).await.expect("the first is still open");
+        done
+    }
+
     pub async fn reload(&self) {
         self.client.refresh().await.expect("the page loads again");
         self.ready().await;

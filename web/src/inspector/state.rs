@@ -82,7 +82,7 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
                     <table><thead><tr><th>{ "follower" }</th><th class="n">{ "holds all below" }</th><th class="n">{ "caught up" }</th></tr></thead>
                         <tbody>{ for r.followers.iter().map(|f| html! {
                             <tr key={f.id.0}><td>{ f.id.0 }</td><td class="n">{ if f.end_offset < 0 { "not asked yet".into() } else { f.end_offset.to_string() } }</td>
-                                <td class="n">{ if f.end_offset < 0 { "–".into() } else if f.lag_ms == 0 { "now".into() } else { format!("{} ms ago", f.lag_ms) } }</td></tr>
+                                <td class="n">{ if f.end_offset < 0 { "–".into() } else if f.lag_ms == 0 { "has it all".into() } else { format!("{} ms ago", f.lag_ms) } }</td></tr>
                         }) }</tbody></table>
                 </section>
             }

@@ -79,7 +79,7 @@ fn Tour(props: &LessonProps) -> Html {
                 if props.snapshot.mystery.is_some() { <div class="found"><mystery::FindTheFault snapshot={props.snapshot.clone()} /></div> }
                 <p class="over">{ format!("Free tour, step {} of {}", step + 1, STEPS.len()) }</p>
                 <h1>{ current.title }</h1>
-                <p class="text">{ current.words(&props.snapshot) }</p>
+                <p class="text">{ words::explained(&current.words(&props.snapshot), &mut Vec::new()) }</p>
                 <section>
                     <h2>{ "Steps" }</h2>
                     <ol class="steps">

@@ -25,7 +25,7 @@ pub struct TourStep {
 pub const STEPS: [TourStep; 6] = [
     TourStep {
         title: "Break a Kafka cluster",
-        text: "A whole Kafka cluster runs here, in your browser. Brokers keep copies of each other's records. Start it, then break it: it speaks Kafka's protocol and follows its rules, and everything can be rewound.",
+        text: "Kafka keeps lists of records that some programs write and others read. A whole cluster runs here, in your browser: brokers that copy from each other. Start it, then break it. Everything can be rewound.",
         live: "These are real processes, watched as they run. Brokers keep copies of each other's records. Break something: every process can be started again.",
         button: "Start the cluster",
     },
@@ -55,8 +55,8 @@ pub const STEPS: [TourStep; 6] = [
     },
     TourStep {
         title: "Produce a record of your own",
-        text: "A key keeps its partition as long as the topic keeps their number. The leader appends, the followers fetch, the high watermark moves, and only then comes the answer, because acks is all. Choose any message to see its bytes.",
-        live: "Type a key under Producers and press Produce, or use any Kafka client on the address above. A key keeps its partition as long as the topic keeps their number; clients with another hash choose another.",
+        text: "The same key goes to the same partition, unless partitions are added. The leader appends, the followers fetch, the high watermark moves, and only then comes the answer, because acks is all. Choose any message to see its bytes.",
+        live: "Type a key under Producers and press Produce, or use any Kafka client on the address above. The same key goes to the same partition, unless partitions are added; clients with another hash choose another.",
         button: "Send one with key \"you\"",
     },
 ];
@@ -92,7 +92,7 @@ pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
         3 => tab == Tab::Why || snapshot.branches.len() > 1,
         // Back, and then something else.
         4 => snapshot.branches.len() > 1 || snapshot.live.is_some(),
-        _ => snapshot.produced,
+        _ => snapshot.produced && snapshot.waits.is_empty(),
     }
 }
 

@@ -21,7 +21,8 @@ pub fn told<'a>(paragraphs: &'a [String], variables: &'a Variables) -> impl Iter
     said.map(move |text| explained(&text, &mut known))
 }
 
-fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
+/// One paragraph whose values are filled in.
+pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
     let pieces = inline(text).into_iter().map(|piece| match piece {
         Inline::Plain(text) => linked(&text, known),
         Inline::Code(text) => html! { <code>{ text }</code> },

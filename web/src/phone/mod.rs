@@ -71,17 +71,18 @@ pub fn Phone(props: &PhoneProps) -> Html {
                     { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }
                     if groups_first { { for partitions(false) } }
                     { for partitions(true) }
-                    <More snapshot={snapshot.clone()} />
                     { for view.writers().map(|p| (p, model::transactional_words(p).unwrap_or_else(|| counts(p)))).map(|(p, words)| html! {
                         <p key={p.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center" role="group" aria-label={format!("Producer {}", p.name)}>
                             <Icon name="producer" /><b>{ &p.name }</b><span style="flex:1;min-width:0">{ words }</span><Acts node={p.id} kind="producer" process={p.process} narrow=true /></p>
                     }) }
-                    <section class="pt" style="padding-bottom:8px"><ProduceForm topic={ui.partition.topic.clone()} />
+                    <section class="pt" style="padding-bottom:8px">
                         { for model::without_group(view).iter().map(|c| html! {
                             <p key={c.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>
-                                { format!("read {}, lag {}", c.read, c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum::<i64>()) }</p>
+                                { format!("read {}", c.read) }<span data-word="lag">{ format!("lag {}", c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum::<i64>()) }</span></p>
                         }) }
+                        <ProduceForm topic={ui.partition.topic.clone()} />
                     </section>
+                    <More snapshot={snapshot.clone()} />
                 </div>
                 <Mirror view={view.clone()} />
             </main>

@@ -25,7 +25,7 @@ pub fn Quorum(props: &NodesProps) -> Html {
     html! {
         <section class="quorum" role="group" aria-label="Controllers" aria-description={words(view)}>
             { for model::controllers(view).map(|node| html! { <HexMark key={node.id.0} hex={hex(view, node)} picked=false width=38.0 /> }) }
-            <span class="push">{ "quorum epoch " }<b>{ epoch(view) }</b></span>
+            <span class="push" data-word="quorum epoch">{ "quorum epoch " }<b>{ epoch(view) }</b></span>
             if let Some(offset) = metadata { <span>{ "meta " }<b>{ offset }</b></span> }
         </section>
     }

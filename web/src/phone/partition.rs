@@ -40,8 +40,8 @@ pub fn Partition(props: &PartitionProps) -> Html {
         <section class="pt">
             <header>
                 <button class="pick" onclick={pick} aria-label={format!("Inspect {name}")}>{ name.to_string() }</button>
-                if props.big { <span class={classes!("badge", if h.partition.leader < 0 { "fault" } else { "lead" })}>{ format!("epoch {}", h.partition.leader_epoch) }</span> }
-                <span class="end"><span class={under.then_some("warn")}>{ model::isr_words(&h.partition) }</span><span>{ "HW " }<b>{ if h.high_watermark < 0 { "–".to_owned() } else { h.high_watermark.to_string() } }</b></span></span>
+                if props.big { <span data-word="leader epoch" class={classes!("badge", if h.partition.leader < 0 { "fault" } else { "lead" })}>{ format!("epoch {}", h.partition.leader_epoch) }</span> }
+                <span class="end"><span data-word="in-sync replicas" class={under.then_some("warn")}>{ model::isr_words(&h.partition) }</span><span data-word="high watermark">{ "HW " }<b>{ if h.high_watermark < 0 { "–".to_owned() } else { h.high_watermark.to_string() } }</b></span></span>
             </header>
             { for h.partition.replicas.iter().filter_map(|id| Some(row(view, *id, &model::strip(view, h, *id, records)?, props.big))) }
             if props.big { { props.children.clone() } }
@@ -66,7 +66,7 @@ fn row(view: &ClusterView, id: NodeId, strip: &Strip, big: bool) -> Html {
                 if strip.role == Role::Leader { <Crown /> } if strip.was_leader { <Crown was=true /> }
                 if strip.role == Role::InSync && big { <svg width="11" height="11" viewBox="0 0 11 11" aria-hidden="true"><path class="tick" d="M2 5.8 4.5 8.3 9 3" /></svg> }
             </span>
-            if big { <span class="st">{ state }</span> } else { <span class="far">{ format!("HW {}", strip.high_watermark) }</span> }
+            if big { <span class="st" data-word="replica">{ state }</span> } else { <span class="far" data-word="high watermark">{ format!("HW {}", strip.high_watermark) }</span> }
             if big { <Log strip={strip.clone()} size={Size::PHONE} /> } else { <LogStrip strip={strip.clone()} size={Size::LITTLE} /> }
         </div>
     }

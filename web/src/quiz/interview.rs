@@ -192,9 +192,9 @@ fn skill<'a>(concept: &'a String, answers: &[Answer]) -> (u32, &'a String, Strin
     let right = of.iter().filter(|answer| answer.right).count();
     let (rank, says) = match () {
         () if of.iter().any(|a| !a.right && a.sure) => {
-            (0, "You were sure, and something else happened: look at this first.")
+            (0, "You were sure, and something was wrong or missing: look at this first.")
         }
-        () if right < of.len() => (1, "Something else happened than you said."),
+        () if right < of.len() => (1, "Something was wrong or missing."),
         () if of.iter().any(|a| !a.sure) => (3, "Right, though you were not sure."),
         () => (4, "Right, and you were sure."),
     };

@@ -130,16 +130,24 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
         _ if nothing_done => "Nothing had to happen to find out: the cluster as you see it says so.",
         (true, _) if question.kind == Kind::Words => "You had every point, and nothing that is not so.",
         (false, _) if question.kind == Kind::Words => "Read what you left out, or what is not so.",
-        (true, false) => "The fork of your cluster did the same.",
-        (false, false) => "The fork of your cluster did something else: read why, or watch it.",
+        (true, false) => "A copy of your cluster did the same.",
+        (false, false) => "A copy of your cluster did something else: read why, or watch it.",
         (true, true) => "The simulated cluster did the same.",
         (false, true) => "The simulated cluster did something else: read why, or watch it.",
     };
     let class = classes!("result", if asked.is_right() { "right" } else { "wrong" });
     let word = if asked.is_right() { "Right." } else { "Not this time." };
+    let is_part = match asked.draft.reply(question.kind) {
+        Some(lab_lessons::Reply::Options(chosen)) if question.kind != Kind::Order && !asked.is_right() => {
+            !chosen.is_empty() && chosen.iter().all(|&i| question.options[i].right)
+        }
+        _ => false,
+    };
+    let partly = if is_part { "All that you ticked is true, but there is more. " } else { "" };
     // It gets the focus where no button follows.
     let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
-    let told = html! { <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ says }</p> };
+    let told =
+        html! { <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }</p> };
     match &asked.instead {
         Some(instead) => {
             html! { <>{ told }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }

@@ -2,11 +2,13 @@
 
 mod announcer;
 mod dialogs;
+mod elsewhere;
 mod progress;
 mod topbar;
 mod word;
 
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
+pub use elsewhere::OneTab;
 pub use topbar::{TopBar, share};
-pub use word::WordCard;
+pub use word::{LaterWords, WordCard};

@@ -115,7 +115,7 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();
     let rack = node.rack.as_ref().map(|rack| format!(", rack {rack}")).unwrap_or_default();
-    format!("leads {leads}, follows {}{rack}", holds.saturating_sub(leads)).into()
+    format!("leads {leads} of its {holds}{rack}").into()
 }
 
 /// What happened to the brokers that are not well, from the events: "killed 12.431, fenced 20.904".
@@ -183,7 +183,7 @@ pub fn Broker(props: &BrokerProps) -> Html {
                 <p class="empty micro">{ if card.awaits_picked { format!("has not opened {} yet", card.picked_partition) } else { "holds none of the partitions shown".into() } }</p>
             }
             <div class="foot">
-                <span title={card.foot.clone()}>{ &card.foot }</span>
+                <span title={card.foot.clone()} data-word={card.foot.starts_with("leads ").then_some("leader")}>{ &card.foot }</span>
                 if !card.coordinates.is_empty() {
                     <span class="badge line coordinates" data-word="coordinator" title={format!("It coordinates {}: it leads the partition of __consumer_offsets that their names hash to", card.coordinates.join(", "))}>
                         <Icon name="coordinator" class="xs" />{ card.coordinates.join(", ") }</span>
@@ -292,10 +292,10 @@ fn Replica(props: &ReplicaProps) -> Html {
                 <span class="nm">{ name.to_string() }</span>
                 <span class="end">
                     if props.big {
-                        if strip.role != Role::Out && !strip.under_min { <svg width="11" height="11" viewBox="0 0 11 11" aria-hidden="true"><path class="tick" d="M2 5.8 4.5 8.3 9 3" /></svg> }
+                        if strip.role != Role::Out && !strip.under_min { <svg width="11" height="11" viewBox="0 0 11 11" aria-hidden="true" data-word="in-sync replicas"><path class="tick" d="M2 5.8 4.5 8.3 9 3" /></svg> }
                         <span data-word="in-sync replicas" class={strip.under_min.then_some("warn")}>{ &strip.isr }</span>
                     } else if !props.flat {
-                        <span class="dim">{ format!("HW {}\u{2002}LEO {}", strip.high_watermark, strip.log_end) }</span>
+                        <span class="dim"><span data-word="high watermark">{ format!("HW {}\u{2002}", strip.high_watermark) }</span><span data-word="log end offset">{ "LEO " }</span>{ strip.log_end }</span>
                     }
                 </span>
                 <span class="hide">{ format!(" on broker {}, {}, {offsets}", strip.broker, strip.isr) }</span>

@@ -106,7 +106,7 @@ fn Legend(props: &LegendProps) -> Html {
         <span class="legend">
             <button class="btn low quiet" onclick={words}>{ "Words" }</button>
             <span data-word="committed"><svg width="8" height="12" aria-hidden="true"><rect class="rec" width="8" height="12" /></svg>{ "committed" }</span>
-            <span><svg width="8" height="12" aria-hidden="true"><rect class="rec-o" x=".6" y=".6" width="6.8" height="10.8" /></svg>{ "appended" }</span>
+            <span data-word="committed"><svg width="8" height="12" aria-hidden="true"><rect class="rec-o" x=".6" y=".6" width="6.8" height="10.8" /></svg>{ "appended" }</span>
             // Both are crossed out: records that do not count, and records that are gone.
             <span data-word={if props.marks.aborted { "transaction" } else { "truncated" }}><svg width="9" height="12" aria-hidden="true"><rect class="rec-x" x=".6" y=".6" width="7" height="10.8" /><path class="strike" d="M-1 6h11" /></svg>{ if props.marks.aborted { "aborted" } else { "truncated" } }</span>
             if props.marks.marker { <span data-word="transaction marker"><b>{ "✓ ×" }</b>{ "markers" }</span> }

@@ -29,16 +29,16 @@ pub fn Consumers(props: &ConsumersProps) -> Html {
     html! {
         <section class="card clients" role="group" aria-label="Consumers" data-lag={total.to_string()} {style}>
             <header><h2>{ "Consumers" }</h2>
-                if !props.consumers.is_empty() { <span class="badge" title="Without a group a consumer reads the partitions that it names itself, and commits nothing">{ "without a group" }</span> }
+                if !props.consumers.is_empty() { <span class="badge" data-word="consumer group" title="Without a group a consumer reads the partitions that it names itself, and commits nothing">{ "without a group" }</span> }
                 <span class="end micro" style="padding-right:6px;gap:10px">
                     if let Some(first) = props.consumers.first() { <Another like={first.id} /> }
-                    <span>{ format!("{read} read") }</span><b style="color:var(--ink)">{ format!("lag {total}") }</b></span></header>
+                    <span>{ format!("{read} read") }</span><b style="color:var(--ink)" data-word="lag">{ format!("lag {total}") }</b></span></header>
             if let (true, Some(bootstrap)) = (props.consumers.is_empty(), &props.bootstrap) {
                 <p class="mid" style="padding:10px 12px">{ "Any Kafka client may read and write here. Bootstrap servers:" }</p>
                 <p class="mono" style="padding:0 12px">{ bootstrap }</p>
             } else {
             <table style={format!("margin:2px 12px 0;width:{}px", props.width - 26.0)}>
-                <thead><tr style="height:18px"><td></td><td></td><th class="n" data-word="position">{ "position" }</th><th class="n" data-word="high watermark">{ "HW told" }</th><th style="padding-left:14px">{ "position to HW" }</th><th class="n" data-word="lag">{ "lag" }</th></tr></thead>
+                <thead><tr style="height:18px"><td></td><td></td><th class="n" data-word="position">{ "position" }</th><th class="n" data-word="high watermark">{ "HW told" }</th><th style="padding-left:14px">{ "left to read" }</th><th class="n" data-word="lag">{ "lag" }</th></tr></thead>
                 <tbody>{ for props.consumers.iter().map(rows) }</tbody>
             </table>
             }
@@ -72,10 +72,10 @@ fn rows(consumer: &ConsumerView) -> Html {
                 <td style="width:52px">if i == 0 { <span class="who"><Icon name="consumer" />{ &consumer.name }
                     if consumer.process == ProcessState::Down { <Acts node={consumer.id} kind="consumer" process={consumer.process} /> }</span> }</td>
                 <td>{ p.name.to_string() }</td>
-                <td class="n">{ p.position }</td>
-                <td class="n">{ if p.high_watermark < 0 { "–".to_owned() } else { p.high_watermark.to_string() } }</td>
+                <td class="n" data-word="position">{ p.position }</td>
+                <td class="n" data-word="high watermark">{ if p.high_watermark < 0 { "–".to_owned() } else { p.high_watermark.to_string() } }</td>
                 <td style="padding-left:14px">{ gauge(&consumer.name, p) }</td>
-                <td class="n"><b>{ if p.high_watermark < 0 { "–".to_owned() } else { lag(p).to_string() } }</b></td>
+                <td class="n" data-word="lag"><b>{ if p.high_watermark < 0 { "–".to_owned() } else { lag(p).to_string() } }</b></td>
             </tr>
         }
     };

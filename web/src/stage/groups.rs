@@ -79,12 +79,12 @@ pub fn GroupCard(props: &GroupProps) -> Html {
             <header>
                 <h2 data-word="consumer group">{ format!("Group {}", group.id) }</h2>
                 if !calm || group.coordinator.is_some() { <span class={classes!("badge", (!calm).then_some("fault"))} data-word="rebalance">{ group.state.name() }</span> }
-                <span class="micro words dim" data-word="generation" title={words.clone()}>{ words }</span>
+                <span class="micro words dim" data-word={group.coordinator.map(|_| "generation")} title={words.clone()}>{ words }</span>
                 <span class="end"><b class="micro">{ format!("lag {}", count(group.lag)) }</b><Add group={group.clone()} first={props.first} /></span>
             </header>
             if !calm { <p class="micro warn step">{ &group.step }</p> }
             if !props.row {
-                <p class="line names" aria-hidden="true"><span></span><span></span><span class="n" data-word="committed offset">{ "committed" }</span><span class="n" data-word="position">{ "position" }</span><span>{ "committed to HW" }</span><span class="n" data-word="lag">{ "lag" }</span><span></span></p>
+                <p class="line names" aria-hidden="true"><span></span><span></span><span class="n" data-word="committed offset">{ "committed" }</span><span class="n" data-word="position">{ "position" }</span><span data-word="committed offset">{ "committed to HW" }</span><span class="n" data-word="lag">{ "lag" }</span><span></span></p>
             }
             <ul class="members" aria-label={format!("Members of {}", group.id)}>{ for members }</ul>
             if !props.row {

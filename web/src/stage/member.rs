@@ -24,7 +24,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     let class = classes!("member", gone(member).then_some("gone"));
     let who = html! {
         <span class="who"><Pattern name={member.name.clone()} /><span class="of" title={member.name.clone()}>{ &member.name }</span>
-            if member.leads { <span class="badge" title="The group's leader: it shares out for all">{ "leader" }</span> }</span>
+            if member.leads { <span class="badge" data-word="group leader" title="The group's leader: it shares out for all">{ "leader" }</span> }</span>
     };
     let buttons = html! { <Acts member={member.clone()} /> };
     let body = if props.row {
@@ -78,7 +78,7 @@ pub fn cells(share: &Share, reader: &str) -> Html {
         <>
             if reader == "nobody" { <span class="warn">{ "nobody" }</span> }
             <PartitionName share={share.clone()} />
-            <span class="n">{ number(share.committed) }</span>
+            <span class="n" data-word="committed offset">{ number(share.committed) }</span>
             if share.words.is_empty() { <span class="n">{ number(share.position) }</span><span>{ gauge(share) }</span> }
             else { <span class="warn over">{ &share.words }</span> }
             <span class="n"><b>{ count(share.lag()) }</b></span>

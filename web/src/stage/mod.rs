@@ -126,7 +126,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     let has_controllers = shown::has_controllers(course);
     let sessions = if has_controllers { lanes::sessions(view) } else { Vec::new() };
     let headlines = model::headlines(view);
-    let wanted = wanted(&headlines, ui, course.is_some());
+    let wanted = wanted(&headlines, ui, course.is_some() || snapshot.interview.is_some());
     let geometry = Rc::new(Geometry::new(view, &groups, has_controllers, props.room, wanted));
     let shown = broker::Shown::new(&headlines, &ui.partition, geometry.density, ui.unfolded);
     let lab = use_lab();
@@ -168,7 +168,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     }
 }
 
-/// How many replicas a card has to show: a lesson speaks of the whole topic.
+/// How many replicas a card has to show: a lesson or a question speaks of the whole topic.
 fn wanted(headlines: &[Headline], ui: &Ui, in_lesson: bool) -> usize {
     let of_topic = headlines.iter().filter(|h| h.partition.name.topic == ui.partition.topic).count();
     match (ui.unfolded, in_lesson) {

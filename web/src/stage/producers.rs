@@ -51,7 +51,7 @@ pub fn Producers(props: &ProducersProps) -> Html {
                         </tr>
                         if let Some(words) = model::transactional_words(p) {
                             <tr class="transactional"><td colspan="5" class="micro dim">
-                                <span class="who"><span class="of" data-word="transactional id" title={words.clone()}>{ words.clone() }</span><Acts node={p.id} kind="producer" process={p.process} narrow=true /></span></td></tr>
+                                <span class="who"><span class="of plain" data-word="transactional id" title={words.clone()}>{ words.clone() }</span><Acts node={p.id} kind="producer" process={p.process} narrow=true /></span></td></tr>
                         }
                         </>
                     }) }

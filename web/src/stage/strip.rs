@@ -235,7 +235,7 @@ fn cut(strip: &Strip, size: Size) -> Html {
             }) }
             <path class="strike" d={format!("M{} {}H{}", start - 1.5, size.top + size.height / 2.0, end + 1.0)} />
             if size.labels && size.top > 10.0 {
-                <text data-word="truncated" class="t w to-end" x={px((start + 34.0).max(end))} y={px(size.top - 4.0)}>{ text }</text>
+                <text data-word="truncated" class="t w to-end plain" x={px((start + 34.0).max(end))} y={px(size.top - 4.0)}>{ text }</text>
             }
         </g>
     }
@@ -273,8 +273,8 @@ fn log_end(strip: &Strip, size: Size) -> Html {
         <>
             <path class="leo" d={format!("M{x} {}V{}", size.top - 3.0, bottom + drop)} />
             if size.labels {
-                <text data-word="log end offset" class="t" x={px(x + 4.0)} y={px(bottom + 11.0)}>
-                    { if strip.log_end < size.word_below { format!("LEO {}", strip.log_end) } else { strip.log_end.to_string() } }
+                <text data-word="log end offset" class="t plain" x={px(x + 4.0)} y={px(bottom + 11.0)}>
+                    if strip.log_end < size.word_below { <tspan data-word="log end offset">{ "LEO " }</tspan> }{ strip.log_end }
                 </text>
             }
         </>
@@ -304,7 +304,7 @@ fn pins(strip: &Strip, size: Size) -> Html {
         }
     };
     let name = |(x, names): (f64, String)| {
-        html! { <text key={names.clone()} data-word="position" class="t b pin-name to-mid" x={px(x)} y={px(size.top - 7.5)}>{ names.clone() }</text> }
+        html! { <text key={names.clone()} data-word="position" class="t b pin-name to-mid plain" x={px(x)} y={px(size.top - 7.5)}>{ names.clone() }</text> }
     };
     let names = if size.top > 10.0 {
         together(strip.pins.iter().map(|pin| (at(pin.position), &*pin.names)))

@@ -93,13 +93,13 @@ pub fn Marks(props: &MarksProps) -> Html {
                 { for folds }
                 { for names.iter().enumerate().map(|(i, (name, y))| html! {
                     <>
-                        <text class="t d" x="16" y={y.to_string()}>{ *name }</text>
+                        <text class="t d" x="16" y={y.to_string()} data-word={match *name { "Leader" => Some("leader"), "ISR" => Some("in-sync replicas"), _ => None }}>{ *name }</text>
                         if i > 0 { <path class="thin" d={format!("M16 {}H{}", y - 12.5, props.width - 16.0)} /> }
                     </>
                 }) }
                 { you(scale.within(&events[events.partition_point(|event| event.at < props.acts_from)..]), scale, &props.clients) }
-                { spans(leading, scale, rows.leader) }
-                { spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr) }
+                <g data-word="leader" pointer-events="none">{ spans(leading, scale, rows.leader) }</g>
+                <g data-word="in-sync replicas" pointer-events="none">{ spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr) }</g>
                 if let Some(ghost) = &props.ghost { { behind(ghost, &props.partition, scale, rows) } }
                 if let Some((id, generation)) = &props.group { { group(events, scale, id, *generation, rows.group) } }
                 { clients(scale.within(events), scale, rows.clients - 6.0) }

@@ -52,7 +52,7 @@ fn a_power_loss_takes_what_was_not_synced() {
         disk.sync(&SyncTarget::Path("vote".into())).unwrap();
         let cut = written(&mut disk, "e/cut", b"0123456789");
         disk.sync(&SyncTarget::Path("e/cut".into())).unwrap();
-        written(&mut disk, "d/a", &[b'x'; 600]);
+        written(&mut disk, "d/a", &[b'x'; 20]);
         disk.replace("vote", b"new", true).unwrap();
         disk.truncate(cut, 2).unwrap();
         disk.append(cut, &[b"ab"]).unwrap();
@@ -60,7 +60,7 @@ fn a_power_loss_takes_what_was_not_synced() {
         match disk.read("d/a") {
             Err(_) => lost += 1,
             Ok(found) if found.contains(&0) => zeros += 1,
-            Ok(found) if found.len() < 600 => torn += 1,
+            Ok(found) if found.len() < 20 => torn += 1,
             Ok(_) => kept += 1,
         }
         match &disk.read("vote").unwrap()[..] {

@@ -1,0 +1,41 @@
+//! A lesson or an interview that goes on in another tab. This one lets go of it, or it would write its older place over the newer.
+
+use gloo::events::EventListener;
+use yew::prelude::*;
+
+use crate::memory;
+
+#[derive(Properties, PartialEq)]
+pub struct OneTabProps {
+    pub address: AttrValue,
+    /// They begin anew, from what is kept, when somebody comes back to this tab.
+    pub children: Html,
+}
+
+#[component]
+pub fn OneTab(props: &OneTabProps) -> Html {
+    let is_elsewhere = use_state_eq(|| false);
+    let set = is_elsewhere.setter();
+    use_effect_with(props.address.clone(), move |address| {
+        let window = web_sys::window().expect("a page has a window");
+        let (address, back) = (address.clone(), set.clone());
+        let listeners = [
+            EventListener::new(&window, "focus", move |_| back.set(false)),
+            EventListener::new(&window, memory::CHANGED, move |event| {
+                if memory::has_moved(event, &address) {
+                    set.set(true);
+                }
+            }),
+        ];
+        move || drop(listeners)
+    });
+    if !*is_elsewhere {
+        return props.children.clone();
+    }
+    html! {
+        <main style="padding:24px">
+            <p role="status" style="margin-bottom:12px">{ "You went on with this in another tab." }</p>
+            <button class="btn tall main" onclick={move |_| is_elsewhere.set(false)}>{ "Go on here" }</button>
+        </main>
+    }
+}
