@@ -426,9 +426,7 @@ impl<'a> Pupil<'a> {
         for label in labels.as_array().into_iter().flatten().filter_map(Value::as_str) {
             let is_early = |piece: &glossary::Piece| matches!(piece, glossary::Piece::Word(_, word) if !word.is_known_in(self.lesson.number));
             let is_early = glossary::find(label, &mut Vec::new()).iter().any(is_early);
-            if is_early {
-                println!("EARLY {}: {label:?}", self.lesson.name);
-            }
+            assert!(!is_early, "{}: no lesson so far explains {label:?} on the stage", self.lesson.name);
         }
     }
 
