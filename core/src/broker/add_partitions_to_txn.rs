@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Broker, api::Api, transactions::older_fence};
+use super::{Broker, api::Api, metadata::is_internal, transactions::older_fence};
 use crate::{
     authorize::Resource,
     id::TopicPartition,
@@ -86,7 +86,7 @@ impl Broker {
         };
         let check = |topic: &str, partition: i32| {
             let known = self.image.topic(topic).is_some_and(|topic| topic.partitions.contains_key(&partition));
-            let may_write = !of_client || self.may(reply, Resource::Topic(topic));
+            let may_write = !of_client || (!is_internal(topic) && self.may(reply, Resource::Topic(topic)));
             match whole {
                 Some(error) => error,
                 None if !may_write => ErrorCode::TopicAuthorizationFailed,
@@ -105,7 +105,7 @@ impl Broker {
             }
             return (result, None);
         }
-        if id.is_empty() {
+        if id.is_empty() && !asked.verify_only {
             parts(&mut result).for_each(|part| part.partition_error_code = ErrorCode::InvalidRequest.code());
             return (result, None);
         }
@@ -114,13 +114,18 @@ impl Broker {
         });
         if asked.verify_only {
             let coordinator = &self.transactions.runtime;
-            let shard = coordinator.active(coordinator.partition_for(&self.image, id));
+            let shard = if id.is_empty() {
+                Err(ErrorCode::InvalidRequest)
+            } else {
+                coordinator.active(coordinator.partition_for(&self.image, id))
+            };
             let verify = |topic: &str, partition: i32| {
                 let partition = TopicPartition::new(topic, partition);
                 let verified = shard.and_then(|shard| shard.verify(id, producer, &partition));
                 verified.err().unwrap_or(ErrorCode::None)
             };
-            return (result_of(&asked, verify), None);
+            result.topic_results = named_once(result_of(&asked, verify).topic_results);
+            return (result, None);
         }
         let add = Add {
             producer,
@@ -179,7 +184,7 @@ fn result_of(
     AddPartitionsToTxnResult { transactional_id: asked.transactional_id.clone(), topic_results: topics.collect() }
 }
 
-/// Where single partitions are refused, each is answered once, however often it was named, and a topic without any is not
+/// Where single partitions are refused or verified, each is answered once, however often it was named, and a topic without any is not
 /// (`AddPartitionsToTxnResponse.resultForTransaction`).
 fn named_once(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
     let mut topics: BTreeMap<String, BTreeMap<i32, AddPartitionsToTxnPartitionResult>> = BTreeMap::new();

@@ -65,14 +65,20 @@ impl Guarded for TxnOffsetCommitRequest {
 }
 
 impl TxnOffsetCommitRequest {
-    /// A topic that stands there twice is answered once, and one without partitions only if there is none of its name. What is not
-    /// there is answered first (`KafkaApis.handleTxnOffsetCommitRequest`).
+    /// A topic without partitions is answered only if there is none of its name. What is not there is answered first, and then a topic
+    /// that stands there twice is answered once (`KafkaApis.handleTxnOffsetCommitRequest`).
     fn name_topics_once(&mut self, image: &MetadataImage) {
+        self.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
+        let is_there = |topic: &TxnOffsetCommitRequestTopic| {
+            let known = image.topic(&topic.name);
+            known
+                .is_some_and(|known| topic.partitions.iter().all(|p| known.partitions.contains_key(&p.partition_index)))
+        };
+        if self.topics.iter().all(is_there) {
+            return;
+        }
         let mut topics: Vec<TxnOffsetCommitRequestTopic> = Vec::new();
         for topic in self.topics.drain(..) {
-            if topic.partitions.is_empty() && image.topic(&topic.name).is_some() {
-                continue;
-            }
             match topics.iter_mut().find(|known| known.name == topic.name) {
                 Some(known) => known.partitions.extend(topic.partitions),
                 None => topics.push(topic),

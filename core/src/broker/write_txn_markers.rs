@@ -1,6 +1,8 @@
 //! WriteTxnMarkers: a transaction ends in the partitions that this broker leads. Each gets a control batch; in
 //! `__consumer_offsets` it is the group coordinator that writes it (`KafkaApis.handleWriteTxnMarkersRequest`).
 
+use std::collections::BTreeMap;
+
 use super::{
     Broker,
     api::{Api, Guarded},
@@ -109,17 +111,20 @@ impl Guarded for WriteTxnMarkersRequest {
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> WriteTxnMarkersResponse {
-        let parts = self.markers.iter().flat_map(|marker| {
-            marker.topics.iter().flat_map(|topic| {
-                let part = |&index| Part {
-                    producer_id: marker.producer_id,
-                    partition: TopicPartition::new(topic.name.as_str(), index),
-                    error: Some(error),
-                };
-                topic.partition_indexes.iter().map(part)
-            })
+        // Of each producer the last marker is answered, also one for no partition (`WriteTxnMarkersRequest.getErrorResponse`).
+        let last: BTreeMap<_, _> = self.markers.iter().map(|marker| (marker.producer_id, marker)).collect();
+        let markers = last.into_iter().map(|(producer_id, marker)| {
+            let parts = marker.topics.iter().flat_map(|topic| {
+                let partitions =
+                    topic.partition_indexes.iter().map(|&index| TopicPartition::new(topic.name.as_str(), index));
+                partitions.map(|partition| Part { producer_id, partition, error: Some(error) })
+            });
+            response(parts.collect())
+                .markers
+                .pop()
+                .unwrap_or(WritableTxnMarkerResult { producer_id, topics: Vec::new() })
         });
-        response(parts.collect())
+        WriteTxnMarkersResponse { markers: markers.collect() }
     }
 }
 

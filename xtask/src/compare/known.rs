@@ -40,9 +40,13 @@ impl Row {
 }
 
 /// Whether what the request leaves behind is no longer the same on both sides, even if the answers are: a group whose members
-/// name a protocol twice stays in its rebalance on Kafka.
+/// name a protocol twice stays in its rebalance on Kafka, and half of a refused WriteTxnMarkers is written there.
 pub fn parts_ways(api: &Api, request: &Request) -> bool {
-    api.name() == "JoinGroup" && holds("nothing-once", api, request)
+    match api.name() {
+        "JoinGroup" => holds("nothing-once", api, request),
+        "WriteTxnMarkers" => holds("negative-producer", api, request),
+        _ => false,
+    }
 }
 
 /// Whether the request is what a row is about.
@@ -56,6 +60,15 @@ fn holds(condition: &str, api: &Api, request: &Request) -> bool {
         "transactional" => *request.body.get(fields, "TransactionalId") != Value::Null,
         "nothing-once" => any(fields, &request.body, &|_, value| nothing_once(value)),
         "said-twice" => any(fields, &request.body, &|_, value| said_twice(value)),
+        "transaction-twice" => said_twice(request.body.get(fields, "Transactions")),
+        "empty-list" => {
+            any(fields, &request.body, &|kind, value| matches!(kind, Kind::Array(_)) && value.items().is_empty())
+        }
+        "negative-producer" => any(fields, &request.body, &|kind, value| {
+            let Kind::Struct(fields) = kind else { return false };
+            let mut of_producer = fields.iter().filter(|field| field.name.starts_with("Producer"));
+            of_producer.any(|field| matches!(value.get(fields, &field.name), Value::Int(..0)))
+        }),
         "no-id" => any(fields, &request.body, &|_, value| *value == Value::Uuid([0; 16])),
         other => panic!("known_differences.txt: no condition {other}"),
     }
