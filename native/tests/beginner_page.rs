@@ -51,7 +51,8 @@ async fn browser_the_tour_ticks_what_was_done() {
     })
     .await;
     // B8: any key is one's own.
-    step(&page, page.act("produce orders me hello")).await;
+    page.act("produce orders me hello").await;
+    step(&page, page.act("wait 100ms")).await;
     page.try_find_begins("link", "Next: 1 ").await.expect("after the tour comes the first lesson");
     page.close().await;
 }
@@ -68,7 +69,7 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
     page.find("button", "Next step").await;
     page.rest().await;
     assert!(!page.text(".caption").await.contains("time stopped"), "it ran on until nothing happened");
-    assert_eq!(page.text(".replica.big [data-word='log end offset']").await, "LEO 1");
+    assert_eq!(page.text(".replica.big text[data-word='log end offset']").await, "LEO 1");
     page.press(" ").await;
     page.press_button("Next step").await;
     assert!(!plays(&page).await, "a step is entered stopped");
@@ -106,13 +107,13 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
     for event in ["pointerover", "focusin", "click"] {
         page.press("Escape").await;
         assert_eq!(page.text("[role=tooltip]").await, "");
-        let word = "document.querySelector('#cluster [data-word=\"high watermark\"]')";
+        let word = "document.querySelector('#cluster [data-word=producer]')";
         page.eval(&format!("{word}.dispatchEvent(new Event('{event}', {{ bubbles: true }})); steady.drawn()")).await;
-        assert!(page.text("[role=tooltip]").await.starts_with("high watermark"), "{event}");
+        assert!(page.text("[role=tooltip]").await.starts_with("producer"), "{event}");
     }
     page.press_button("Words").await;
     let here = page.text(".dialog dl:first-of-type dt").await;
-    assert!(here.contains("high watermark") && !here.contains("generation"), "{here}");
+    assert!(here.contains("producer") && !here.contains("high watermark"), "{here}");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

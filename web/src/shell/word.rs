@@ -7,7 +7,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::*;
 
-use crate::model::api_mark;
+use crate::{context::use_lab, model::api_mark};
 
 /// As wide as the styles make the card.
 const WIDTH: f64 = 280.0;
@@ -98,13 +98,15 @@ pub fn LaterWords(props: &LaterProps) -> Html {
 #[component]
 pub fn Glossary() -> Html {
     let here = use_memo((), |()| on_stage());
+    let lesson = use_lab().lesson().map(|lesson| lesson.number);
+    let is_here = |word: &&Word| here.contains(&word.name) && lesson.is_none_or(|lesson| word.is_known_in(lesson));
     let row = |word: &&'static Word| {
         let marks = marks(word);
         html! {
             <div key={word.name} class="explained"><dt><b>{ word.name }</b>if !marks.is_empty() { <span class="dim small">{ format!(" {marks}") }</span> }</dt><dd>{ word.means }</dd></div>
         }
     };
-    let (now, others): (Vec<&Word>, Vec<&Word>) = glossary::words().iter().partition(|word| here.contains(&word.name));
+    let (now, others): (Vec<&Word>, Vec<&Word>) = glossary::words().iter().partition(is_here);
     html! {
         <>
             if !now.is_empty() { <h2>{ "On the stage now" }</h2><dl class="words">{ for now.iter().map(row) }</dl> }
