@@ -86,7 +86,6 @@ const LATER: &[&str] = &[
     "lab_web::lab::replay",
     "lab_web::lesson::map",
     "lab_web::lesson::pane",
-    "lab_web::lesson::words",
     "lab_web::memory::file",
     "lab_web::memory::recall",
     "lab_web::quiz",
