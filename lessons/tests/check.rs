@@ -93,10 +93,10 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
         ("en.md", "in leader epoch {now_epoch}", "in leader epoch {epok}", "", "{epok} in step.predict is not defined"),
         (
             "en.md",
-            "broker is **fenced**",
-            "broker is fenced",
-            "## step.wait",
-            "\"fenced\" is used before it is introduced",
+            "a new **leader epoch**",
+            "a new leader epoch",
+            "## step.predict",
+            "epoch\" is used before it is introduced",
         ),
         ("en.md", "- lowest:", "- lowst:", "## quiz.next-leader", "option \"lowest\" has no words"),
         (

@@ -105,7 +105,7 @@ const LATER: &[&str] = &[
     "zlib_rs",
 ];
 /// But for these.
-const FIRST_TOO: [&str; 13] = [
+const FIRST_TOO: [&str; 14] = [
     "lab_core::sim::action::escape",
     "lab_core::sim::action::unescape",
     "lab_core::transaction::queries",
@@ -116,6 +116,7 @@ const FIRST_TOO: [&str; 13] = [
     "lab_web::lesson::map::MapButton",
     // Code that is the same for many types has the name of one of them.
     "core::ptr::drop_in_place",
+    "min_size",
     "PartialEq",
     "PropsBuilder",
     "Properties>",
