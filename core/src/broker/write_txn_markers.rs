@@ -29,6 +29,9 @@ use crate::{
     },
 };
 
+/// No log takes a marker that does not say its transaction version (`TransactionVersion.TV_UNKNOWN`).
+const TV_UNKNOWN: i8 = -1;
+
 /// A request whose markers are on their way to all in-sync replicas.
 #[derive(Clone, Debug)]
 pub struct Marking {
@@ -80,10 +83,11 @@ impl Api for WriteTxnMarkersRequest {
                     let key = key.map(|topic_id| PartitionKey { topic_id, partition: index });
                     let is_here = key.is_some_and(|key| broker.replicas.find(&broker.image, key).is_ok());
                     let error = (!is_here).then_some(ErrorCode::UnknownTopicOrPartition);
+                    let error = error.or((version == TV_UNKNOWN).then_some(ErrorCode::UnknownServerError));
                     parts.push(Part { producer_id: marker.producer_id, partition, error });
-                    if topic.name == OFFSETS_TOPIC && is_here {
+                    if topic.name == OFFSETS_TOPIC && error.is_none() {
                         of_groups.push((index, (end, version), MarkerPart { conn, part: place }));
-                    } else if let Some(key) = key.filter(|_| is_here) {
+                    } else if let Some(key) = key.filter(|_| error.is_none()) {
                         produced.push(place);
                         topics.push(planned(ctx.now.wall_ms, key, &topic.name, end, version));
                     }

@@ -139,6 +139,8 @@ impl ProducerStates {
             let too_old = found < current;
             return if too_old {
                 Err(AppendError::InvalidProducerEpoch { producer_id, current, found })
+            } else if header.is_control() {
+                ProducerEntry::new(current).check_marker(header, records, origin)
             } else {
                 self.check_verified(header, NO_SEQUENCE, origin)
             };

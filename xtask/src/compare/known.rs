@@ -61,6 +61,7 @@ fn holds(condition: &str, api: &Api, request: &Request) -> bool {
         "nothing-once" => any(fields, &request.body, &|_, value| nothing_once(value)),
         "said-twice" => any(fields, &request.body, &|_, value| said_twice(value)),
         "transaction-twice" => said_twice(request.body.get(fields, "Transactions")),
+        "several-markers" => request.body.get(fields, "Markers").items().len() > 1,
         "empty-list" => {
             any(fields, &request.body, &|kind, value| matches!(kind, Kind::Array(_)) && value.items().is_empty())
         }
