@@ -164,3 +164,18 @@ async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
+
+#[tokio::test]
+async fn browser_lock_in_comes_into_view_on_a_phone() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=kill-the-leader"), 390, 844).await;
+    page.find("button", "Lock in").await;
+    page.rest().await;
+    assert!(!page.sees(".question > .btn.main").await);
+    page.eval(
+        "document.activeElement.blur(); document.querySelector('.question .option input').click(); steady.drawn()",
+    )
+    .await;
+    assert!(page.sees(".question > .btn.main").await);
+    page.close().await;
+}

@@ -12,7 +12,7 @@ mod words;
 
 use lab_lessons::{Kind, quiz::Question};
 use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
+use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
 pub use interview::InterviewPane;
@@ -46,6 +46,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let next = use_node_ref();
     use_focus_after(asked.locked, &next);
     use_subject(asked);
+    let lock_in = use_seen_once_chosen(asked);
     let focus = use_focus_soon();
     let question = match &asked.question {
         Ok(question) => question.clone(),
@@ -82,7 +83,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
             if let Some(cause) = &asked.cause { <cause::Cause key={asked.name.clone()} question={cause.clone()} /> }
             if let Some(sure) = props.sure { <Sure {sure} locked={asked.locked} /> }
             if !asked.locked {
-                <button class="btn main" disabled={!answered || props.sure == Some(None)}>{ "Lock in" }</button>
+                <button ref={lock_in} class="btn main" disabled={!answered || props.sure == Some(None)}>{ "Lock in" }</button>
             }
         </form>
     }
@@ -94,6 +95,24 @@ fn printed_line(line: &str) -> Html {
         return html! { <span>{ format!("{line}\n") }</span> };
     }
     html! { <span>{ for line.split_inclusive('\t').map(|field| html! { <span>{ field }</span> }) }</span> }
+}
+
+/// Where one press is the whole answer, Lock in comes into view with it: below a long question nobody finds it.
+#[hook]
+fn use_seen_once_chosen(asked: &Asked) -> NodeRef {
+    let button = use_node_ref();
+    let kind = asked.question.as_ref().map(|question| question.kind);
+    let chosen = kind.is_ok_and(|kind| matches!(kind, Kind::One | Kind::Stage) && asked.draft.reply(kind).is_some());
+    use_effect_with((chosen, button.clone()), |(chosen, button)| {
+        // Who walks through the options with keys is to see them, and Tab finds the button.
+        let by_keys = || matches!(gloo::utils::document().query_selector(".question :focus-visible"), Ok(Some(_)));
+        if let Some(button) = button.cast::<HtmlElement>().filter(|_| *chosen && !by_keys()) {
+            let how = ScrollIntoViewOptions::new();
+            how.set_block(ScrollLogicalPosition::Nearest);
+            button.scroll_into_view_with_scroll_into_view_options(&how);
+        }
+    });
+    button
 }
 
 /// Lock in is gone: the focus goes on to what follows, and with it the view.
