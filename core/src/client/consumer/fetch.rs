@@ -41,6 +41,7 @@ impl Consumer {
                 isolation_level: self.config.read_committed.into(),
                 ..FetchRequest::default()
             };
+            let mut wanted = Vec::new();
             for partition in &partitions {
                 let position = self.positions.get_mut(partition).expect("listed from it");
                 (position.busy, position.asked) = (true, position.fetch_offset);
@@ -54,6 +55,7 @@ impl Consumer {
                     partition_max_bytes: self.config.max_partition_fetch_bytes,
                     ..FetchPartition::default()
                 };
+                wanted.push((partition.clone(), asked.fetch_offset));
                 match request.topics.iter_mut().find(|t| t.topic == partition.topic) {
                     Some(topic) => topic.partitions.push(asked),
                     None => {
@@ -64,14 +66,14 @@ impl Consumer {
                 }
             }
             self.fetching.insert(leader);
-            self.links.send(ctx, leader, version, &request, Tag::Fetch(partitions));
+            self.links.send(ctx, leader, version, &request, Tag::Fetch(wanted));
         }
     }
 
     pub(super) fn fetch_answer(
         &mut self,
         ctx: &mut Ctx<'_>,
-        partitions: &[TopicPartition],
+        partitions: &[(TopicPartition, i64)],
         version: i16,
         frame: &Bytes,
     ) {
@@ -79,11 +81,11 @@ impl Consumer {
             Ok((_, response)) if response.error_code == 0 => response,
             Ok((_, response)) => {
                 let error = ErrorCode::from_code(response.error_code);
-                partitions.iter().for_each(|p| self.retry_later(ctx, p, error));
+                partitions.iter().for_each(|(p, _)| self.retry_later(ctx, p, error));
                 return;
             }
             Err(_) => {
-                partitions.iter().for_each(|p| self.retry_later(ctx, p, ErrorCode::CorruptMessage));
+                partitions.iter().for_each(|(p, _)| self.retry_later(ctx, p, ErrorCode::CorruptMessage));
                 return;
             }
         };
@@ -91,7 +93,11 @@ impl Consumer {
             let address = Endpoint { host: endpoint.host.clone(), port: endpoint.port as u16 };
             self.links.add_broker(endpoint.node_id, address);
         }
-        for partition in partitions {
+        for (partition, fetch_offset) in partitions {
+            // It was taken away and given back, and another leader may have been asked since (`FetchCollector.handleInitializeSuccess`).
+            if self.positions.get(partition).is_none_or(|position| position.asked != Some(*fetch_offset)) {
+                continue;
+            }
             match self.find_answer(&response, partition) {
                 Some(answer) => self.partition_answer(ctx, partition, answer),
                 None => self.retry_later(ctx, partition, ErrorCode::UnknownServerError),
@@ -109,10 +115,9 @@ impl Consumer {
     fn partition_answer(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, answer: &PartitionData) {
         let error = ErrorCode::from_code(answer.error_code);
         let Some(position) = self.positions.get_mut(partition) else { return };
-        let asked = position.asked.take();
-        if asked.is_none() || asked != position.fetch_offset {
-            // While it was fetched it was sought elsewhere, or taken away and given back.
-            position.busy &= asked.is_none();
+        if position.asked.take() != position.fetch_offset {
+            // While it was fetched it was sought elsewhere.
+            position.busy = false;
             return;
         }
         match error {

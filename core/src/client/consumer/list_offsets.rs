@@ -27,6 +27,7 @@ impl Consumer {
                 timeout_ms: self.config.request_timeout_ms as i32,
                 ..ListOffsetsRequest::default()
             };
+            let mut wanted = Vec::new();
             for partition in &partitions {
                 let position = self.positions.get_mut(partition).expect("listed from it");
                 position.busy = true;
@@ -36,6 +37,7 @@ impl Consumer {
                     current_leader_epoch: known.map_or(-1, |l| l.epoch),
                     timestamp: position.reset_to.expect("it is not lost"),
                 };
+                wanted.push((partition.clone(), asked.timestamp));
                 match request.topics.iter_mut().find(|t| t.name == partition.topic) {
                     Some(topic) => topic.partitions.push(asked),
                     None => {
@@ -44,19 +46,19 @@ impl Consumer {
                     }
                 }
             }
-            self.links.send(ctx, leader, version, &request, Tag::ListOffsets(partitions));
+            self.links.send(ctx, leader, version, &request, Tag::ListOffsets(wanted));
         }
     }
 
     pub(super) fn offsets_answer(
         &mut self,
         ctx: &mut Ctx<'_>,
-        partitions: &[TopicPartition],
+        partitions: &[(TopicPartition, i64)],
         version: i16,
         frame: &Bytes,
     ) {
         let response = frame::parse_response::<ListOffsetsRequest>(version, frame).map(|(_, response)| response);
-        for partition in partitions {
+        for (partition, timestamp) in partitions {
             let answer = response.as_ref().ok().and_then(|response| {
                 let topic = response.topics.iter().find(|t| t.name == partition.topic)?;
                 topic.partitions.iter().find(|p| p.partition_index == partition.partition)
@@ -65,7 +67,9 @@ impl Consumer {
                 // It was taken away while it was asked about.
                 _ if !self.positions.contains_key(partition) => {}
                 // It was sought elsewhere meanwhile.
-                _ if self.positions[partition].fetch_offset.is_some() => {
+                _ if self.positions[partition].fetch_offset.is_some()
+                    || self.positions[partition].reset_to != Some(*timestamp) =>
+                {
                     self.positions.get_mut(partition).expect("it is there").busy = false;
                 }
                 Some(p) if p.error_code == 0 && p.offset >= 0 => {

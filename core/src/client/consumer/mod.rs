@@ -50,8 +50,10 @@ pub struct FetchedRecord {
 #[derive(Clone, Debug)]
 enum Tag {
     Metadata,
-    ListOffsets(Vec<TopicPartition>),
-    Fetch(Vec<TopicPartition>),
+    /// Each with the time that was asked for: when the answer comes, another may be wanted.
+    ListOffsets(Vec<(TopicPartition, i64)>),
+    /// Each with its offset.
+    Fetch(Vec<(TopicPartition, i64)>),
 }
 
 #[derive(Clone, Debug)]
@@ -213,7 +215,7 @@ impl Consumer {
                 NetworkEvent::Lost { node, tag: Tag::ListOffsets(partitions) | Tag::Fetch(partitions) } => {
                     self.fetching.remove(&node.0);
                     self.metadata.expire();
-                    partitions.iter().for_each(|p| self.retry_later(ctx, p, ErrorCode::NetworkException));
+                    partitions.iter().for_each(|(p, _)| self.retry_later(ctx, p, ErrorCode::NetworkException));
                 }
             }
         }
