@@ -25,3 +25,24 @@ fn a_producer_looks_for_another_coordinator() {
     let outcome = sim::fuzz::run(16, "exactly-once").expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }
+
+/// A consumer lost a partition, got it back, and took the late answer of its old leader for that of the new one.
+#[test]
+fn a_late_answer_moves_no_consumer() {
+    let outcome = sim::fuzz::run(23_718, "any").expect("the scenario has a name");
+    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+}
+
+/// As on 4.3.1, a leader that was restarted serves a transaction whose marker lies above its high watermark.
+#[test]
+fn a_marker_from_before_a_restart_counts() {
+    let outcome = sim::fuzz::run(22_479, "any").expect("the scenario has a name");
+    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+}
+
+/// What the old leader commits after an unclean election is no part of the history that compaction has to keep.
+#[test]
+fn a_deposed_leader_makes_no_history() {
+    let outcome = sim::fuzz::run(30_468, "any").expect("the scenario has a name");
+    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+}

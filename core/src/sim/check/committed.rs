@@ -116,6 +116,10 @@ impl Committed {
             self.logs.get_mut(&partition.key).expect("made when it was met").memories.look(id, partition);
             let (at, leads) = ((id, partition.key), partition.leadership().is_some());
             let led = if leads { !self.led.insert(at) } else { self.led.remove(&at) };
+            if leads && !led {
+                let log = self.logs.get_mut(&partition.key).expect("made when it was met");
+                log.inherit(partition, disk);
+            }
             let high_watermark = partition.high_watermark();
             let compared = self.compared.entry((id, partition.key)).or_insert(partition.log.log_start_offset());
             if *compared >= high_watermark {
@@ -247,7 +251,7 @@ impl Committed {
         let Some(key) = self.names.get(&record.partition) else { return };
         let batch = self.logs[key].batches.before(record.offset + 1);
         let is_uncommitted = |(at, batch): &(i64, Identity)| {
-            batch.leader_epoch == record.leader_epoch && self.logs[key].transactions.is_uncommitted(*at)
+            batch.leader_epoch == record.leader_epoch && !self.logs[key].transactions.may_be_read(*at)
         };
         if batch.is_some_and(is_uncommitted) {
             let detail = format!("{} offset {}", record.partition, record.offset);
@@ -322,6 +326,17 @@ impl Committed {
 }
 
 impl CommittedLog {
+    fn inherit(&mut self, leader: &Partition, disk: &MemDisk) {
+        let (mut rest, mut next) = (Vec::new(), self.end);
+        while let Ok(batches) = leader.log.read_batches(disk, next, 1 << 20)
+            && let Some(last) = batches.last()
+        {
+            next = last.header.next_offset();
+            rest.extend(batches);
+        }
+        self.transactions.inherit(&rest);
+    }
+
     fn compare(
         &mut self,
         id: NodeId,

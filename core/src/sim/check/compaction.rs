@@ -69,7 +69,8 @@ impl Compaction {
             if history.has_lost {
                 continue;
             }
-            let (from, to) = (history.end, partition.high_watermark());
+            // A leader that has not heard of an unclean election yet raises its high watermark over what is lost already.
+            let (from, to) = (history.end, partition.high_watermark().min(committed.end(partition.key)));
             if from < to {
                 for (at, record) in records(partition, disk, from).into_iter().filter(|(at, _)| (from..to).contains(at))
                 {

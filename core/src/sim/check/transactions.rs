@@ -39,6 +39,8 @@ pub(super) struct Transactions {
     /// Of all transactions.
     batches: Vec<i64>,
     markers: BTreeSet<i64>,
+    /// Whose marker a leader had above its high watermark when it began, and whether that commits.
+    inherited: BTreeMap<i64, bool>,
     /// Since they were last asked for.
     ended: Vec<Verdict>,
     /// Records were lost, and with them perhaps markers: nothing is promised any more.
@@ -61,12 +63,32 @@ impl Transactions {
         self.markers.insert(header.base_offset);
         let Some(marker) = EndMarker::read(header, &batch.records_bytes()) else { return };
         let Some((epoch, batches)) = self.open.remove(&marker.producer_id) else { return };
+        batches.iter().for_each(|batch| _ = self.inherited.remove(batch));
         if marker.committed && !self.has_lost {
             batches.iter().for_each(|batch| _ = self.uncommitted.remove(batch));
         }
         if marker.producer_epoch > epoch && !self.has_lost {
             self.ended.push(((marker.producer_id, epoch), marker.committed));
         }
+    }
+
+    /// What a new leader has behind the committed part. It may take the markers in it for replicated: a snapshot of producers does
+    /// not hold `ProducerStateManager.unreplicatedTxns`, and 4.3.1 serves such a transaction after a restart. Its verdict stands.
+    pub(super) fn inherit(&mut self, rest: &[Batch]) {
+        let mut open = self.open.clone();
+        for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
+            let header = &batch.header;
+            if !header.is_control() {
+                open.entry(header.producer_id).or_default().1.push(header.base_offset);
+            } else if let Some(marker) = EndMarker::read(header, &batch.records_bytes()) {
+                let (_, batches) = open.remove(&marker.producer_id).unwrap_or_default();
+                self.inherited.extend(batches.into_iter().map(|at| (at, marker.committed)));
+            }
+        }
+    }
+
+    pub(super) fn may_be_read(&self, batch: i64) -> bool {
+        !self.is_uncommitted(batch) || self.inherited.get(&batch) == Some(&true)
     }
 
     pub(super) fn take_ended(&mut self) -> Vec<Verdict> {
@@ -88,7 +110,8 @@ impl Transactions {
         // Retention waits for no transaction (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and one of which nothing is left may
         // be forgotten at the next start.
         let start = partition.log.log_start_offset();
-        let first = self.open.values().filter_map(|(_, batches)| batches.iter().find(|&&at| at >= start)).min();
+        let first = self.open.values().filter_map(|(_, batches)| batches.iter().find(|&&at| at >= start));
+        let first = first.filter(|at| !self.inherited.contains_key(at)).min();
         if let Some(first) = first.filter(|&&first| stable > first && !self.has_lost) {
             let detail = format!("{}: {stable}, with a transaction open since {first}", partition.name);
             found.add("the last stable offset does not pass an open transaction", detail);
