@@ -17,7 +17,9 @@ function bring_later(number) {
     // A request that is waited for gives text only: one character a byte.
     request.overrideMimeType("text/plain; charset=x-user-defined");
     request.send();
-    const bytes = Uint8Array.from(request.responseText, (letter) => letter.charCodeAt(0));
+    const text = request.responseText;
+    const bytes = new Uint8Array(text.length);
+    for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
     new WebAssembly.Instance(new WebAssembly.Module(bytes), { first: wasm });
     wasm.later_is_here.value = 1;
 }

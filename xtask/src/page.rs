@@ -21,8 +21,8 @@ use crate::{
 };
 
 /// What the page is made of.
-const SOURCES: [&str; 8] =
-    ["Cargo.lock", "Cargo.toml", "Trunk.toml", "core", "lessons", "static", "web", "xtask/src/page"];
+const SOURCES: [&str; 9] =
+    [".cargo", "Cargo.lock", "Cargo.toml", "Trunk.toml", "core", "lessons", "static", "web", "xtask/src/page"];
 
 /// Builds it where something is newer than the page that is there.
 pub fn build(sh: &Shell, build: Build) -> Result<()> {

@@ -20,6 +20,10 @@ const LATER: &[&str] = &[
     "lab_core::assign::sticky",
     "lab_core::broker::add_partitions_to_txn",
     "lab_core::broker::alter_configs",
+    "lab_core::broker::api::about_security",
+    "lab_core::broker::api::altered",
+    "lab_core::broker::api::guarded",
+    "lab_core::broker::describe_",
     "lab_core::broker::group_offsets",
     "lab_core::client::application",
     "lab_core::command::admin",
@@ -105,7 +109,8 @@ const LATER: &[&str] = &[
     "zlib_rs",
 ];
 /// But for these.
-const FIRST_TOO: [&str; 14] = [
+const FIRST_TOO: [&str; 15] = [
+    "lab_core::log::cleaner::swap::finish_or_undo",
     "lab_core::sim::action::escape",
     "lab_core::sim::action::unescape",
     "lab_core::transaction::queries",
