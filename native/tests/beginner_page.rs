@@ -92,7 +92,9 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
             page.act("wait 4ms").await;
         }
     }
-    assert_eq!(page.text(".pin-name, [aria-label=Consumers] td:nth-child(3)").await, "A\n0");
+    assert_eq!(page.text(".pin-name").await, "A");
+    // That column is drawn from the lesson on that explains it.
+    assert_eq!(page.eval("document.querySelector('td[data-word=position]').textContent").await, "0");
     assert_eq!(page.misfits().await, Vec::<String>::new());
     page.act("add-consumer B; wait 4s").await;
     assert_eq!(page.eval(GOALS).await, "true,true,true");
