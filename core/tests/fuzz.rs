@@ -46,3 +46,10 @@ fn a_deposed_leader_makes_no_history() {
     let outcome = sim::fuzz::run(30_468, "any").expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }
+
+/// A replica that has cut its log remembers as little of its producers as one that was started again.
+#[test]
+fn a_leader_that_cut_its_log_knows_one_batch() {
+    let outcome = sim::fuzz::run(47_964, "any").expect("the scenario has a name");
+    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+}

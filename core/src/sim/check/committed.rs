@@ -409,7 +409,7 @@ impl CommittedLog {
             self.sequence(id, partition, header, found);
             // Markers, and what coordinators write for a producer, have no sequence: they may come twice.
             if header.base_sequence >= 0 {
-                self.once.committed(partition, batch, is_forgotten, known, found);
+                self.once.committed(partition, batch, &self.memories, is_forgotten, known, found);
             }
         }
     }

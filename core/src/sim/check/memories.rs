@@ -15,6 +15,9 @@ pub(super) struct Memories {
     ends: BTreeMap<NodeId, i64>,
     /// Where a replica began anew: of what was written before it knows nothing.
     begins: BTreeMap<NodeId, i64>,
+    /// Where a replica last cut its log. It read a snapshot then, which has but the last batch of each producer
+    /// (`UnifiedLog.truncateTo`).
+    cuts: BTreeMap<NodeId, i64>,
     /// Offsets of batches whose producers had written before, and their leaders did not know.
     failed_at: BTreeSet<i64>,
 }
@@ -27,6 +30,14 @@ impl Memories {
         if start == end && end > before {
             self.begins.insert(id, end);
         }
+        if end < before {
+            self.cuts.insert(id, end);
+        }
+    }
+
+    /// Before this offset that leader may know only the last batch of each producer.
+    pub(super) fn cut(&self, leader: Option<NodeId>) -> i64 {
+        leader.and_then(|leader| self.cuts.get(&leader)).copied().unwrap_or(0)
     }
 
     /// From where that leader remembers. `None`: it has never begun anew.
