@@ -53,3 +53,10 @@ fn a_leader_that_cut_its_log_knows_one_batch() {
     let outcome = sim::fuzz::run(47_964, "any").expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }
+
+/// A broker that was closing its logs asked to be woken for a verification that it would never try again.
+#[test]
+fn a_closing_broker_does_not_spin() {
+    let outcome = sim::fuzz::run(53_583, "any").expect("the scenario has a name");
+    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+}

@@ -504,12 +504,12 @@ impl Machine for Broker {
             self.producer_ids.deadline(),
             self.shutdown_deadline(),
             self.groups.deadline(),
-            self.transactions.deadline(),
-            self.markers.deadline(),
-            self.verifier.deadline(),
             lifecycle,
         ];
-        let soonest = channels.chain(others).flatten().min();
+        // Nobody drives these while the logs are closed: what is due would stay due.
+        let transactions = [self.transactions.deadline(), self.markers.deadline(), self.verifier.deadline()];
+        let transactions = transactions.into_iter().filter(|_| !self.is_closing());
+        let soonest = channels.chain(others).chain(transactions).flatten().min();
         let always = self.replicas.deadline().min(self.next_idle_check);
         Some(soonest.map_or(always, |at| at.min(always)))
     }
