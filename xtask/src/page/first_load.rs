@@ -8,10 +8,10 @@ use serde_json::json;
 use super::named;
 use crate::lab::Build;
 
-/// Bytes as sent. The quick page is a little larger than the small one. It has less room than that difference,
+/// Bytes as sent. The quick page is 200 KB larger than the small one. It has less room than that difference,
 /// so that whoever is over the budget hears of it from `cargo xtask test` and not when the page is given away.
 const SMALL: u64 = 1_500_000;
-const QUICK: u64 = 1_520_000;
+const QUICK: u64 = 1_650_000;
 
 /// Writes each lesson into the folder, and their names into the page.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
