@@ -15,48 +15,46 @@ fn a_world_is_busy_and_keeps_its_promises() {
 /// A leader that had slept acted on an ISR that was out of date, and took for safe what one replica had.
 #[test]
 fn a_leader_that_slept_keeps_its_high_watermark() {
-    let outcome = sim::fuzz::run(880_009, "sandbox").expect("the scenario has a name");
-    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    keeps_its_promises(880_009, "sandbox");
 }
 
 /// A producer waited for ever for a coordinator that was fenced between two of its attempts to connect.
 #[test]
 fn a_producer_looks_for_another_coordinator() {
-    let outcome = sim::fuzz::run(16, "exactly-once").expect("the scenario has a name");
-    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    keeps_its_promises(16, "exactly-once");
 }
 
 /// A consumer lost a partition, got it back, and took the late answer of its old leader for that of the new one.
 #[test]
 fn a_late_answer_moves_no_consumer() {
-    let outcome = sim::fuzz::run(23_718, "any").expect("the scenario has a name");
-    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    keeps_its_promises(23_718, "any");
 }
 
 /// As on 4.3.1, a leader that was restarted serves a transaction whose marker lies above its high watermark.
 #[test]
 fn a_marker_from_before_a_restart_counts() {
-    let outcome = sim::fuzz::run(22_479, "any").expect("the scenario has a name");
-    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    keeps_its_promises(22_479, "any");
 }
 
 /// What the old leader commits after an unclean election is no part of the history that compaction has to keep.
 #[test]
 fn a_deposed_leader_makes_no_history() {
-    let outcome = sim::fuzz::run(30_468, "any").expect("the scenario has a name");
-    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    keeps_its_promises(30_468, "any");
 }
 
 /// A replica that has cut its log remembers as little of its producers as one that was started again.
 #[test]
 fn a_leader_that_cut_its_log_knows_one_batch() {
-    let outcome = sim::fuzz::run(47_964, "any").expect("the scenario has a name");
-    assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    keeps_its_promises(47_964, "any");
 }
 
 /// A broker that was closing its logs asked to be woken for a verification that it would never try again.
 #[test]
 fn a_closing_broker_does_not_spin() {
-    let outcome = sim::fuzz::run(53_583, "any").expect("the scenario has a name");
+    keeps_its_promises(53_583, "any");
+}
+
+fn keeps_its_promises(seed: u64, scenario: &str) {
+    let outcome = sim::fuzz::run(seed, scenario).expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }
