@@ -81,14 +81,16 @@ impl Log {
         self.producers.clear();
         let mut from = self.log_start_offset;
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
-            let good = if offset > trusted { None } else { ProducerStates::read_snapshot(disk, &self.dir, offset) };
+            // `ProducerStateManager.truncateAndReload`: not even the one at the log's start counts.
+            let in_range = offset > self.log_start_offset && offset <= trusted;
+            let good = if in_range { ProducerStates::read_snapshot(disk, &self.dir, offset) } else { None };
             match good {
                 Some(states) => {
                     self.producers = states;
-                    from = offset.max(from);
+                    from = offset;
                     break;
                 }
-                // Of a future that did not happen, or torn.
+                // Of records that are gone, of a future that did not happen, or torn.
                 None => disk.remove(&snapshot_path(&self.dir, offset))?,
             }
         }

@@ -118,7 +118,7 @@ impl Committed {
             let led = if leads { !self.led.insert(at) } else { self.led.remove(&at) };
             if leads && !led {
                 let log = self.logs.get_mut(&partition.key).expect("made when it was met");
-                log.inherit(partition, disk);
+                log.inherit(id, partition, disk);
             }
             let high_watermark = partition.high_watermark();
             let compared = self.compared.entry((id, partition.key)).or_insert(partition.log.log_start_offset());
@@ -321,18 +321,23 @@ impl Committed {
     pub(super) fn ended(&mut self, id: NodeId) {
         self.compared.retain(|(node, _), _| *node != id);
         self.led.retain(|(node, _)| *node != id);
-        self.logs.values_mut().for_each(|log| log.matching.ended(id));
+        for log in self.logs.values_mut() {
+            log.matching.ended(id);
+            log.memories.ended(id);
+        }
     }
 }
 
 impl CommittedLog {
-    fn inherit(&mut self, leader: &Partition, disk: &MemDisk) {
+    fn inherit(&mut self, id: NodeId, leader: &Partition, disk: &MemDisk) {
         let (mut rest, mut next) = (Vec::new(), self.end);
-        while let Ok(batches) = leader.log.read_batches(disk, next, 1 << 20)
+        let reloaded_at = self.memories.reloaded_at(Some(id));
+        while next < reloaded_at
+            && let Ok(batches) = leader.log.read_batches(disk, next, 1 << 20)
             && let Some(last) = batches.last()
         {
             next = last.header.next_offset();
-            rest.extend(batches);
+            rest.extend(batches.into_iter().filter(|batch| batch.header.base_offset < reloaded_at));
         }
         self.transactions.inherit(&rest);
     }

@@ -5,9 +5,8 @@
 //! ones that follow get new numbers, and those of them that were stored are stored again (`TransactionManager.canRetry`;
 //! the documentation of `KafkaProducer` advises to look at the log then). The story `sim/stored-twice.txt` shows it. And a
 //! broker that was started again, or has cut its log, knows but the last batch of each producer
-//! (`ProducerStateManager.readSnapshot`): one that
-//! is sent again before that is out of order there, gets a new epoch, and is stored again. Nor does it promise it where the
-//! leader has forgotten the producer (see [`super::memories`]).
+//! (`ProducerStateManager.readSnapshot`): an earlier one that is sent again is out of order there, gets a new epoch, and is
+//! stored again. Nor does it promise it where the leader has forgotten the producer (see [`super::memories`]).
 
 use std::collections::BTreeMap;
 
@@ -50,7 +49,7 @@ impl Once {
         found.came_by("a batch stored again after its producer gave one up");
         let leader = known.ledger.leader_in(partition.key, h.partition_leader_epoch);
         let restarted = leader.and_then(|leader| known.restarts.get(&leader)).is_some_and(|&at| at > h.base_timestamp);
-        let forgot = is_forgotten || restarted || (before.0 < memories.cut(leader) && before.1 != now.1);
+        let forgot = is_forgotten || restarted || (before.0 < memories.reloaded_at(leader) && before.1 != now.1);
         if !forgot && known.producers.are_sure(h.producer_id, &partition.name, h.base_timestamp) {
             let (name, id) = (&partition.name, h.producer_id);
             let detail = format!("{name}: the same batch of producer {id} at (offset, epoch) {before:?} and {now:?}");

@@ -72,7 +72,7 @@ impl Transactions {
         }
     }
 
-    /// What a new leader has behind the committed part. It may take the markers in it for replicated: a snapshot of producers does
+    /// What a new leader has reloaded behind the committed part. It may take the markers in it for replicated: a snapshot does
     /// not hold `ProducerStateManager.unreplicatedTxns`, and 4.3.1 serves such a transaction after a restart. Its verdict stands.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
