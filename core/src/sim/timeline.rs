@@ -10,6 +10,7 @@ use super::{
     world::Memory,
 };
 use crate::{
+    disk::MemDisk,
     id::EventId,
     seam::Time,
     trace::{Event, FrameFacts},
@@ -18,7 +19,7 @@ use crate::{
 
 /// Between keyframes, as long as memory allows.
 const KEYFRAME_MS: u64 = 5000;
-/// Keyframes of one branch. Beyond that the one whose neighbours are closest is given up: replay takes longer there.
+/// Keyframes of one branch. Beyond that they are thinned, most of all far from the cursor: replay takes longer there.
 const MAX_KEYFRAMES: usize = 24;
 /// Of what happened longer ago than anybody remembers, so much before an instant is played again on going back there.
 const AGAIN_MS: u64 = 30_000;
@@ -363,11 +364,14 @@ impl Timeline {
             return;
         }
         let at = frames.partition_point(|w| w.now() < now);
+        MemDisk::share(self.world.nodes.iter_mut().map(|node| &mut node.disk));
         frames.insert(at, Rc::new(self.world.without_memory()));
         if frames.len() > MAX_KEYFRAMES {
-            let gap = |i: &usize| frames[i + 1].now().0 - frames[i - 1].now().0;
-            let closest = (1..frames.len() - 1).min_by_key(gap).expect("there are many");
-            frames.remove(closest);
+            // Gaps grow with the root of their distance from the cursor.
+            let ms = |i: usize| frames[i].now().as_ms();
+            let missed = |&i: &usize| (ms(i + 1) - ms(i - 1)).saturating_pow(2) / (ms(i).abs_diff(now.as_ms()) + 1);
+            let least = (1..frames.len() - 1).min_by_key(missed).expect("there are many");
+            frames.remove(least);
         }
     }
 }
@@ -501,6 +505,17 @@ mod tests {
             backward.push(event.kind);
         }
         assert_eq!(backward, [EventKind::Started, EventKind::Killed]);
+    }
+
+    #[test]
+    fn after_an_hour_a_short_way_back_is_a_short_replay() {
+        let mut t = timeline();
+        for now in (3_600_000..3_900_000).step_by(5000) {
+            t.seek(ms(now));
+            let kept: Vec<u64> = t.keyframes[0].iter().map(|world| world.now().as_ms()).collect();
+            assert!(kept.iter().any(|at| (now - 50_000..=now - 10_000).contains(at)), "{kept:?}");
+            assert!(kept.windows(2).all(|two| two[1] - two[0] < 600_000), "{kept:?}");
+        }
     }
 
     #[test]

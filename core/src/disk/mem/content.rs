@@ -27,7 +27,9 @@ impl Content {
             tail.extend_from_slice(&bytes[..take]);
             bytes = &bytes[take..];
             if tail.len() == CHUNK {
-                let full = std::mem::take(tail).freeze();
+                // A copy, since the tail has grown by doubling and may have room for twice as much.
+                let full = Bytes::copy_from_slice(tail);
+                tail.clear();
                 Arc::make_mut(&mut self.chunks).push(full);
             }
         }
@@ -52,6 +54,17 @@ impl Content {
             at = chunk * CHUNK + to;
         }
         out.freeze()
+    }
+
+    /// Takes the chunks of `other` for its own where they are equal: from the end, back to those that it took before.
+    pub(super) fn share(&mut self, other: &Self) {
+        for at in (0..self.chunks.len().min(other.chunks.len())).rev() {
+            let (own, others) = (&self.chunks[at], &other.chunks[at]);
+            if own.as_ptr() == others.as_ptr() || own != others {
+                return;
+            }
+            Arc::make_mut(&mut self.chunks)[at] = others.clone();
+        }
     }
 
     pub(super) fn truncate(&mut self, len: usize) {

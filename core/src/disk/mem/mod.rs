@@ -99,6 +99,21 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.clone(), self.files[file].content.read(0, usize::MAX))).collect()
     }
 
+    /// Keeps once what files of the same path have in common on these disks, as replicas have. No content changes.
+    pub fn share<'a>(disks: impl Iterator<Item = &'a mut Self>) {
+        let mut longest: BTreeMap<&str, Content> = BTreeMap::new();
+        for Self { names, files, .. } in disks {
+            for (path, file) in names {
+                let content = &mut files.get_mut(file).expect("a name leads to a file").content;
+                let other = longest.entry(path).or_insert_with(|| content.clone());
+                content.share(other);
+                if content.len() > other.len() {
+                    *other = content.clone();
+                }
+            }
+        }
+    }
+
     /// Makes `target` durable, as the driver does for [`crate::seam::Output::Sync`].
     pub fn sync(&mut self, target: &SyncTarget) -> DiskResult<()> {
         match target {

@@ -119,3 +119,20 @@ fn a_file_made_after_a_truncation_does_not_survive_without_it() {
     });
     assert_eq!(outcomes.collect::<std::collections::BTreeSet<_>>(), [(2, false), (2, true), (5, false)].into());
 }
+
+#[test]
+fn replicas_share_what_is_equal_and_nothing_else() {
+    let contents = [vec![1; 5000], vec![1; 20_000], vec![1; 17_000], vec![2; 20_000]];
+    let mut disks = contents.clone().map(|bytes| MemDisk::with_files([("a".to_owned(), bytes.into())]));
+    MemDisk::share(disks.iter_mut());
+    let mut place = |disk: usize, position| {
+        let file = disks[disk].open("a").unwrap();
+        disks[disk].read_at(file, position, 1).unwrap().as_ptr()
+    };
+    assert_eq!(place(0, 0), place(2, 0));
+    assert_eq!(place(1, 16_000), place(2, 16_000), "one that lags keeps nobody from sharing");
+    disks[1].corrupt("a", 0, 9);
+    for at in [0, 2, 3] {
+        assert_eq!(disks[at].read("a").unwrap(), contents[at]);
+    }
+}

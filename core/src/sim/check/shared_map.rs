@@ -37,7 +37,9 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
             return Some(std::mem::replace(&mut entry.1, value));
         }
         entries.insert(at, (key, value));
-        if entries.len() > CHUNK {
+        if entries.len() == CHUNK {
+            entries.shrink_to_fit();
+        } else if entries.len() > CHUNK {
             let half = entries.split_off(CHUNK / 2);
             self.chunks.insert(chunk + 1, Arc::new(half));
         }
