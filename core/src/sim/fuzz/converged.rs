@@ -1,6 +1,7 @@
 //! What a cluster that is left in peace must come to.
 
 use crate::{
+    client::ConsumerConfig,
     command::AdminCommand,
     id::NodeId,
     sim::World,
@@ -11,13 +12,15 @@ use crate::{
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Scars {
     /// An unclean election has lost records, and perhaps the end of a transaction with them. That one hangs until somebody aborts
-    /// it (KIP-664).
+    /// it (KIP-664). Or the newer ones of a coordinator's log: then it sends an old marker again, which is refused, and its
+    /// producer waits for ever (`sim/marker-of-a-lost-past.txt`).
     has_lost: bool,
     /// A member may have committed an offset of the old topic for the new one. Whoever begins there waits for a leader of that
     /// offset's epoch (`Metadata.updateLastSeenEpochIfNewer`).
     has_deleted: bool,
     /// A static member that leads its group and comes back assigns nothing (KIP-814), also not the partitions that are new since:
-    /// nobody reads them until the next rebalance.
+    /// nobody reads them until the next rebalance. Nor those that a cooperative one was giving up when it ended
+    /// (`sim/group-static-cooperative.txt`).
     may_miss_partitions: bool,
     /// A change of `min.insync.replicas` forgets who was eligible, and who led last (`ClearElrRecord`).
     has_cleared_elr: bool,
@@ -30,10 +33,21 @@ impl Scars {
         };
         let has_deleted = was_done(|command| matches!(command, AdminCommand::DeleteTopic { .. }));
         let has_grown = was_done(|command| matches!(command, AdminCommand::Grow { .. }));
+        let is_static_and_cooperative = |consumer: &ConsumerConfig| {
+            consumer.group_instance_id.is_some()
+                && consumer.partition_assignment_strategy.iter().all(|assignor| assignor.is_cooperative())
+        };
+        let has_ended_cooperative = world.actions().iter().any(|(_, action)| match action {
+            Action::Kill { node } | Action::RemoveConsumer { consumer: node } => {
+                world.scenario().consumers().any(|c| c.id == *node && is_static_and_cooperative(c))
+            }
+            _ => false,
+        });
+        let has_static = world.scenario().name.contains("group.instance.id");
         Self {
             has_lost: world.records_lost() > 0,
             has_deleted,
-            may_miss_partitions: (has_grown || has_deleted) && world.scenario().name.contains("group.instance.id"),
+            may_miss_partitions: (has_grown || has_deleted) && has_static || has_ended_cooperative,
             has_cleared_elr: was_done(
                 |command| matches!(command, AdminCommand::Config { key, .. } if key == "min.insync.replicas"),
             ),
@@ -52,7 +66,9 @@ pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
     if headline.is_empty() {
         return Some("no controller is active, or there is no partition".into());
     }
-    let mut hanging = None;
+    let undelivered = view.transactions().find(|(_, it)| it.state.starts_with("Prepare"));
+    let mut hanging =
+        undelivered.map(|(_, it)| format!("{} is in {} for {:?}", it.transactional_id, it.state, it.partitions));
     for h in &headline {
         let p = &h.partition;
         let name = &p.name;
