@@ -42,7 +42,7 @@ fn count(sh: &Shell, profile: &Path) -> Result<()> {
     let counts = sh.create_temp_dir()?;
     let counts = counts.path();
     build(sh, "-Cprofile-generate")?;
-    let run = cmd!(sh, "{PROGRAM} all 0 45").env("LLVM_PROFILE_FILE", counts.join("swarm.profraw"));
+    let run = cmd!(sh, "{PROGRAM} all 0 90").env("LLVM_PROFILE_FILE", counts.join("swarm.profraw"));
     run.quiet().ignore_status().ignore_stdout().run()?;
     let libraries = cmd!(sh, "rustc --print target-libdir").quiet().read()?;
     Ok(cmd!(sh, "{libraries}/../bin/llvm-profdata merge -o {profile} {counts}").quiet().run()?)

@@ -28,7 +28,12 @@ impl Tail {
 
     /// Start of the batch that holds `offset` (relative), if it is known here.
     pub(super) fn position_of(&self, offset: u32) -> Option<u64> {
-        let at = self.entries.partition_point(|entry| entry.last_offset < offset);
+        // Nearly everybody asks for the last batch, or for what comes after it.
+        let is_before = |entry: &OffsetEntry| entry.last_offset < offset;
+        let at = match self.entries.iter().rev().take(2).position(is_before) {
+            Some(from_end) => self.entries.len() - from_end,
+            None => self.entries.partition_point(is_before),
+        };
         // The first entry may hold `offset`, or a forgotten batch before it may.
         if at == 0 && self.entries.front()?.position != 0 {
             return None;

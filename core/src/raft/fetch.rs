@@ -171,6 +171,9 @@ impl Raft {
         let is_due = |fetch: &ParkedFetch| {
             fetch.deadline <= self.now || fetch.asked.offset < end_offset || known > fetch.asked.high_watermark
         };
+        if !self.parked.iter().any(is_due) {
+            return;
+        }
         let (due, waiting) = std::mem::take(&mut self.parked).into_iter().partition::<Vec<_>, _>(is_due);
         self.parked = waiting;
         let cause = ctx.out.cause();

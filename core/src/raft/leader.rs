@@ -197,6 +197,10 @@ impl Raft {
     pub(super) fn advance_high_watermark(&mut self, ctx: &mut Ctx<'_>) {
         let durable = if bug!(LeaderCountsUnsynced) { self.log.end_offset() } else { self.log.durable_end() };
         let Role::Leader(leader) = &mut self.role else { return };
+        // No voter has more than the leader.
+        if leader.high_watermark == Some(self.log.end_offset()) {
+            return;
+        }
         let mut ends: Vec<i64> = leader.voters.values().map(|voter| voter.end_offset.unwrap_or(-1)).collect();
         ends.push(durable);
         ends.sort_unstable_by(|a, b| b.cmp(a));

@@ -16,6 +16,7 @@ use crate::{
         classic::{ClassicGroup, State},
         shard::Shard,
     },
+    hash::Fold,
     id::{NodeId, TopicPartition},
 };
 
@@ -33,13 +34,18 @@ pub(super) struct Groups {
     newest: BTreeMap<String, i32>,
     /// Of each consumer: number of its last offset commit, and the newest generation when it was sent.
     sent: BTreeMap<NodeId, (u64, i32)>,
+    /// What each consumer owned when it was last looked at: most inputs change nothing of it.
+    looked: BTreeMap<NodeId, Fold>,
 }
 
 impl Groups {
     /// A partition belongs to at most one member of a generation, and only the newest generation commits.
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
-        let newest = self.newest.entry(group.to_owned()).or_insert(generation);
+        let newest = match self.newest.get_mut(group) {
+            Some(newest) => newest,
+            None => self.newest.entry(group.to_owned()).or_insert(generation),
+        };
         *newest = generation.max(*newest);
         let commits = consumer.offset_commits();
         let sent = self.sent.entry(id).or_insert((0, *newest));
@@ -53,6 +59,16 @@ impl Groups {
             let (of, newest) = (commits.generation, sent.1);
             let detail = format!("{group} accepted an offset commit of generation {of} from {id}, sent in {newest}");
             found.add("offsets are committed in the current generation", detail);
+        }
+        let mut looks = Fold::default();
+        looks.word(generation as u64);
+        looks.bytes(member.as_bytes());
+        for partition in &owned {
+            looks.bytes(partition.topic.as_bytes());
+            looks.word(partition.partition as u64);
+        }
+        if self.looked.insert(id, looks) == Some(looks) {
+            return;
         }
         for partition in owned {
             let key = (group.to_owned(), generation, partition.clone());

@@ -89,6 +89,9 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     /// Chunk and index of the first entry that is not before `key`, or the end of the last chunk.
     fn place(&self, key: K) -> (usize, usize) {
         let Some((last, others)) = self.chunks.split_last() else { return (0, 0) };
+        if let Some(from_end) = last.iter().rev().take(2).position(|entry| entry.0 < key) {
+            return (others.len(), last.len() - from_end);
+        }
         let is_before = |entries: &Arc<Vec<(K, V)>>| entries[entries.len() - 1].0 < key;
         let chunk = if last[0].0 <= key { others.len() } else { others.partition_point(is_before) };
         (chunk, self.chunks[chunk].partition_point(|entry| entry.0 < key))

@@ -68,9 +68,9 @@ impl World {
     }
 
     /// Puts the parts of a frame together. `None`: a file changed under its slice, and what is left is torn.
-    fn whole_frame(&self, ix: NodeIndex, parts: Vec<Part>) -> Option<Bytes> {
-        if let [Part::Bytes(bytes)] = &parts[..] {
-            return Some(bytes.clone());
+    fn whole_frame(&self, ix: NodeIndex, mut parts: Vec<Part>) -> Option<Bytes> {
+        if let [Part::Bytes(bytes)] = &mut parts[..] {
+            return Some(std::mem::take(bytes));
         }
         let disk = &self.nodes[ix].disk;
         let mut frame = BytesMut::with_capacity(parts.iter().map(Part::len).sum());

@@ -38,6 +38,9 @@ impl Writer {
     /// The frame, in order.
     pub fn into_parts(self) -> Vec<Part> {
         let buffer = Bytes::from(self.buffer);
+        if self.parts.is_empty() && !buffer.is_empty() {
+            return vec![Part::Bytes(buffer)];
+        }
         let mut all = Vec::with_capacity(2 * self.parts.len() + 1);
         let mut from = 0;
         for (at, part) in self.parts {
