@@ -32,6 +32,11 @@ impl<T: Clone> History<T> {
         }
     }
 
+    /// From the next full chunk on it keeps at least the newest `keep` items.
+    pub fn keep(&mut self, keep: usize) {
+        self.keep = keep;
+    }
+
     /// The same when it had `len` items, as far as they are kept.
     pub fn until(&self, len: usize) -> Self {
         let kept = len.min(self.len()).saturating_sub(self.first);

@@ -10,7 +10,6 @@ use super::{
     world::Memory,
 };
 use crate::{
-    disk::MemDisk,
     id::EventId,
     seam::Time,
     trace::{Event, FrameFacts},
@@ -364,7 +363,7 @@ impl Timeline {
             return;
         }
         let at = frames.partition_point(|w| w.now() < now);
-        MemDisk::share(self.world.nodes.iter_mut().map(|node| &mut node.disk));
+        self.world.make_room();
         frames.insert(at, Rc::new(self.world.without_memory()));
         if frames.len() > MAX_KEYFRAMES {
             // Gaps grow with the root of their distance from the cursor.

@@ -98,8 +98,9 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
         (true, false) => "rec",
     };
     let (dx, dw) = if committed { (0.0, 1.0) } else { (0.6, 2.2) };
+    // Without a key: the elements of each place stay, and the browser has none to collect.
     html! {
-        <g key={record.offset}>
+        <g>
             <title>{ format!("{}: {}", record.offset, record.text) }</title>
             <rect {class} x={(x + dx).to_string()} y="32" width={(width - dw).to_string()} height="14" />
             if wide {

@@ -50,8 +50,8 @@ struct Cut {
 }
 
 /// So many changes of names wait for a sync; then the oldest half reaches the platter by itself, as it does after some
-/// seconds on a real disk.
-const JOURNAL: usize = 512;
+/// seconds on a real disk. Each holds on to its file, in every keyframe.
+const JOURNAL: usize = 128;
 
 #[derive(Clone, Debug, Default)]
 struct MemFile {

@@ -39,6 +39,7 @@ use super::{
 };
 use crate::{
     command::Command,
+    disk::MemDisk,
     hash::{Fold, child_seed},
     id::{EventId, NodeId},
     seam::{Input, Now, Output, Time},
@@ -50,6 +51,10 @@ use crate::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 50_000;
 const KEPT_FRAMES: usize = 20_000;
+/// So many bytes on disks take the room of one event and its share of the frames, with what checkers and keyframes know of them.
+const DISK_BYTES_PER_EVENT: u64 = 220;
+/// However long the logs are.
+const FEWEST_EVENTS: usize = 20_000;
 
 /// One simulated cluster. `Clone` forks it; what is old is shared.
 #[derive(Clone)]
@@ -122,6 +127,15 @@ fn frame(events: &History<Event>, frames: &History<(EventId, Bytes)>, event: Eve
 impl World {
     pub(in crate::sim) fn memory(&self) -> Memory {
         Memory { events: self.events.clone(), frames: self.frames.clone() }
+    }
+
+    /// Logs grow, and none of their bytes can be given up. So they take their room from old events, which replay brings back.
+    pub(in crate::sim) fn make_room(&mut self) {
+        MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
+        let taken = self.nodes.iter().map(|node| node.disk.used()).sum::<u64>() / DISK_BYTES_PER_EVENT;
+        let events = (KEPT_EVENTS as u64).saturating_sub(taken).max(FEWEST_EVENTS as u64) as usize;
+        self.events.keep(events);
+        self.frames.keep(events * KEPT_FRAMES / KEPT_EVENTS);
     }
 
     /// The same world, which remembers nothing.
@@ -252,7 +266,7 @@ impl World {
         &self.actions
     }
 
-    /// The newest 50,000 events, numbered from the beginning of the world.
+    /// The newest 50,000 events (in a [`super::timeline::Timeline`] with long logs down to 20,000), numbered from the beginning of the world.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }

@@ -182,3 +182,17 @@ fn a_broker_is_a_broker_whatever_its_number() {
         assert!(goal.eval(&Scope::new(&evidence)).unwrap().is_true(), "{goal:?}");
     }
 }
+
+#[test]
+fn long_logs_take_their_room_from_old_events() {
+    use crate::disk::Disk;
+
+    let kept_with = |bytes: usize| {
+        let mut world = World::new(Scenario::cluster("empty", 1, 1), 1);
+        world.nodes[0].disk.replace("long", &vec![0; bytes], false).unwrap();
+        world.make_room();
+        (0..60_000).for_each(|_| _ = world.record_event(0, None, || EventKind::Started));
+        world.events.iter().count() / 10_000
+    };
+    assert_eq!([0, 3 << 20, 30 << 20].map(kept_with), [5, 3, 2]);
+}
