@@ -200,12 +200,13 @@ impl Consumer {
             let room = self.config.max_poll_records - records.len();
             let count = if position.paused { 0 } else { room.min(position.records.len()) };
             if count > 0 {
-                let (from, last) = (position.records[0].offset, &position.records[count - 1]);
-                let to = last.offset;
-                position.given_epoch = last.leader_epoch;
+                position.given_epoch = position.records[count - 1].leader_epoch;
                 records.extend(position.records.drain(..count));
-                let partition = partition.clone();
-                ctx.out.trace(|| EventKind::RecordsRead { partition, from, to });
+                // Nobody is given what was compacted or aborted between them.
+                for run in records[records.len() - count..].chunk_by(|a, b| a.offset + 1 == b.offset) {
+                    let (from, to) = (run[0].offset, run[run.len() - 1].offset);
+                    ctx.out.trace(|| EventKind::RecordsRead { partition: partition.clone(), from, to });
+                }
             }
             if !position.records.is_empty() {
                 self.ready.push_back(partition);
