@@ -49,10 +49,11 @@ pub fn cause(
         because: String::new(),
         number: Some(event.at.0 as i64),
     };
-    let mut options = vec![offer(&decided, true, "Before it, the answer was still another one.")];
+    let mut options = vec![offer(&decided, true, "With this event the answer became true.")];
     options.extend(others.iter().map(|event| {
         let is_early = event.at < decided.at;
-        let why = if is_early { "After it, the answer was still another one." } else { "By then it was true already." };
+        let why =
+            if is_early { "That was too early: the answer was not true yet." } else { "By then it was true already." };
         offer(event, false, why)
     }));
     random::shuffle(&mut rng, &mut options);

@@ -104,6 +104,8 @@ pub struct Template {
     /// What an interview changes in the scenario to ask once more.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
+    /// What the answer is by the reason that its words give. Where the fork says otherwise the question is not asked.
+    pub expects: Option<Expr>,
     pub kind: Kind,
     pub among: Option<Expr>,
     pub output: Option<Command>,

@@ -171,6 +171,12 @@ fn offers(
     if right_value == Some(Value::None) {
         return Err("the answer is not known".to_owned().into());
     }
+    if let (Some(computed), Some(expects)) = (&right_value, &template.expects)
+        && let expected = value_of(expects, before)?
+        && expected != *computed
+    {
+        return Err(format!("the answer is {computed}, and its words explain {expected}").into());
+    }
     let mut offers = Vec::new();
     if let Some(value) = &right_value {
         offers.push(offer("answer", Some(value), true, "")?);

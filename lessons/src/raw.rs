@@ -127,6 +127,7 @@ pub(crate) struct RawQuiz {
     pub follow: Option<Text>,
     /// Read in the fork: the right answer. Without it each option says when it `holds`.
     pub answer: Option<Text>,
+    pub expects: Option<Text>,
     /// How it is answered, if not by one of some options: a name of `Kind`.
     #[serde(default)]
     pub kind: Option<Text>,

@@ -197,6 +197,14 @@ fn a_question_that_is_false_at_some_moment_is_found() {
     assert!(later.contains("it does not have one right option") && later.contains("seed 1, script"), "{later}");
 }
 
+#[test]
+fn an_answer_that_its_words_do_not_explain_is_found() {
+    let expects = "expects = 't(\"orders\").p(0).leo'";
+    let lesson = broken_in(folder("first-record"), "quiz.toml", expects, "expects = '77'");
+    let all = check::check(&lesson, once(1)).troubles.join("\n");
+    assert!(all.contains("and its words explain 77"), "{all}");
+}
+
 /// Here it is the right one, which is missed.
 #[test]
 fn an_option_whose_claim_is_false_is_not_offered() {

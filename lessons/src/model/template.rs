@@ -36,6 +36,13 @@ impl Reader<'_> {
             self.line(source, line, &names, quizzes);
         }
         let answer = raw.answer.as_ref().and_then(|answer| self.expr(source, answer, &names));
+        let expects = raw.expects.as_ref().and_then(|expects| self.expr(source, expects, &names));
+        // Any value is "the answer": that Kafka chose this option says nothing.
+        if raw.answer.is_some() && raw.expects.is_none() && raw.pinned.as_ref().is_some_and(|case| case.text.is_none())
+        {
+            let cure = "write expects = 'what its words say', or the text of the pinned case";
+            self.report(source, &raw.name, "nothing says what its answer has to be", cure);
+        }
         let key = format!("quiz.{}", raw.name.get_ref());
         let mut with_value = names.clone();
         with_value.push("value".into());
@@ -120,6 +127,7 @@ impl Reader<'_> {
             lines: raw.lines.into_iter().map(Spanned::into_inner).collect(),
             follow: raw.follow.map(Spanned::into_inner),
             answer,
+            expects,
             kind,
             among,
             output,
