@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::links::{Links, Peer};
 use crate::{
-    id::{Endpoint, TopicPartition, Uuid},
+    id::{Endpoint, NodeId, TopicPartition, Uuid},
     net::backoff_ms,
     seam::Ctx,
     trace::EventKind,
@@ -83,6 +83,17 @@ impl Metadata {
 
     pub(super) fn leader(&self, topic: &str, partition: i32) -> Option<Leader> {
         self.topics.get(topic)?.partitions.get(usize::try_from(partition).ok()?).copied().filter(|l| l.id >= 0)
+    }
+
+    /// The brokers that lead some of these, as far as it knows.
+    pub(super) fn leaders<'a>(&self, partitions: impl Iterator<Item = (&'a str, i32)>) -> Vec<NodeId> {
+        let mut leaders = Vec::new();
+        for leader in partitions.filter_map(|(topic, partition)| self.leader(topic, partition)) {
+            if !leaders.contains(&NodeId(leader.id)) {
+                leaders.push(NodeId(leader.id));
+            }
+        }
+        leaders
     }
 
     /// Something did not fit: ask again soon.

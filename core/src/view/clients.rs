@@ -110,6 +110,9 @@ pub struct ProducerView {
     pub last_error: Option<String>,
     /// Per partition: the last acknowledged offset.
     pub acked_offsets: Vec<(TopicPartition, i64)>,
+    /// The brokers that it takes for the leaders of its topics; none before it has asked.
+    #[serde(default)]
+    pub leaders: Vec<NodeId>,
     /// Of one that writes in transactions.
     pub transactional_id: Option<String>,
     pub transaction: TransactionPhase,
@@ -166,6 +169,12 @@ pub struct ConsumerView {
     pub process: ProcessState,
     pub read: u64,
     pub positions: Vec<PositionView>,
+    /// The brokers that it takes for the leaders of these; none before it has asked.
+    #[serde(default)]
+    pub leaders: Vec<NodeId>,
+    /// `isolation.level=read_committed`
+    #[serde(default)]
+    pub reads_committed: bool,
     pub last_error: Option<String>,
     /// Its group, if it is in one.
     pub group_id: Option<String>,

@@ -4,9 +4,8 @@ use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
 
 use lab_core::{
     id::EventId,
-    seam::Time,
     trace::Names,
-    view::{ClusterView, FrameView},
+    view::{ClusterView, FrameView, LinkView},
 };
 use yew::prelude::*;
 
@@ -19,6 +18,9 @@ use crate::{context::use_choose, settings::less_motion, ui::Choose};
 /// From the middle of a chip to its words, in pixels, as all lengths here.
 const BESIDE: f64 = 24.0;
 const LETTER: f64 = 7.0;
+
+/// So far a message comes on a link that is cut: the scissors stand in the middle.
+const BEFORE_CUT: f64 = 0.3;
 
 /// More than this many are not drawn one by one: then the newest of each kind stands for all on its lane.
 const MOST: usize = 24;
@@ -43,10 +45,10 @@ pub fn Flights(props: &FlightsProps) -> Html {
     let followed = flies.or(newest.map(|(_, event)| event));
     let hot = |frame: &FrameView| followed == Some(frame.event);
     let ways = shown.iter().map(|(frame, lane)| {
-        let (_, passed) = lane.at(share(frame, props.view.at));
+        let (_, passed) = lane.at(share(frame, &props.view));
         html! { <path key={frame.event.0} class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={path(&passed)} /> }
     });
-    let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(share(frame, props.view.at)).0).collect();
+    let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(share(frame, &props.view)).0).collect();
     let chips = shown.iter().zip(&places).map(|((frame, _), &(x, y))| {
         let onclick = {
             let (choose, event) = (choose.clone(), frame.event);
@@ -107,14 +109,17 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
 }
 
 /// How much of its way a frame has made. With less motion it stands at the end and the lane shows the rest.
-fn share(frame: &FrameView, now: Time) -> f64 {
+fn share(frame: &FrameView, view: &ClusterView) -> f64 {
+    let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
+    let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
+    let most = if view.links.iter().any(holds) { BEFORE_CUT } else { 1.0 };
     if less_motion() {
-        return 1.0;
+        return most;
     }
     let (sent, arrives) = (frame.sent_at.0 as f64, frame.facts.arrives_at.0 as f64);
     let linear = if arrives > sent { ((now.0 as f64 - sent) / (arrives - sent)).clamp(0.0, 1.0) } else { 1.0 };
     // Slow at both ends, as things that start and stop are.
-    linear * linear * (3.0 - 2.0 * linear)
+    (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
 /// Whether words at this height go to the right of their chip or to the left. Where other messages pass on both sides there is no place.

@@ -27,23 +27,30 @@ pub enum State {
     Slow(u64),
 }
 
-/// The connections that the cluster keeps, as its views tell them.
+/// The connections that the cluster keeps: each goes to whom its opener takes for a leader, or will when it has asked.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
     for headline in &headlines {
         let p = &headline.partition;
         let leader = NodeId(p.leader);
+        for &id in &p.replicas {
+            let believed = view.replica(id, &p.name).map_or(leader, |replica| NodeId(replica.leader));
+            pairs.extend((believed.0 >= 0 && believed != id).then_some((id, believed)));
+        }
         if p.leader < 0 {
             continue;
         }
-        pairs.extend(p.replicas.iter().filter(|r| **r != leader).map(|r| (*r, leader)));
-        pairs.extend(view.producers().map(|c| (c.id, leader)));
+        pairs.extend(view.producers().filter(|c| c.leaders.is_empty()).map(|c| (c.id, leader)));
         let reads = |c: &&ConsumerView| {
             let none = c.group_id.is_none();
             c.process != ProcessState::Down && (none || c.positions.iter().any(|q| q.name == p.name))
         };
-        pairs.extend(view.consumers().filter(reads).map(|c| (c.id, leader)));
+        pairs.extend(view.consumers().filter(|c| c.leaders.is_empty()).filter(reads).map(|c| (c.id, leader)));
+    }
+    let running = view.consumers().filter(|c| c.process != ProcessState::Down);
+    for (id, leaders) in view.producers().map(|p| (p.id, &p.leaders)).chain(running.map(|c| (c.id, &c.leaders))) {
+        pairs.extend(leaders.iter().map(|leader| (id, *leader)));
     }
     for group in view.groups() {
         let members =
@@ -52,8 +59,9 @@ pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     }
     for link in view.links.iter().filter(|link| link.cut || link.extra_ms > 0) {
         if !pairs.contains(&(link.a, link.b)) && !pairs.contains(&(link.b, link.a)) {
-            // A broker opens the connection to a controller, whichever way the link was named.
-            pairs.push((link.a.min(link.b), link.a.max(link.b)));
+            // A broker opens the connection to a controller, and a client that to a broker, whichever way the link was named.
+            let (low, high) = (link.a.min(link.b), link.a.max(link.b));
+            pairs.push(if view.node(high).is_some() { (low, high) } else { (high, low) });
         }
     }
     pairs.sort();
@@ -166,5 +174,28 @@ fn draw(lane: &Lane, state: State) -> Html {
                 }
             </>
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    #[test]
+    fn a_lane_goes_to_whom_its_client_takes_for_the_leader() {
+        let mut sim = Sim::after("sandbox,partitions=1", &[]);
+        let old = NodeId(sim.view().headline()[0].partition.leader);
+        let (p1, p2) = (NodeId(1001), NodeId(1002));
+        for b in [NodeId(101), NodeId(102), NodeId(103), p2] {
+            sim.act(&Action::Cut { a: old, b, one_way: false }).unwrap();
+        }
+        sim.seek(sim.now().plus_ms(12_000));
+        let new = NodeId(sim.view().headline()[0].partition.leader);
+        let lanes = connections(&sim.view());
+        assert!(lanes.contains(&(p1, old, State::Idle)) && !lanes.contains(&(p1, new, State::Idle)), "{lanes:?}");
+        assert!(lanes.contains(&(p2, old, State::Cut)), "{lanes:?}");
     }
 }

@@ -208,6 +208,9 @@ impl Producer {
                 acked_offsets.extend(queue.acked_offset.map(|o| (TopicPartition::new(name, partition as i32), o)));
             }
         }
+        let topics = self.topics.iter();
+        let partitions =
+            topics.flat_map(|(name, topic)| (0..topic.partitions.len() as i32).map(|p| (name.as_str(), p)));
         ProducerView {
             id: self.config.id,
             name: self.config.name.clone(),
@@ -222,6 +225,7 @@ impl Producer {
             failed: self.failed,
             last_error: self.last_error.clone(),
             acked_offsets,
+            leaders: self.metadata.leaders(partitions),
             transactional_id: self.config.transactional_id.clone(),
             transaction: self.transaction_phase(),
         }
