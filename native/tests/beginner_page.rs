@@ -181,3 +181,32 @@ async fn browser_lock_in_comes_into_view_on_a_phone() {
     assert!(page.sees(".question > .btn.main").await);
     page.close().await;
 }
+
+#[tokio::test]
+async fn browser_the_first_fork_moves_no_control_and_folds_nothing_away() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    page.find("button", "Fork here").await;
+    page.rest().await;
+    let places = "[...document.querySelectorAll('.timeline .bar, .timeline .lanes, .replica')]\
+        .map(e => e.getBoundingClientRect().top)";
+    let before = page.eval(places).await;
+    page.press_button("Fork here").await;
+    page.find("radiogroup", "Branches").await;
+    page.rest().await;
+    assert_eq!(page.eval(places).await, before);
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_an_incident_does_not_say_what_was_done_before_it() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=incident-hanging"), 1440, 900).await;
+    page.find("list", "Goals").await;
+    let told = "[...document.querySelectorAll('.timeline, .dock, .caption')].map(e => e.textContent).join()";
+    let tells = |text: serde_json::Value, act: &str| text.as_str().expect("words").contains(act);
+    assert!(!tells(page.eval(told).await, "paused"));
+    page.act("pause 1").await;
+    assert!(tells(page.eval(told).await, "paused"), "what one does oneself is told");
+    page.close().await;
+}

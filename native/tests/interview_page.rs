@@ -95,7 +95,9 @@ async fn browser_interview_by_keyboard() {
     candidate.answer().await;
     let disabled = page.find("button", "Lock in").await.call("function() { return this.disabled; }").await;
     assert_eq!(disabled, true);
+    assert_eq!(page.text(".caption .words").await, "", "the last event may be the answer");
     candidate.lock_in("Sure").await;
+    assert_ne!(page.text(".caption .words").await, "");
     page.screenshot("interview").await;
     assert_eq!(page.serious().await, Vec::<String>::new());
     candidate.watch().await;

@@ -12,7 +12,10 @@ mod wish;
 use lab_core::{
     id::NodeId,
     trace::Names,
-    view::{BrokerView, ClientView, ClusterView, ConsumerView, Headline, NodeView, PartitionView, ProcessState},
+    view::{
+        BrokerView, ClientView, ClusterView, ConsumerView, Headline, NodeView, PartitionView, ProcessState,
+        TransactionPhase,
+    },
 };
 
 pub use self::{
@@ -74,7 +77,11 @@ pub fn is_whole(view: &ClusterView) -> bool {
 /// Whether nothing is under way that will end by itself, as a transaction that nobody ends.
 pub fn is_settled(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
-    let nobody_waits = view.producers().all(|producer| producer.waiting == 0);
+    // One that is within a transaction will end it.
+    let ends =
+        |phase| matches!(phase, TransactionPhase::Open | TransactionPhase::Committing | TransactionPhase::Aborting);
+    let nobody_waits =
+        view.producers().all(|p| p.waiting == 0 && !(p.process == ProcessState::Alive && ends(p.transaction)));
     is_whole(view) && nobody_waits && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
@@ -239,6 +246,21 @@ mod tests {
 
     use super::*;
     use crate::backend::Sim;
+
+    #[test]
+    fn time_runs_on_for_a_producer_that_has_a_transaction_to_end() {
+        let producers =
+            "producer P1 transactional.id=shop transaction=40000,P2.transactional.id=shop,P2.transaction=100";
+        let mut sim = Sim::after(&format!("sandbox,quiet,{producers}"), &[]);
+        for producer in [1001, 1002].map(|id| Some(NodeId(id))) {
+            let (topic, value) = ("orders".into(), "coffee".into());
+            sim.act(&lab_core::view::Action::Produce { producer, topic, partition: None, key: None, value }).unwrap();
+            sim.seek(sim.now().plus_ms(5000));
+        }
+        assert!(!is_settled(&sim.view()), "P1 does not know yet that it was replaced");
+        sim.seek(sim.now().plus_ms(40_000));
+        assert!(is_settled(&sim.view()));
+    }
 
     #[test]
     fn one_thing_is_not_many_and_clients_have_names() {

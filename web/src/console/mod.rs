@@ -43,7 +43,7 @@ pub fn DockBar(props: &DockProps) -> Html {
     };
     let last = lab.story(|story| {
         let last = story.until(props.snapshot.now).iter().rev().find(|e| e.kind.is_action());
-        last.map(|e| (e.at, e.text(props.snapshot.view.as_ref())))
+        last.filter(|e| e.at >= props.snapshot.acts_from).map(|e| (e.at, e.text(props.snapshot.view.as_ref())))
     });
     html! {
         <section class="dock" role="region" aria-label="Console">

@@ -48,7 +48,10 @@ fn of_partition(view: &ClusterView, partition: &TopicPartition) -> Rows {
         ("leader epoch", html! { p.leader_epoch }),
         ("ISR", isr),
         ("partition epoch", html! { model::known(p.partition_epoch) }),
-        ("HW, LEO", html! { format!("{}, {}", h.high_watermark, h.log_end_offset) }),
+        (
+            "HW, LEO",
+            html! { if h.log_end_offset < 0 { { "–" } } else { { format!("{}, {}", h.high_watermark, h.log_end_offset) } } },
+        ),
     ]
 }
 

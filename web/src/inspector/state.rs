@@ -43,6 +43,7 @@ fn of_partition(view: &ClusterView, h: &Headline) -> Html {
         let leads = p.leader == id.0;
         let state = match (process, p.isr.contains(id)) {
             (ProcessState::Down, true) => "down, still in ISR",
+            (ProcessState::Down, false) if p.elr.contains(id) => "down, eligible",
             (ProcessState::Down, false) => "down, out of ISR",
             (ProcessState::Paused, _) => "paused",
             _ if p.adding.contains(id) => "being added",

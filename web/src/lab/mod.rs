@@ -295,14 +295,15 @@ impl Lab {
         let interview = state.interview.as_ref().map(|interview| Rc::new(interview.view(state.course.as_ref())));
         let course =
             state.course.as_ref().filter(|_| interview.is_none()).map(|course| Rc::new(course.view(&state.backend)));
-        let is_incident = course.as_ref().is_some_and(|course| course.boss);
+        let incident = state.course.as_ref().map(|course| &course.lesson).filter(|lesson| lesson.boss);
+        let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
         let branches = state.branches(&view);
         Rc::new(Snapshot {
             view,
             now,
             head: state.backend.head().max(now),
             from: state.from,
-            acts_from: if is_incident { state.backend.opens_at() } else { Time::ZERO },
+            acts_from,
             playing: state.playing,
             speed: state.speed,
             background: state.background,

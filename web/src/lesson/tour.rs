@@ -43,7 +43,7 @@ pub const STEPS: [TourStep; 6] = [
     },
     TourStep {
         title: "Ask why",
-        text: "The inspector tells the chain of causes, each with the class or proposal of Kafka that holds the rule. Choose a clause and the cluster goes back to that instant. Wire shows the bytes.",
+        text: "The tab Why tells the chain of causes. Choose one, and the cluster goes back to that instant. The small names beneath say where Kafka has that rule. The tab Wire shows the bytes of a message.",
         live: "The inspector tells the chain of causes, each with the class or proposal of Kafka that holds the rule.",
         button: "Why does it lead?",
     },

@@ -9,6 +9,9 @@ use lab_core::{
     view::{ClusterView, ConsumerView, GroupState, GroupView, MemberView, ProcessState},
 };
 
+/// What is said of a consumer that its coordinator has given up.
+pub const IS_OUT: &str = "does not know that it is out";
+
 /// A group as its coordinator has it, with what its consumers say of themselves where they can be asked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Group {
@@ -161,7 +164,12 @@ impl Reader<'_> {
 
     fn member(&self, member: &MemberView) -> Member {
         let consumer = self.consumer_of(member);
-        let process = consumer.map_or(ProcessState::Alive, |c| c.process);
+        // One of ours that runs under another member id was started again: this is what is left of its former life.
+        let lives_anew = |c: &ConsumerView| {
+            !c.foreign && c.name == member.client_id && c.member_id.as_deref().is_some_and(|id| !id.is_empty())
+        };
+        let is_former = member.instance_id.is_none() && self.view.consumers().any(lives_anew);
+        let process = consumer.map_or(if is_former { ProcessState::Down } else { ProcessState::Alive }, |c| c.process);
         let gone = process == ProcessState::Down || process == ProcessState::Paused;
         // What it says itself; of somebody else's client, and of one that is gone, what the coordinator gave it.
         let told = consumer.filter(|c| !gone && !c.foreign);
@@ -205,7 +213,7 @@ impl Reader<'_> {
             ProcessState::Paused => "paused, and out of the group",
             // It goes on with what it has, and hears later.
             _ if self.group.is_none() && !consumer.positions.is_empty() => "finds no coordinator",
-            _ if !consumer.positions.is_empty() => "does not know that it is out",
+            _ if !consumer.positions.is_empty() => IS_OUT,
             _ => "asks to join",
         };
         Member {
@@ -322,6 +330,14 @@ mod tests {
 
     use super::*;
     use crate::backend::{Sim, Step};
+
+    #[test]
+    fn what_is_left_of_a_member_that_was_started_again_is_down() {
+        let sim = Sim::after("groups", &["kill A", "start A"]);
+        let members = groups(&sim.view(), &[]).remove(0).members;
+        let down: Vec<_> = members.iter().filter(|member| member.process == ProcessState::Down).collect();
+        assert!(members.len() == 3 && down.len() == 1 && down[0].name.starts_with('A'), "{members:?}");
+    }
 
     #[test]
     fn at_no_instant_of_a_rebalance_is_a_member_called_idle_that_has_a_share() {

@@ -1,6 +1,6 @@
 //! Words for transactions, as their producers and their coordinators have them.
 
-use lab_core::view::{ProducerView, TransactionPhase, TransactionView};
+use lab_core::view::{ProcessState, ProducerView, TransactionPhase, TransactionView};
 
 pub fn phase_words(phase: TransactionPhase) -> &'static str {
     match phase {
@@ -19,7 +19,8 @@ pub fn transactional_words(producer: &ProducerView) -> Option<String> {
         ..0 => "no producer id yet".to_owned(),
         known => format!("epoch {}, producer {known}", producer.producer_epoch),
     };
-    Some(format!("{id}: {}, {who}", phase_words(producer.transaction)))
+    let phase = if producer.process == ProcessState::Down { "down" } else { phase_words(producer.transaction) };
+    Some(format!("{id}: {phase}, {who}"))
 }
 
 /// `shop Ongoing`

@@ -55,6 +55,7 @@ fn row(view: &ClusterView, id: NodeId, strip: &Strip, big: bool) -> Html {
     let state = match strip.role {
         Role::Leader => "leader",
         _ if down => "down",
+        _ if process == ProcessState::Paused => "paused",
         Role::InSync => "in sync",
         Role::Out => "out of ISR",
     };

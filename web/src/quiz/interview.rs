@@ -64,7 +64,7 @@ fn Choosing() -> Html {
             <div class="body">
                 <p class="over">{ "Interview" }</p>
                 <h1>{ "What happens next, and why?" }</h1>
-                <p class="text">{ "Each question is about a cluster that runs beside it, and most have a follow-up. Say first how sure you are. After the verdict you can watch it happen." }</p>
+                <p class="text">{ "Most questions are about the cluster beside them, and some have a follow-up. Say first how sure you are. Where something happens, you can watch it after the verdict." }</p>
                 <fieldset>
                     <legend>{ "Level" }</legend>
                     { for LEVELS.iter().map(|(letter, name)| {

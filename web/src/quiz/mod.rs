@@ -57,6 +57,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
         lab.lock_in();
     });
     let answered = asked.draft.reply(question.kind).is_some();
+    let is_writing = question.kind == Kind::Words && !asked.draft.told;
     let (stem, output, code) = (crate::lesson::filled(&question.stem), question.output.clone(), question.code.clone());
     let answer = AnswerProps { asked: asked.clone(), question };
     html! {
@@ -82,7 +83,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
             </fieldset>
             if let Some(cause) = &asked.cause { <cause::Cause key={asked.name.clone()} question={cause.clone()} /> }
             if let Some(sure) = props.sure { <Sure {sure} locked={asked.locked} /> }
-            if !asked.locked {
+            if !asked.locked && !is_writing {
                 <button ref={lock_in} class="btn main" disabled={!answered || props.sure == Some(None)}>{ "Lock in" }</button>
             }
         </form>

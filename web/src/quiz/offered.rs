@@ -70,7 +70,7 @@ pub fn Questions(props: &QuestionsProps) -> Html {
                 let mut concepts: Vec<&str> = questions.iter().map(|question| question.concept.as_str()).collect();
                 concepts.sort_unstable();
                 concepts.dedup();
-                html! { <p key={why.to_string()} class="small dim">{ format!("Later, about {}: ", concepts.join(", ")) }{ crate::lesson::filled(why) }</p> }
+                html! { <p key={why.to_string()} class="small dim">{ format!("One more question, about {}. ", concepts.join(", ")) }{ crate::lesson::filled(why) }</p> }
             }) }
         </>
     }

@@ -42,10 +42,10 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     }
 }
 
-/// `Payments outside of Kafka since it began: 12, 3 of them a second time`
+/// `Done outside of Kafka since its start: 12, 3 of them a second time`
 fn effects(a: &ApplicationView) -> String {
     match a.effects_again {
-        0 => format!("Payments outside of Kafka since it began: {}", a.effects),
-        again => format!("Payments outside of Kafka since it began: {}, {again} of them a second time", a.effects),
+        0 => format!("Done outside of Kafka since its start: {}", a.effects),
+        again => format!("Done outside of Kafka since its start: {}, {again} of them a second time", a.effects),
     }
 }

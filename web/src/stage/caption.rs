@@ -11,7 +11,7 @@ use yew::prelude::*;
 use super::{chip::Chip, shown};
 use crate::{
     context::{use_choose, use_click, use_lab},
-    lab::Snapshot,
+    lab::{Place, Snapshot},
     model,
     ui::{Choose, Dialog},
 };
@@ -70,9 +70,15 @@ pub fn Caption(props: &CaptionProps) -> Html {
     let idle = props.snapshot.idle.then(|| {
         html! { <span class="words" role="status"><b>{ "Nothing happens by itself now: " }</b>{ "time stopped. Do something, or press Play to go on waiting." }</span> }
     });
+    // The last event may be the answer.
+    let is_asked =
+        |place: &Place| matches!(place, Place::Asking { asked, .. } if !asked.locked && asked.question.is_ok());
+    let secret = props.snapshot.interview.as_ref().is_some_and(|interview| is_asked(&interview.place));
+    let secret =
+        secret.then(|| html! { <span class="dim">{ "What happened last is told when you have answered." }</span> });
     html! {
         <div class={props.class}>
-            { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else { "Nothing has happened yet." } }</span> }) }
+            { waits.or(idle).or(secret).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else { "Nothing has happened yet." } }</span> }) }
             if props.legend { <Legend marks={marks(view)} /> }
         </div>
     }

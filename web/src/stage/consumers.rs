@@ -26,10 +26,12 @@ pub fn Consumers(props: &ConsumersProps) -> Html {
     let style = format!("min-height:{CLIENTS_HEIGHT}px");
     let total: i64 = props.consumers.iter().flat_map(|c| &c.positions).map(lag).sum();
     let read: u64 = props.consumers.iter().map(|c| c.read).sum();
+    let careful: Vec<&str> = props.consumers.iter().filter(|c| c.reads_committed).map(|c| c.name.as_str()).collect();
     html! {
         <section class="card clients" role="group" aria-label="Consumers" data-lag={total.to_string()} {style}>
             <header><h2>{ "Consumers" }</h2>
-                if !props.consumers.is_empty() { <span class="badge" data-word="consumer group" title="Without a group a consumer reads the partitions that it names itself, and commits nothing">{ "without a group" }</span> }
+                if !props.consumers.is_empty() && careful.is_empty() { <span class="badge" data-word="consumer group" title="Without a group a consumer reads the partitions that it names itself, and commits nothing">{ "without a group" }</span> }
+                if !careful.is_empty() { <span class="badge line" data-word="transaction">{ format!("{}: read_committed", careful.join(", ")) }</span> }
                 <span class="end micro" style="padding-right:6px;gap:10px">
                     if let Some(first) = props.consumers.first() { <Another like={first.id} /> }
                     <span>{ format!("{read} read") }</span><b style="color:var(--ink)" data-word="lag">{ format!("lag {total}") }</b></span></header>
@@ -38,7 +40,7 @@ pub fn Consumers(props: &ConsumersProps) -> Html {
                 <p class="mono" style="padding:0 12px">{ bootstrap }</p>
             } else {
             <table style={format!("margin:2px 12px 0;width:{}px", props.width - 26.0)}>
-                <thead><tr style="height:18px"><td></td><td></td><th class="n" data-word="position">{ "position" }</th><th class="n" data-word="high watermark">{ "HW told" }</th><th style="padding-left:14px">{ "left to read" }</th><th class="n" data-word="lag">{ "lag" }</th></tr></thead>
+                <thead><tr style="height:18px"><td></td><th class="n">{ "read" }</th><td></td><th class="n" data-word="position">{ "position" }</th><th class="n" data-word="high watermark">{ "HW told" }</th><th style="padding-left:14px">{ "left to read" }</th><th class="n" data-word="lag">{ "lag" }</th></tr></thead>
                 <tbody>{ for props.consumers.iter().map(rows) }</tbody>
             </table>
             }
@@ -71,7 +73,8 @@ fn rows(consumer: &ConsumerView) -> Html {
             <tr key={p.name.to_string()}>
                 <td style="width:52px">if i == 0 { <span class="who"><Icon name="consumer" />{ &consumer.name }
                     if consumer.process == ProcessState::Down { <Acts node={consumer.id} kind="consumer" process={consumer.process} /> }</span> }</td>
-                <td>{ p.name.to_string() }</td>
+                <td class="n">if i == 0 { { consumer.read } }</td>
+                <td style="padding-left:10px;white-space:nowrap">{ p.name.to_string() }</td>
                 <td class="n" data-word="position">{ p.position }</td>
                 <td class="n" data-word="high watermark">{ if p.high_watermark < 0 { "–".to_owned() } else { p.high_watermark.to_string() } }</td>
                 <td style="padding-left:14px">{ gauge(&consumer.name, p) }</td>

@@ -39,12 +39,14 @@ const USUAL: usize = 3;
 
 /// From all that there is room for on a large screen to what a small one can show at one time. So many replicas as `wanted`
 /// are on a card, whatever the room.
-fn densities(wanted: usize) -> [Density; 5] {
+fn densities(wanted: usize) -> [Density; 6] {
     let (replicas, lanes) = (wanted.max(USUAL), 94.0);
     [
         Density { replicas, flat: wanted > USUAL, rows: false, lanes },
         Density { replicas, flat: wanted > USUAL, rows: true, lanes },
         Density { replicas, flat: true, rows: true, lanes },
+        // What the rows of a first fork take is given up by the lanes: no partition folds away.
+        Density { replicas, flat: true, rows: true, lanes: 76.0 },
         Density { replicas: wanted, flat: true, rows: true, lanes },
         Density { replicas: wanted, flat: true, rows: true, lanes: 76.0 },
     ]

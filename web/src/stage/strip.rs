@@ -181,21 +181,24 @@ fn words(strip: &Strip, size: Size, from: i64, solid_end: i64) -> Html {
         // The axis above a replica that is far behind is not its own.
         let name = name(record, size.keys && !size.apart(strip));
         let is_long = name.chars().count() > 2;
+        let squeezed = (name.chars().count() > 3).then(|| px(size.wide_pitch - 3.0));
         let class = classes!("key", (record.offset < solid_end && counts).then_some("on"), is_long.then_some("long"));
         let middle = size.x(strip, record.offset) + (size.wide_pitch - 1.0) / 2.0;
-        html! { <text key={record.offset} {class} x={px(middle)} y={px(y)}>{ name }</text> }
+        html! { <text key={record.offset} {class} x={px(middle)} y={px(y)} textLength={squeezed} lengthAdjust="spacingAndGlyphs">{ name }</text> }
     };
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Three letters of a record's key; where no axis says its offset, one letter and the offset, as long as both fit.
+/// Three letters of a record's key; where no axis says its offset, one letter and the offset, or its last digits as those of a year.
 fn name(record: &Record, has_axis: bool) -> String {
-    let letters = |count| record.key.as_deref().unwrap_or_default().chars().take(count).collect::<String>();
-    match (has_axis, record.offset, &record.key) {
-        (false, ..100, _) => format!("{}{}", letters(1), record.offset),
-        (false, ..1000, None) => record.offset.to_string(),
-        (_, _, None) => "·".into(),
-        _ => letters(3),
+    // Keys of Kafka's own topics are no text.
+    let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
+    let letters = |count| key.unwrap_or_default().chars().take(count).collect::<String>();
+    match (has_axis, record.offset, key) {
+        (false, ..1000, _) => format!("{}{}", letters(1).replace('l', "ℓ"), record.offset),
+        (false, ..) => format!("{}’{:02}", letters(1), record.offset % 100),
+        (true, _, None) => "·".into(),
+        (true, ..) => letters(3),
     }
 }
 
@@ -338,7 +341,7 @@ fn gap(strip: &Strip, size: Size) -> Html {
         <g>
             <path class="thin" stroke-dasharray="2 3" d={format!("M{} {middle}H{}", x + 6.0, size.width())} />
             if size.labels {
-                <text class="t d" x={px(x + 8.0)} y={px(middle - 4.0)}>{ format!("{} behind", strip.axis_end - strip.log_end) }</text>
+                <text class="t d" x={px(x + 8.0)} y={px(middle - 4.0)}>{ format!("{} {}", strip.axis_end - strip.log_end, if strip.role == Role::Out { "behind" } else { "fewer" }) }</text>
             }
         </g>
     }
@@ -349,6 +352,16 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
+
+    #[test]
+    fn a_record_without_an_axis_says_its_offset() {
+        let named = |key: &str, offset| {
+            let (key, transaction) = (Some(key.to_owned()), InTransaction::None);
+            name(&Record { offset, epoch: 0, key, transaction, tells: String::new() }, false)
+        };
+        let names = [named("ana", 7), named("ana", 123), named("ana", 1204), named("lea", 11), named("\0\u{1}g", 8)];
+        assert_eq!(names, ["a7", "a123", "a’04", "ℓ11", "8"]);
+    }
 
     #[test]
     fn names_of_readers_do_not_lie_over_each_other() {

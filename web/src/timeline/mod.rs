@@ -50,6 +50,8 @@ pub fn Timeline(props: &TimelineProps) -> Html {
     let clients = model::client_names(&snapshot.view);
     html! {
         <section class="timeline" role="region" aria-label="Timeline">
+            // Above all else, which stays under the pointer when there is one more.
+            <Branches branches={snapshot.branches.clone()} scale={scale.clone()} {width} />
             <Bar snapshot={snapshot.clone()} />
             <div class="lanes">
                 <Slider snapshot={snapshot.clone()} />
@@ -59,7 +61,6 @@ pub fn Timeline(props: &TimelineProps) -> Html {
                 </svg>
                 if snapshot.no_rewind.is_none() { <Scrub scale={scale.clone()} /> }
             </div>
-            <Branches branches={snapshot.branches.clone()} {scale} {width} />
         </section>
     }
 }
