@@ -179,6 +179,13 @@ async fn browser_lock_in_comes_into_view_on_a_phone() {
     )
     .await;
     assert!(page.sees(".question > .btn.main").await);
+    // What a step offers stands above the foot, however long its text is.
+    page.goto(&server.url("/#lesson=lost-answer")).await;
+    page.find("button", "Heal the link").await;
+    page.rest().await;
+    let above = "document.querySelector('.offers').getBoundingClientRect().bottom \
+        <= document.querySelector('.lesson .foot').getBoundingClientRect().top + 1";
+    assert_eq!(page.eval(above).await, true);
     page.close().await;
 }
 

@@ -13,7 +13,7 @@ use lab_core::{
     id::NodeId,
     trace::Names,
     view::{
-        BrokerView, ClientView, ClusterView, ConsumerView, Headline, NodeView, PartitionView, ProcessState,
+        BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline, NodeView, PartitionView, ProcessState,
         TransactionPhase,
     },
 };
@@ -82,7 +82,18 @@ pub fn is_settled(view: &ClusterView) -> bool {
         |phase| matches!(phase, TransactionPhase::Open | TransactionPhase::Committing | TransactionPhase::Aborting);
     let nobody_waits =
         view.producers().all(|p| p.waiting == 0 && !(p.process == ProcessState::Alive && ends(p.transaction)));
-    is_whole(view) && nobody_waits && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
+    // One that is not in its group yet will get there.
+    let groups = view.groups();
+    let is_member = |c: &ConsumerView| {
+        let mut stable = groups.iter().filter(|group| group.state == GroupState::Stable);
+        stable.any(|group| group.members.iter().any(|member| Some(&member.id) == c.member_id.as_ref()))
+    };
+    let all_joined =
+        view.consumers().filter(|c| c.process == ProcessState::Alive && c.group_id.is_some()).all(is_member);
+    is_whole(view)
+        && nobody_waits
+        && all_joined
+        && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
 /// When the session of a silent broker ends, and how long it has been silent: milliseconds.
@@ -259,6 +270,14 @@ mod tests {
         }
         assert!(!is_settled(&sim.view()), "P1 does not know yet that it was replaced");
         sim.seek(sim.now().plus_ms(40_000));
+        assert!(is_settled(&sim.view()));
+    }
+
+    #[test]
+    fn time_runs_on_for_a_consumer_that_has_to_join() {
+        let mut sim = Sim::after("groups,quiet", &["kill A", "start A"]);
+        assert!(!is_settled(&sim.view()));
+        sim.seek(sim.now().plus_ms(60_000));
         assert!(is_settled(&sim.view()));
     }
 

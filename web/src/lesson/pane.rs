@@ -31,7 +31,7 @@ pub fn Pane(props: &PaneProps) -> Html {
     let lab = use_lab();
     let course = &props.course;
     let body = use_node_ref();
-    use_top_of(&body, course.step);
+    use_top_of(&body, (course.step, course.turned));
     let lesson = lab.lesson();
     let step = lesson.as_ref().and_then(|lesson| lesson.steps.get(course.step));
     let (Some(lesson), Some(step)) = (&lesson, step) else { return Html::default() };
@@ -69,7 +69,8 @@ pub fn Pane(props: &PaneProps) -> Html {
                         if let Some(lines) = &course.help { { offer(&lab, "Do it for me", lines) } }
                     }
                 </section>
-                if course.passed {
+                // What one has reached is not true of a run with another setting.
+                if course.passed && !(course.showing && course.turned) {
                     <section class="passed">
                         <h2 role="status"><Icon name="check" />{ rich(lesson.words.heading("done"), variables) }</h2>
                         { for told(lesson.words.paragraphs("done"), variables).map(|p| html! { <p class="text">{ p }</p> }) }
@@ -80,7 +81,7 @@ pub fn Pane(props: &PaneProps) -> Html {
                     </section>
                 }
                 <p style="margin-top:12px">
-                    if !lab.is_live() && (course.step > 0 || course.passed || course.boss || course.goals.iter().any(|goal| goal.broken)) {
+                    if !lab.is_live() {
                         <button class="btn low quiet" onclick={again}>{ "Begin this lesson again" }</button>
                     }
                     <MapButton />
@@ -92,11 +93,11 @@ pub fn Pane(props: &PaneProps) -> Html {
     }
 }
 
-/// A new step is read from its beginning, whichever part of the page scrolls.
+/// A new step, and a run with another setting, is read from its beginning, whichever part of the page scrolls.
 #[hook]
-fn use_top_of(body: &NodeRef, step: usize) {
+fn use_top_of(body: &NodeRef, place: (usize, bool)) {
     let body = body.clone();
-    use_effect_with(step, move |_| {
+    use_effect_with(place, move |_| {
         let mut around = body.cast::<Element>();
         while let Some(element) = around {
             element.set_scroll_top(0);
@@ -224,7 +225,7 @@ fn foot(lab: &Lab, course: &CourseView) -> Html {
             if !last { <button class={classes!("btn", "tall", course.step_done.then_some("main"))} onclick={go(course.step + 1)}>{ if course.step_done { "Next step" } else { "Skip step" } }</button> }
             if course.step > 0 { <button class="btn quiet tall" onclick={go(course.step - 1)}>{ "Back" }</button> }
             if !course.passed && !course.boss { <button class="btn quiet tall" data-press="Hint" onclick={hint}>{ "Hint" }</button> }
-            <span class="small dim push" role="status">{ if !last && course.step_done { "done" } else if last && !course.passed && !course.boss { "not every goal is met yet" } else { "" } }</span>
+            <span class="small dim push" role="status">{ if course.goals.iter().any(|goal| goal.broken && !goal.met) { "a goal is missed" } else if !last && course.step_done { "done" } else if last && !course.passed && !course.boss { "not every goal is met yet" } else { "" } }</span>
         </div>
     }
 }

@@ -9,9 +9,6 @@ use lab_core::{
     view::{ClusterView, ConsumerView, GroupState, GroupView, MemberView, ProcessState},
 };
 
-/// What is said of a consumer that its coordinator has given up.
-pub const IS_OUT: &str = "does not know that it is out";
-
 /// A group as its coordinator has it, with what its consumers say of themselves where they can be asked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Group {
@@ -207,13 +204,15 @@ impl Reader<'_> {
 
     /// A consumer that runs, and that the coordinator does not know yet, or any more.
     fn coming(&self, consumer: &ConsumerView) -> Member {
-        let share = |p: &lab_core::view::PositionView| self.share(p.name.clone(), p.position, String::new());
+        let out =
+            if self.group.is_some() && consumer.process == ProcessState::Alive { "is out, and reads on" } else { "" };
+        let share = |p: &lab_core::view::PositionView| self.share(p.name.clone(), p.position, out.into());
         let words = match consumer.process {
             ProcessState::Stopping => "leaving",
             ProcessState::Paused => "paused, and out of the group",
             // It goes on with what it has, and hears later.
             _ if self.group.is_none() && !consumer.positions.is_empty() => "finds no coordinator",
-            _ if !consumer.positions.is_empty() => IS_OUT,
+            _ if !consumer.positions.is_empty() => "does not know that it is out",
             _ => "asks to join",
         };
         Member {

@@ -57,6 +57,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
         lab.lock_in();
     });
     let answered = asked.draft.reply(question.kind).is_some();
+    let is_later = !question.reveal.actions.is_empty() && !asked.locked;
     let is_writing = question.kind == Kind::Words && !asked.draft.told;
     let (stem, output, code) = (crate::lesson::filled(&question.stem), question.output.clone(), question.code.clone());
     let answer = AnswerProps { asked: asked.clone(), question };
@@ -69,6 +70,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
                 if let Some(instead) = &asked.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
                 if let Some((command, printed)) = output {
                     <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
+                    if is_later { <p class="small dim">{ "The picture shows the cluster before this." }</p> }
                 }
                 if let Some(code) = code {
                     <figure class="printed" tabindex="0" role="group" aria-label="Program"><pre class="code">{ code }</pre></figure>

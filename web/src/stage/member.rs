@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::{
     context::{use_choose, use_lab},
     icon::Icon,
-    model::group::{IS_OUT, Member, Share, lag},
+    model::group::{Member, Share, lag},
     ui::{Choose, Selection},
 };
 
@@ -27,8 +27,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
             if member.leads { <span class="badge" data-word="group leader" title="The group's leader: it shares out for all">{ "leader" }</span> }</span>
     };
     let buttons = html! { <Acts member={member.clone()} /> };
-    // Who reads on without being in the group has no other place to say so.
-    let body = if props.row || member.words == IS_OUT {
+    let body = if props.row {
         let reads = member.shares.iter().map(|share| html! {
             <span key={share.partition.to_string()} class={classes!("micro", "share", (!share.words.is_empty()).then_some("warn"))} title={numbers(share)}>
                 <PartitionName share={share.clone()} />{ little_gauge(share) }<b>{ count(share.lag()) }</b></span>

@@ -244,10 +244,17 @@ fn cut(strip: &Strip, size: Size) -> Html {
     }
 }
 
+/// A flag before this place has no room for its number on the left.
+const NO_ROOM_LEFT: f64 = 24.0;
+
+fn flag_x(strip: &Strip, size: Size) -> f64 {
+    let from = visible_start(strip, size);
+    size.x(strip, strip.high_watermark.clamp(from, strip.log_end.max(from)))
+}
+
 /// The high watermark's flag hangs under the strip, between the cells.
 fn flag(strip: &Strip, size: Size) -> Html {
-    let from = visible_start(strip, size);
-    let x = size.x(strip, strip.high_watermark.clamp(from, strip.log_end.max(from)));
+    let x = flag_x(strip, size);
     let bottom = size.top + size.height;
     let (pole, cloth) = if size.labels { (13.0, 7.0) } else { (8.0, 5.5) };
     let half = cloth * 0.485;
@@ -255,7 +262,7 @@ fn flag(strip: &Strip, size: Size) -> Html {
     // Beside it, where there is room for both.
     let stable = strip.stable_word().filter(|_| x > 100.0);
     // Left of the first cells the card has ended.
-    let (class, at) = if x < 24.0 { ("t b", "5") } else { ("t b to-end", "-10") };
+    let (class, at) = if x < NO_ROOM_LEFT { ("t b", "5") } else { ("t b to-end", "-10") };
     html! {
         <g class="flag" style={format!("transform: translateX({x}px)")}>
             <path class="pole" d={format!("M-.25 {bottom}v{pole}")} />
@@ -272,11 +279,14 @@ fn log_end(strip: &Strip, size: Size) -> Html {
     let x = size.x(strip, strip.log_end.max(visible_start(strip, size)));
     let bottom = size.top + size.height;
     let drop = if size.labels { 13.0 } else { 7.0 };
+    // Near the left edge the number of the flag stands on its right.
+    let (flag, digits) = (flag_x(strip, size), strip.high_watermark.to_string().len() as f64);
+    let word = if flag < NO_ROOM_LEFT { (flag + 10.0 + 7.0 * digits).max(x + 4.0) } else { x + 4.0 };
     html! {
         <>
             <path class="leo" d={format!("M{x} {}V{}", size.top - 3.0, bottom + drop)} />
             if size.labels {
-                <text data-word="log end offset" class="t plain" x={px(x + 4.0)} y={px(bottom + 11.0)}>
+                <text data-word="log end offset" class="t plain" x={px(word)} y={px(bottom + 11.0)}>
                     if strip.log_end < size.word_below { <tspan data-word="log end offset">{ "LEO " }</tspan> }{ strip.log_end }
                 </text>
             }

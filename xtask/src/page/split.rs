@@ -109,7 +109,7 @@ const LATER: &[&str] = &[
     "zlib_rs",
 ];
 /// But for these.
-const FIRST_TOO: [&str; 15] = [
+const FIRST_TOO: [&str; 16] = [
     "lab_core::log::cleaner::swap::finish_or_undo",
     "lab_core::sim::action::escape",
     "lab_core::sim::action::unescape",
@@ -121,6 +121,7 @@ const FIRST_TOO: [&str; 15] = [
     "lab_web::lesson::map::MapButton",
     // Code that is the same for many types has the name of one of them.
     "core::ptr::drop_in_place",
+    "Default>::default",
     "min_size",
     "PartialEq",
     "PropsBuilder",
