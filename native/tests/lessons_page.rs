@@ -80,9 +80,9 @@ async fn walk_lessons(server: &Server, width: u32, height: u32, wanted: impl Fn(
 
 /// What the goals of the lesson say of themselves.
 const GOALS: &str = "[...document.querySelectorAll('[aria-label=\"Goals\"] li')].map(li => li.dataset.met).join(',')";
-/// All that can be read in the picture. The caption tells events in the engine's words.
+/// All that can be read in the picture. The caption tells events in the engine's words, and records are named by their keys.
 const LABELS: &str = "[...document.querySelectorAll('#cluster .scroll *')]\
-    .filter(e => !e.closest('.hide, .caption, .cap, .btn, select') && e.checkVisibility({visibilityProperty: true}))\
+    .filter(e => !e.closest('.hide, .caption, .cap, .btn, select, .key') && e.checkVisibility({visibilityProperty: true}))\
     .flatMap(e => [...e.childNodes].filter(node => node.nodeType === 3).map(node => node.data))";
 /// The verdict on an answer.
 const VERDICT: &str = "[...document.querySelectorAll('form [role=status]')].map(e => e.innerText).join(' ')";

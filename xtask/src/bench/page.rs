@@ -60,6 +60,10 @@ fn an_hour(page: &Chromium) -> Result<()> {
     let first = page.eval(FIRST_SCREEN)?;
     println!("page, the first screen is there after {first} ms at most (aim 1000)");
     for minutes in [1, 10, 25, 60] {
+        // Chromium's own heap of garbage needs half a minute of playing to reach its size, and ten minutes are waited out in less.
+        for _ in 0..if minutes == 10 { 6 } else { 0 } {
+            page.eval(FRAME_TIMES)?;
+        }
         while page.eval("return lab.view().at")?.as_u64() < Some(minutes * 60_000_000) {
             page.eval(A_MINUTE)?;
         }
@@ -122,8 +126,9 @@ const MANY_SEEDS: &str = "
 /// frame's first callback is delivered after script, style and layout of that frame.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
-    for (let i = 0; i < 200 && !(window.lab && button('Play')); i++) await new Promise(r => setTimeout(r, 50));
-    button('Play').click();
+    for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));
+    await new Promise(requestAnimationFrame);
+    button('Play')?.click();
     const between = [], work = [], channel = new MessageChannel();
     let last = 0, began = 0;
     channel.port1.onmessage = () => work.push(performance.now() - began);
