@@ -1,6 +1,7 @@
 //! Core's own producer and consumer over real sockets: the machines that the page simulates, driven by the same driver.
+//! One that is dropped ends at once, as if its process was killed.
 
-use std::time::Duration;
+use std::{ops::Deref, time::Duration};
 
 use bytes::Bytes;
 use lab_core::{
@@ -43,21 +44,39 @@ pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     LocalSet::new().block_on(&runtime, body)
 }
 
+/// A client runs for as long as somebody has it. Its driver's tasks alone would keep it going: a producer that was dropped would
+/// go on with its transaction, and take its transactional id back from its successor.
+struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
+
+impl<M: Machine + 'static> Deref for Running<M> {
+    type Target = Driver<M, NoFiles>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+impl<M: Machine + 'static> Drop for Running<M> {
+    fn drop(&mut self) {
+        self.0.kill();
+    }
+}
+
 fn drive<M: Machine + 'static>(
     id: NodeId,
     clock: Clock,
     outbox: Outbox,
     start: impl FnOnce(&mut Ctx<'_>) -> M,
-) -> Driver<M, NoFiles> {
+) -> Running<M> {
     let limits = Limits { frame_max: 512 << 20, ..Limits::default() };
     let no_jobs = |_| -> JobResult { unreachable!("clients ask for no jobs") };
     let started =
         Driver::start(id, NoFiles, outbox, clock, limits, no_jobs, |ctx| Ok::<_, std::convert::Infallible>(start(ctx)));
-    started.unwrap_or_else(|never| match never {})
+    Running(started.unwrap_or_else(|never| match never {}))
 }
 
 /// A producer that is running.
-pub struct RunningProducer(Driver<Producer, NoFiles>);
+pub struct RunningProducer(Running<Producer>);
 
 impl RunningProducer {
     pub fn start(bootstrap: &str, config: ProducerConfig) -> Outcome<Self> {
@@ -159,7 +178,7 @@ impl RunningProducer {
 }
 
 /// A consumer that is running.
-pub struct RunningConsumer(Driver<Consumer, NoFiles>);
+pub struct RunningConsumer(Running<Consumer>);
 
 impl RunningConsumer {
     pub fn start(bootstrap: &str, config: ConsumerConfig) -> Outcome<Self> {
@@ -231,7 +250,7 @@ impl RunningConsumer {
 }
 
 /// A client of any kind that has an application of its own, and is running.
-pub struct RunningClient(Driver<Process, NoFiles>);
+pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
     /// It tells what it does ([`Self::take_events`]), in the time of `clock`. Its events are counted on from `numbering`:
@@ -276,13 +295,12 @@ impl RunningClient {
     /// Ends it as SIGKILL ends a process: its sockets close, and its group is told nothing. Says how far its events were
     /// counted.
     pub fn kill(self) -> Numbering {
-        self.0.kill();
         self.0.numbering()
     }
 }
 
 /// One of Kafka's tools that is running.
-pub struct RunningTool(Driver<Tool, NoFiles>);
+pub struct RunningTool(Running<Tool>);
 
 impl RunningTool {
     pub fn start(config: ToolConfig) -> Self {

@@ -36,7 +36,7 @@ enum Told {
 
 type Transfers = BTreeMap<String, Told>;
 
-/// Until `stop`: transfers one by one. Each seventh is aborted; after each fiftieth the teller vanishes in the middle of one, and
+/// Until `stop`: transfers one by one. Each seventh is aborted; at each second the teller vanishes in the middle of one, and
 /// another takes its place, with the same transactional id.
 async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers {
     let mut random = fastrand::Rng::with_seed(teller);
@@ -51,7 +51,9 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
         RunningProducer::start(bootstrap, config).expect("addresses")
     };
     let mut producer = start();
-    while !stop.load(Ordering::Relaxed) {
+    // What a teller leaves open holds readers up until its successor begins, or for a minute.
+    let mut has_left_open = false;
+    while has_left_open || !stop.load(Ordering::Relaxed) {
         let number = transfers.len() as u64 + 1;
         let transfer = format!("{teller}-{number}");
         let (from, amount) = (random.u64(..ACCOUNTS), random.i64(1..100));
@@ -66,9 +68,9 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
             };
             producer.send(record).await.expect("there is room in the buffer");
         }
-        let told = if number.is_multiple_of(50) {
+        let told = if number.is_multiple_of(2) {
             // Dropped while the commit is on its way, or before.
-            let _ = tokio::time::timeout(Duration::from_millis(random.u64(..20)), producer.end(true)).await;
+            let _ = tokio::time::timeout(Duration::from_millis(random.u64(..6)), producer.end(true)).await;
             producer = start();
             Told::Nothing
         } else if producer.end(!number.is_multiple_of(7)).await.expect("nobody else has its id") {
@@ -77,6 +79,7 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
             Told::Aborted
         };
         producer.deliveries();
+        has_left_open = told == Told::Nothing;
         transfers.insert(transfer, told);
     }
     transfers
