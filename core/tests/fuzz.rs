@@ -54,6 +54,12 @@ fn a_closing_broker_does_not_spin() {
     keeps_its_promises(53_583, "any");
 }
 
+/// As on 4.3.1, a static member that ended between two cooperative rounds leaves a partition unread until the next rebalance.
+#[test]
+fn a_partition_waits_for_the_next_rebalance() {
+    keeps_its_promises(62_439, "all");
+}
+
 fn keeps_its_promises(seed: u64, scenario: &str) {
     let outcome = sim::fuzz::run(seed, scenario).expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);

@@ -36,6 +36,8 @@ pub(super) struct Groups {
     sent: BTreeMap<NodeId, (u64, i32)>,
     /// What each consumer owned when it was last looked at: most inputs change nothing of it.
     looked: BTreeMap<NodeId, Fold>,
+    /// Consumers that ended and have been in one generation at most since, and that one.
+    returned: BTreeMap<NodeId, Option<i32>>,
 }
 
 impl Groups {
@@ -47,6 +49,9 @@ impl Groups {
             None => self.newest.entry(group.to_owned()).or_insert(generation),
         };
         *newest = generation.max(*newest);
+        if generation > 0 && self.returned.get_mut(&id).is_some_and(|it| *it.get_or_insert(generation) != generation) {
+            self.returned.remove(&id);
+        }
         let commits = consumer.offset_commits();
         let sent = self.sent.entry(id).or_insert((0, *newest));
         if sent.0 != commits.sent {
@@ -88,6 +93,12 @@ impl Groups {
     /// A process ended, and counts anew when it is back.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
+        self.returned.insert(id, None);
+    }
+
+    /// Whether a consumer that had ended is back in its group, which has not rebalanced since.
+    pub(super) fn has_just_returned(&self, id: NodeId) -> bool {
+        self.returned.get(&id).is_some_and(Option::is_some)
     }
 
     /// Somebody has a consumer read a partition from elsewhere: from now on it may be committed to go back.

@@ -323,6 +323,11 @@ impl Checks {
         }
     }
 
+    /// Whether a consumer that had ended is back in its group, which has not rebalanced since.
+    pub fn has_just_returned(&self, id: NodeId) -> bool {
+        self.groups.has_just_returned(id)
+    }
+
     /// What a consumer owns after it handled something.
     pub fn consumer(&mut self, id: NodeId, consumer: &Consumer, found: &mut Findings) {
         self.groups.consumer(id, consumer, &self.losses, found);

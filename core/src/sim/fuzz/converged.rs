@@ -37,17 +37,14 @@ impl Scars {
             consumer.group_instance_id.is_some()
                 && consumer.partition_assignment_strategy.iter().all(|assignor| assignor.is_cooperative())
         };
-        let has_ended_cooperative = world.actions().iter().any(|(_, action)| match action {
-            Action::Kill { node } | Action::RemoveConsumer { consumer: node } => {
-                world.scenario().consumers().any(|c| c.id == *node && is_static_and_cooperative(c))
-            }
-            _ => false,
-        });
+        let has_just_returned = |id| world.checks.as_ref().is_some_and(|checks| checks.has_just_returned(id));
+        let is_cooperative_back =
+            world.scenario().consumers().any(|c| is_static_and_cooperative(c) && has_just_returned(c.id));
         let has_static = world.scenario().name.contains("group.instance.id");
         Self {
             has_lost: world.records_lost() > 0,
             has_deleted,
-            may_miss_partitions: (has_grown || has_deleted) && has_static || has_ended_cooperative,
+            may_miss_partitions: (has_grown || has_deleted) && has_static || is_cooperative_back,
             has_cleared_elr: was_done(
                 |command| matches!(command, AdminCommand::Config { key, .. } if key == "min.insync.replicas"),
             ),
