@@ -49,10 +49,11 @@ use crate::{
 
 /// Unix milliseconds at the beginning of every world: 2026-01-01 00:00 UTC.
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
-const KEPT_EVENTS: usize = 50_000;
-const KEPT_FRAMES: usize = 20_000;
+const KEPT_EVENTS: usize = 70_000;
+const KEPT_FRAMES: usize = 28_000;
 /// So many bytes on disks take the room of one event and its share of the frames, with what checkers and keyframes know of them.
-const DISK_BYTES_PER_EVENT: u64 = 220;
+/// Measured in WASM, where an event is smaller than natively (`cargo xtask bench chromium`).
+const DISK_BYTES_PER_EVENT: u64 = 128;
 /// However long the logs are.
 const FEWEST_EVENTS: usize = 20_000;
 
@@ -266,7 +267,7 @@ impl World {
         &self.actions
     }
 
-    /// The newest 50,000 events (in a [`super::timeline::Timeline`] with long logs down to 20,000), numbered from the beginning of the world.
+    /// The newest 70,000 events (in a [`super::timeline::Timeline`] with long logs down to 20,000), numbered from the beginning of the world.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }

@@ -191,8 +191,8 @@ fn long_logs_take_their_room_from_old_events() {
         let mut world = World::new(Scenario::cluster("empty", 1, 1), 1);
         world.nodes[0].disk.replace("long", &vec![0; bytes], false).unwrap();
         world.make_room();
-        (0..60_000).for_each(|_| _ = world.record_event(0, None, || EventKind::Started));
+        (0..90_000).for_each(|_| _ = world.record_event(0, None, || EventKind::Started));
         world.events.iter().count() / 10_000
     };
-    assert_eq!([0, 3 << 20, 30 << 20].map(kept_with), [5, 3, 2]);
+    assert_eq!([0, 3 << 20, 30 << 20].map(kept_with), [7, 4, 2]);
 }
