@@ -16,7 +16,7 @@ mod size;
 mod startup;
 mod throughput;
 mod transactions;
-mod usage;
+pub mod usage;
 
 use std::path::Path;
 

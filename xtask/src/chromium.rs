@@ -11,7 +11,7 @@ use std::{
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
-use crate::{lab, peer};
+use crate::{bench::usage, lab, peer};
 
 /// How long a script may take: a benchmark blocks the page meanwhile.
 const SCRIPT_MS: u64 = 300_000;
@@ -52,6 +52,7 @@ impl Chromium {
             .context("chromedriver does not listen")?;
         let session = chromium.post("/session", &wanted)?;
         chromium.session = session["sessionId"].as_str().context("a session has an id")?.to_owned();
+        chromium.settle();
         chromium.post(&format!("/session/{}/url", chromium.session), &json!({ "url": url }))?;
         Ok(chromium)
     }
@@ -66,15 +67,39 @@ impl Chromium {
         Ok(value)
     }
 
+    /// Has the page's garbage collected.
+    pub fn collect_garbage(&self) -> Result<()> {
+        let command = json!({ "cmd": "HeapProfiler.collectGarbage", "params": {} });
+        self.post(&format!("/session/{}/goog/cdp/execute", self.session), &command)?;
+        self.settle();
+        Ok(())
+    }
+
     /// The processes that hold its tabs.
     pub fn tabs(&self) -> Vec<u32> {
+        self.processes("--type=renderer")
+    }
+
+    /// Waits, for ten seconds at most, until the browser leaves the cores idle: it goes on starting for a while after it answers.
+    fn settle(&self) {
+        let busy = || usage::cpu_seconds(&self.processes(""));
+        for _ in 0..20 {
+            let before = busy();
+            std::thread::sleep(Duration::from_millis(500));
+            if busy() - before < 0.05 {
+                return;
+            }
+        }
+    }
+
+    fn processes(&self, argument: &str) -> Vec<u32> {
         let profile = self.profile.path().to_string_lossy();
         let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-        let tabs = processes.filter(|process| {
+        let found = processes.filter(|process| {
             let line = std::fs::read_to_string(process.path().join("cmdline")).unwrap_or_default();
-            line.contains("--type=renderer") && line.contains(&*profile)
+            line.contains(argument) && line.contains(&*profile)
         });
-        tabs.filter_map(|process| process.file_name().to_str()?.parse().ok()).collect()
+        found.filter_map(|process| process.file_name().to_str()?.parse().ok()).collect()
     }
 
     fn post(&self, path: &str, body: &Value) -> Result<Value> {

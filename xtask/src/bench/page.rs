@@ -50,15 +50,19 @@ pub fn chromium(binary: &Path) -> Result<()> {
         out["seconds"], out["between"][0], out["between"][1]
     );
     drop(page);
+    let first = |_| Chromium::open(&chromedriver, &format!("http://{address}/"))?.eval(FIRST_SCREEN);
+    let mut times: Vec<u64> =
+        (0..5).map(first).map(|ms| Ok(ms?.as_u64().unwrap_or(u64::MAX))).collect::<Result<_>>()?;
+    times.sort_unstable();
+    println!("page, the first screen in five new browsers that have come to rest: {times:?} ms at most (aim 1000)");
     an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/"))?)?;
     drop(server);
     Ok(())
 }
 
-/// The first screen, then memory and frames at the highest speed as the sandbox gets older.
+/// Memory and frames at the highest speed as the sandbox gets older.
 fn an_hour(page: &Chromium) -> Result<()> {
-    let first = page.eval(FIRST_SCREEN)?;
-    println!("page, the first screen is there after {first} ms at most (aim 1000)");
+    page.eval(FIRST_SCREEN)?;
     for minutes in [1, 10, 25, 60] {
         // Chromium's own heap of garbage needs half a minute of playing to reach its size, and ten minutes are waited out in less.
         for _ in 0..if minutes == 10 { 6 } else { 0 } {
@@ -68,11 +72,15 @@ fn an_hour(page: &Chromium) -> Result<()> {
             page.eval(A_MINUTE)?;
         }
         let (frames, wasm) = (page.eval(FRAME_TIMES)?, page.eval(WASM_MIB)?);
-        let tab = page.tabs().into_iter().map(|pid| usage::rss_mib(&[pid])).fold(0.0, f64::max);
+        let tab = || page.tabs().into_iter().map(|pid| usage::rss_mib(&[pid])).fold(0.0, f64::max);
+        let with_garbage = tab();
+        page.collect_garbage()?;
         println!(
-            "page, the sandbox after {minutes} simulated minutes: {wasm} MiB of WASM memory (aim 128), the tab's process {tab:.0} MiB; \
-             at x16 a frame takes {} ms (median; p95 {})",
-            frames["work"][0], frames["work"][1]
+            "page, the sandbox after {minutes} simulated minutes: {wasm} MiB of WASM memory (aim 128), the tab's process \
+             {with_garbage:.0} MiB, {:.0} once its garbage is collected; at x16 a frame takes {} ms (median; p95 {})",
+            tab(),
+            frames["work"][0],
+            frames["work"][1]
         );
     }
     Ok(())
