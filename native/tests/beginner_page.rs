@@ -190,6 +190,26 @@ async fn browser_lock_in_comes_into_view_on_a_phone() {
 }
 
 #[tokio::test]
+async fn browser_what_a_step_speaks_of_is_seen() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=keys"), 390, 844).await;
+    page.find("button", "Start consumer A").await;
+    page.rest().await;
+    let above = "document.querySelector('.produce').getBoundingClientRect().bottom \
+        <= document.querySelector('.scrub').getBoundingClientRect().top + 1";
+    assert_eq!(page.eval(above).await, true, "the form for a record, on a phone");
+    // The caption says "epoch 0 begins", many lessons before that is explained.
+    assert!(page.sees(".cap [data-word='leader epoch']").await);
+
+    page.look(1440, 900, &[]).await;
+    page.goto(&server.url("/#lesson=retention")).await;
+    page.find("group", "Group billing").await;
+    page.act("wait 20s").await;
+    assert_eq!(page.eval("document.querySelectorAll('[aria-label=\"Broker 1\"] .segment').length").await, 1);
+    page.close().await;
+}
+
+#[tokio::test]
 async fn browser_the_first_fork_moves_no_control_and_folds_nothing_away() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;

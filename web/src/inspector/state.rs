@@ -95,10 +95,26 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
                             <td class="n">{ r.epochs.get(i + 1).map_or_else(|| "open".into(), |next| next.1.to_string()) }</td></tr>
                     }) }</tbody></table>
             </section>
+            if r.segments.len() > 1 || r.log_start_offset > 0 && !r.segments.is_empty() { { segments(r, h) } }
             if let Some(pending) = &r.pending_isr {
                 <section class="block"><h3>{ "Asked of the controller" }</h3><p class="small mid">{ format!("ISR {{{}}}, not answered yet", model::list(pending, ", ")) }</p></section>
             }
         </>
+    }
+}
+
+/// The newest files of the log.
+fn segments(r: &ReplicaView, h: &Headline) -> Html {
+    let row = |(i, base): (usize, &i64)| {
+        let last = r.segments.get(i + 1).map_or_else(|| "being written".into(), |next| (next - 1).to_string());
+        html! { <tr key={*base}><td>{ *base }</td><td class="n">{ last }</td></tr> }
+    };
+    html! {
+        <section class="block">
+            <h3 data-word="segment">{ format!("Segments on broker {}: {}", h.partition.leader, r.segments.len()) }</h3>
+            <table><thead><tr><th>{ "from offset" }</th><th class="n">{ "to" }</th></tr></thead>
+                <tbody>{ for r.segments.iter().enumerate().rev().take(6).map(row) }</tbody></table>
+        </section>
     }
 }
 

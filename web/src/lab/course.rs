@@ -73,6 +73,8 @@ pub struct CourseView {
     pub about: Option<TopicPartition>,
     pub variables: Variables,
     pub hidden: Vec<String>,
+    /// The learner has to send records.
+    pub produces: bool,
     pub showing: bool,
     /// What is shown is the lesson's cluster with another setting.
     pub turned: bool,
@@ -278,6 +280,7 @@ impl Course {
             about: progress.about(lesson),
             variables: progress.variables(lesson),
             hidden: lab_lessons::REGIONS.iter().filter(|r| !shown.contains(r)).map(|r| format!("no-{r}")).collect(),
+            produces: lesson.scripts.iter().take(1).flat_map(|it| &it.lines).any(|line| line.starts_with("produce ")),
             showing: self.back_to.is_some(),
             turned: backend.original().is_some(),
         }

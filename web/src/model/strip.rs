@@ -33,6 +33,8 @@ pub struct Strip {
     /// The newest end of any replica: all strips of a partition share this axis.
     pub axis_end: i64,
     pub epochs: Vec<(i32, i64)>,
+    /// Where the newest segments begin, but for the log's first.
+    pub segments: Vec<i64>,
     /// Cut lately: first and last offset.
     pub cut: Option<(i64, i64)>,
     /// And others before these.
@@ -96,6 +98,7 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
         log_end: r.log_end_offset,
         axis_end,
         epochs: r.epochs.clone(),
+        segments: r.segments.iter().skip(1).rev().take(RecordView::KEPT).copied().collect(),
         cut: r.cut.first().zip(r.cut.last()).map(|(a, b)| (a.offset, b.offset)),
         cut_more: r.cut.len() >= RecordView::CUT,
         tail,

@@ -58,8 +58,9 @@ pub fn Phone(props: &PhoneProps) -> Html {
     // What the sheet holds is asked for by its tabs; what a lesson has not brought in yet does not lie about.
     let hidden = snapshot.course.iter().flat_map(|course| course.hidden.iter());
     let hidden: Classes = hidden.filter(|class| ["no-faults", "no-controllers"].contains(&class.as_str())).collect();
+    let produces = snapshot.course.as_ref().is_some_and(|course| course.produces);
     html! {
-        <div class={classes!("app", hidden)}>
+        <div class={classes!("app", hidden, produces.then_some("produces"))}>
             <Top snapshot={snapshot.clone()} ui={ui.clone()} />
             <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
                 <div class="scroll">
@@ -75,13 +76,11 @@ pub fn Phone(props: &PhoneProps) -> Html {
                         <p key={p.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center" role="group" aria-label={format!("Producer {}", p.name)}>
                             <Icon name="producer" /><b>{ &p.name }</b><span style="flex:1;min-width:0">{ words }</span><Acts node={p.id} kind="producer" process={p.process} narrow=true /></p>
                     }) }
-                    <section class="pt" style="padding-bottom:8px">
-                        { for model::without_group(view).iter().map(|c| html! {
-                            <p key={c.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>
-                                { format!("read {}", c.read) }<span data-word="lag">{ format!("lag {}", c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum::<i64>()) }</span></p>
-                        }) }
-                        <ProduceForm topic={ui.partition.topic.clone()} />
-                    </section>
+                    { for model::without_group(view).iter().map(|c| html! {
+                        <p key={c.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>
+                            { format!("read {}", c.read) }<span data-word="lag">{ format!("lag {}", c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum::<i64>()) }</span></p>
+                    }) }
+                    <ProduceForm topic={ui.partition.topic.clone()} />
                     <More snapshot={snapshot.clone()} />
                 </div>
                 <Mirror view={view.clone()} />

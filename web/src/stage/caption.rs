@@ -6,6 +6,7 @@ use lab_core::{
     trace::{Event, EventKind},
     view::{ClusterView, InTransaction},
 };
+use lab_lessons::glossary::{self, Piece};
 use yew::prelude::*;
 
 use super::{chip::Chip, shown};
@@ -44,13 +45,11 @@ pub fn Caption(props: &CaptionProps) -> Html {
             },
             _ => Html::default(),
         };
-        let text = event.text(view.as_ref());
-        // "Broker 2 answers broker 3: ..." is bold up to the colon.
-        let (head, rest) = text.split_once(": ").map_or((text.as_str(), ""), |(a, b)| (a, b));
+        let lesson = course.map(|course| course.number);
         html! {
             <>
                 { chip }
-                <span class="words" title={text.clone()}><b>{ head }{ if rest.is_empty() { "" } else { ": " } }</b>{ rest }</span>
+                <Sentence text={event.text(view.as_ref())} {lesson} />
                 <button class="btn low quiet why" onclick={why}>{ "Why?" }</button>
             </>
         }
@@ -82,6 +81,31 @@ pub fn Caption(props: &CaptionProps) -> Html {
             if props.legend { <Legend marks={marks(view)} /> }
         </div>
     }
+}
+
+#[derive(Properties, PartialEq)]
+struct SentenceProps {
+    text: AttrValue,
+    /// Its number.
+    lesson: Option<u32>,
+}
+
+/// "Broker 2 answers broker 3: ..." is bold up to the colon. In a lesson, a word that only a later one explains says what it means
+/// when it is pointed at or touched.
+#[component]
+fn Sentence(props: &SentenceProps) -> Html {
+    let marked = |text: &str| -> Html {
+        let Some(lesson) = props.lesson else { return html! { { text } } };
+        let piece = |piece| match piece {
+            Piece::Word(form, word) if !word.is_known_in(lesson) => {
+                html! { <span class="word plain" data-word={word.name}>{ form }</span> }
+            }
+            Piece::Word(text, _) | Piece::Text(text) => html! { { text } },
+        };
+        glossary::find(text, &mut Vec::new()).into_iter().map(piece).collect()
+    };
+    let (head, rest) = props.text.split_at(props.text.find(": ").map_or(props.text.len(), |colon| colon + 2));
+    html! { <span class="words" title={&props.text}><b>{ marked(head) }</b>{ marked(rest) }</span> }
 }
 
 /// What of transactions stands in some log's newest records.

@@ -18,6 +18,8 @@ use crate::{context::use_choose, settings::less_motion, ui::Choose};
 /// From the middle of a chip to its words, in pixels, as all lengths here.
 const BESIDE: f64 = 24.0;
 const LETTER: f64 = 7.0;
+/// Chips whose middles are closer than this, across and down, hide each other's letters.
+const CHIP: (f64, f64) = (26.0, 14.0);
 
 /// So far a message comes on a link that is cut: the scissors stand in the middle.
 const BEFORE_CUT: f64 = 0.3;
@@ -49,7 +51,12 @@ pub fn Flights(props: &FlightsProps) -> Html {
         html! { <path key={frame.event.0} class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={path(&passed)} /> }
     });
     let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(share(frame, &props.view)).0).collect();
-    let chips = shown.iter().zip(&places).map(|((frame, _), &(x, y))| {
+    let seen = uncovered(&places, shown.iter().position(|(frame, _)| hot(frame)));
+    let covered = (0..shown.len()).filter(|at| !seen.contains(at)).map(|at| {
+        let (facts, (x, y)) = (&shown[at].0.facts, places[at]);
+        html! { <Chip key={shown[at].0.event.0} api_key={facts.api_key} response={facts.response} records={facts.records} {x} {y} /> }
+    });
+    let chips = seen.iter().map(|&at| (shown[at].0, places[at])).map(|(frame, (x, y))| {
         let onclick = {
             let (choose, event) = (choose.clone(), frame.event);
             Callback::from(move |_| choose.dispatch(Choose::Frame(event)))
@@ -73,6 +80,7 @@ pub fn Flights(props: &FlightsProps) -> Html {
     html! {
         <>
             { for ways }
+            <g class="covered">{ for covered }</g>
             { for chips }
             if surplus > 0 { <text class="t d to-end" x={(props.geometry.width - 4.0).to_string()} y={(props.geometry.clients_top() - 8.0).to_string()}>{ format!("and {surplus} more messages") }</text> }
         </>
@@ -96,6 +104,19 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     all.truncate(MOST);
     let surplus = before - all.len();
     (all, surplus)
+}
+
+/// Which chips are read: the `first`, and all that no other covers. The rest lie behind them, without letters.
+fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
+    let mut seen: Vec<usize> = first.into_iter().collect();
+    for (at, (x, y)) in places.iter().enumerate() {
+        let covers = |other: &usize| (places[*other].0 - x).abs() < CHIP.0 && (places[*other].1 - y).abs() < CHIP.1;
+        if !seen.iter().any(covers) {
+            seen.push(at);
+        }
+    }
+    seen.sort_unstable();
+    seen
 }
 
 /// An answer takes the way of its question, back.
@@ -145,7 +166,14 @@ fn short(label: &str) -> String {
 mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
-    use super::free_side;
+    use super::{free_side, uncovered};
+
+    #[test]
+    fn no_chip_covers_another_and_the_followed_one_is_seen() {
+        let places = [(100.0, 50.0), (104.0, 50.0), (140.0, 50.0), (100.0, 70.0)];
+        assert_eq!(uncovered(&places, None), [0, 2, 3]);
+        assert_eq!(uncovered(&places, Some(1)), [1, 2, 3]);
+    }
 
     #[test]
     fn words_of_a_message_stand_where_no_other_passes() {

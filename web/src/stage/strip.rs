@@ -31,6 +31,7 @@ pub fn LogStrip(props: &StripProps) -> Html {
                 { records(strip, size) }
                 { transactions(strip, size) }
                 { frame(strip, size) }
+                { segments(strip, size) }
                 { cut(strip, size) }
                 { flag(strip, size) }
                 { log_end(strip, size) }
@@ -216,6 +217,14 @@ fn frame(strip: &Strip, size: Size) -> Html {
     let left = if open { left } else { left - 2.0 };
     let close = if open { "" } else { "Z" };
     html! { <path {class} d={format!("M{left} {top}H{right}V{bottom}H{left}{close}")} /> }
+}
+
+/// Where one file of the log ends and the next begins, the strip is parted.
+fn segments(strip: &Strip, size: Size) -> Html {
+    let drawn = visible_start(strip, size) + 1..strip.log_end;
+    let part = |&base: &i64| format!("M{} {}v{}", px(size.x(strip, base) - 0.5), size.top - 2.0, size.height + 4.0);
+    let parts: String = strip.segments.iter().filter(|base| drawn.contains(base)).map(part).collect();
+    html! { if !parts.is_empty() { <path class="segment" data-word="segment" d={parts} /> } }
 }
 
 /// Records that were cut off lately stay beside the end, struck through.
