@@ -186,7 +186,10 @@ pub fn Broker(props: &BrokerProps) -> Html {
                 <p class="empty micro">{ if card.awaits_picked { format!("has not opened {} yet", card.picked_partition) } else { "holds none of the partitions shown".into() } }</p>
             }
             <div class="foot">
-                <span title={card.foot.clone()} data-word={card.foot.starts_with("leads ").then_some("leader")}>{ &card.foot }</span>
+                // Beside two badges there is no room for what the crowns say too.
+                if card.coordinates.is_empty() || card.transactions.is_empty() || !card.foot.starts_with("leads ") {
+                    <span title={card.foot.clone()} data-word={card.foot.starts_with("leads ").then_some("leader")}>{ &card.foot }</span>
+                }
                 if !card.coordinates.is_empty() {
                     <span class="badge line coordinates" data-word="coordinator" title={format!("It coordinates {}: it leads the partition of __consumer_offsets that their names hash to", card.coordinates.join(", "))}>
                         <Icon name="coordinator" class="xs" />{ card.coordinates.join(", ") }</span>

@@ -108,7 +108,10 @@ pub fn Lanes(props: &LanesProps) -> Html {
     let lanes = props.lanes.iter().filter_map(|&(from, to, state)| {
         let lane = props.geometry.lane(from, to)?;
         if let (State::Slow(ms), ((x, y), _)) = (state, lane.at(0.5)) {
-            say_delay(&mut delays, x, y - 4.0, ms);
+            // Above a broker, its session is told on the right.
+            let broker = props.sessions.iter().position(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
+            let (x, y) = broker.map_or((x, y - 4.0), |i| (props.geometry.broker_left(i) + 70.0, BROKERS_TOP - 11.0));
+            say_delay(&mut delays, x, y, ms);
         }
         let (grip, action) = match state {
             State::Cut | State::HalfCut => ("Heal all links", Action::Heal),
