@@ -24,6 +24,7 @@ pub fn leaders<'a>(
             Some((*previous_leader, None))
         }
         EventKind::BecameLeader { partition: p, .. } if p == partition => Some((-1, None)),
+        EventKind::TopicCreated { topic, .. } if **topic == *partition.topic => Some((-1, None)),
         _ => None,
     });
     let (id, epoch) = before.unwrap_or((now.0, Some(now.1)));

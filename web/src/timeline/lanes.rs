@@ -74,7 +74,7 @@ pub fn Marks(props: &MarksProps) -> Html {
     lab.story(|story| {
         let events = story.all();
         let leading = leader(events, &props.partition, props.leader);
-        let since = begins(&leading);
+        let since = begins(events, &props.partition, &leading);
         let folds = scale.folds.iter().map(|(from, to)| {
             let (a, b) = (scale.x(*from), scale.x(*to));
             html! {
@@ -259,7 +259,7 @@ fn behind(ghost: &Ghost, partition: &TopicPartition, scale: &Scale, rows: Rows) 
     };
     html! {
         <>
-            { line(isr(&ghost.events(), partition, &Isr::of(&p), begins(&leading)), rows.isr) }
+            { line(isr(&ghost.events(), partition, &Isr::of(&p), begins(&ghost.events(), partition, &leading)), rows.isr) }
             { line(leading, rows.leader) }
         </>
     }
@@ -293,8 +293,11 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
 }
 
 /// When the partition was made, as far as it was seen: a row begins when its thing does.
-fn begins(leading: &[(Time, String, Kind)]) -> Time {
-    leading.first().map_or(Time::ZERO, |(at, ..)| *at)
+fn begins(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
+    let is_made =
+        |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
+    let made = || events.iter().rfind(is_made).map(|event| event.at);
+    leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
 /// Each ISR is held against the minimum of its time: the topic's own, else the cluster's.
@@ -410,8 +413,17 @@ mod tests {
             Sim::after("sandbox", &["topics create shop 1 3", "stop 1", "admin config shop min.insync.replicas 3"]);
         let (events, name) = (sim.events_since(0), TopicPartition::new("shop", 0));
         let p = sim.view().headline().into_iter().find(|h| h.partition.name == name).expect("it was made").partition;
-        let spans = isr(&events, &name, &Isr::of(&p), begins(&leader(&events, &name, (p.leader, p.leader_epoch))));
+        let spans = isr(
+            &events,
+            &name,
+            &Isr::of(&p),
+            begins(&events, &name, &leader(&events, &name, (p.leader, p.leader_epoch))),
+        );
         let seconds: Vec<_> = spans.iter().map(|(at, _, kind)| (at.as_ms() / 1000, *kind == Kind::Ok)).collect();
         assert_eq!(seconds, [(15, true), (16, true), (17, false)]);
+        // Also in the moment when it is made, and no broker has heard of it.
+        let made = events.iter().rposition(|event| matches!(event.kind, EventKind::TopicCreated { .. })).expect("shop");
+        let leading = leader(&events[..=made], &name, (p.leader, 0));
+        assert_eq!((leading.len(), begins(&events[..=made], &name, &leading)), (0, events[made].at));
     }
 }
