@@ -169,8 +169,8 @@ fn going_back_remembers_what_happened_until_then() {
     t.switch(0, ms(61_000)).unwrap();
     assert_eq!(told(&t)[..before.len()], before);
     // Longer ago than anybody remembers some of it is played again.
-    t.seek(ms(18_000_000));
-    assert!(t.world().events().first() > 0);
+    t.seek(ms(22_000_000));
+    assert!(told(&t)[0].1 > ms(3_000_000), "it has forgotten");
     t.seek(ms(3_000_000));
     let since = told(&t)[0].1;
     assert!((2_400_000..2_970_000).contains(&since.as_ms()), "{since:?}");
