@@ -58,9 +58,10 @@ pub fn Phone(props: &PhoneProps) -> Html {
     // What the sheet holds is asked for by its tabs; what a lesson has not brought in yet does not lie about.
     let hidden = snapshot.course.iter().flat_map(|course| course.hidden.iter());
     let hidden: Classes = hidden.filter(|class| ["no-faults", "no-controllers"].contains(&class.as_str())).collect();
+    // A lesson that asks for a record shows where, however many logs there are.
     let produces = snapshot.course.as_ref().is_some_and(|course| course.produces);
     html! {
-        <div class={classes!("app", hidden, produces.then_some("produces"))}>
+        <div class={classes!("app", hidden)}>
             <Top snapshot={snapshot.clone()} ui={ui.clone()} />
             <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
                 <div class="scroll">
@@ -80,9 +81,10 @@ pub fn Phone(props: &PhoneProps) -> Html {
                         <p key={c.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>
                             { format!("read {}", c.read) }<span data-word="lag">{ format!("lag {}", c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum::<i64>()) }</span></p>
                     }) }
-                    <ProduceForm topic={ui.partition.topic.clone()} />
+                    if !produces { <ProduceForm topic={ui.partition.topic.clone()} /> }
                     <More snapshot={snapshot.clone()} />
                 </div>
+                if produces { <ProduceForm topic={ui.partition.topic.clone()} /> }
                 <Mirror view={view.clone()} />
             </main>
             <section class="scrub" role="region" aria-label="Timeline"><ScrubStrip snapshot={snapshot.clone()} /></section>
