@@ -36,7 +36,7 @@ enum Told {
 
 type Transfers = BTreeMap<String, Told>;
 
-/// Until `stop`: transfers one by one. Each seventh is aborted; at each second the teller vanishes in the middle of one, and
+/// Until `stop`: transfers one by one. Each seventh is aborted; in the middle of every other one the teller vanishes, and
 /// another takes its place, with the same transactional id.
 async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers {
     let mut random = fastrand::Rng::with_seed(teller);
