@@ -36,6 +36,7 @@ pub use evidence::{Evidence, Learner};
 pub use expr::Expr;
 pub use facts::Fact;
 pub(crate) use names::closest;
+pub use records::Mishap;
 pub use value::Value;
 pub use vocabulary::{Words, vocabulary};
 

@@ -179,8 +179,8 @@ properties! { asked;
         "lag": groups::group(view, &id).map(|group| group.lag),
         "lag(": asked.partition().and_then(|partition| groups::lag(view, &id, &partition)),
         "paused_ms": groups::paused_ms(&id, view.at, asked.evidence),
-        "redelivered": records::redelivered(view, &id, asked.evidence),
-        "skipped": groups::group(view, &id).map_or(0, |group| records::skipped(view, &group, asked.evidence)),
+        "redelivered": records::redelivered(view, &id, asked.evidence).len(),
+        "skipped": groups::group(view, &id).map_or(0, |group| records::skipped(view, &group, asked.evidence).len()),
         "offsets_partition": groups::group(view, &id).map(|_| partition_for(&id, groups::offsets_partitions(view))),
     }
     Member: Thing::Member(view, member) => {

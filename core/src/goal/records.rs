@@ -8,6 +8,32 @@ use crate::{
     view::{ClusterView, ConsumerView, GroupView, PartitionView, ProcessState},
 };
 
+/// A record that the applications of a group did not work off exactly once.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mishap {
+    pub partition: TopicPartition,
+    pub offset: i64,
+    pub group: String,
+    /// Else the group has committed it, and nobody has done it.
+    pub is_done_again: bool,
+}
+
+impl Evidence {
+    /// The very records that `redelivered` and `skipped` of each group count.
+    pub fn mishaps(&self) -> Vec<Mishap> {
+        let mut mishaps = Vec::new();
+        for group in self.view.groups() {
+            let again = redelivered(&self.view, &group.id, self).into_iter().map(|place| (place, true));
+            let places = again.chain(skipped(&self.view, &group, self).into_iter().map(|place| (place, false)));
+            mishaps.extend(places.filter_map(|((topic, partition, offset), is_done_again)| {
+                let partition = TopicPartition::new(topic, partition? as i32);
+                Some(Mishap { partition, offset: offset?, group: group.id.clone(), is_done_again })
+            }));
+        }
+        mishaps
+    }
+}
+
 /// Which records a question is about.
 #[derive(Default)]
 pub(super) struct Filter {
@@ -74,8 +100,7 @@ pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     let sent = sending_order(evidence);
     let mut newest: BTreeMap<String, usize> = BTreeMap::new();
     for read in evidence.facts.iter().filter(|f| f.name == "Delivered" && filter.takes(f)) {
-        let place = (read.field("topic").to_string(), read.field("partition").as_int(), read.field("offset").as_int());
-        let Some(order) = sent.get(&place) else { continue };
+        let Some(order) = sent.get(&place(read)) else { continue };
         let newest = newest.entry(read.field("reader").to_string()).or_default();
         if order < newest {
             return true;
@@ -100,18 +125,15 @@ pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
 
 /// Records that applications of the group worked off more than once since the evidence began: after a crash the next one
 /// begins at the committed offset.
-pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) -> i64 {
+pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) -> Vec<Place> {
     let again = |fact: &&Fact| fact.name == "Processed" && fact.at <= view.at && fact.field("times") == Value::Int(2);
-    evidence.facts.iter().filter(again).filter(|fact| fact.field("group") == Value::from(group)).count() as i64
+    evidence.facts.iter().filter(again).filter(|fact| fact.field("group") == Value::from(group)).map(place).collect()
 }
 
 /// Records that the group was given since the evidence began, has committed, and that no application of it has worked off:
 /// nobody will. Applications that take no time over a record are done with it at once, and tell nothing of that.
-pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> i64 {
+pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<Place> {
     let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
-    let place = |fact: &Fact| {
-        (fact.field("topic").to_string(), fact.field("partition").as_int(), fact.field("offset").as_int())
-    };
     let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);
     // Who still runs comes to what it was given.
     let will_be_done = |given: &Fact| {
@@ -130,10 +152,14 @@ pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence
         let of = |(p, _): &&(TopicPartition, i64)| p.topic == place.0 && Some(i64::from(p.partition)) == place.1;
         group.committed.iter().find(of).is_some_and(|&(_, next)| place.2 < Some(next))
     };
-    missing.difference(&fine).filter(committed).count() as i64
+    missing.difference(&fine).filter(committed).cloned().collect()
 }
 
 type Place = (String, Option<i64>, Option<i64>);
+
+fn place(fact: &Fact) -> Place {
+    (fact.field("topic").to_string(), fact.field("partition").as_int(), fact.field("offset").as_int())
+}
 
 /// Where each record ended up, and as which of all that were sent. A producer's records of a partition are acknowledged
 /// in the order in which it got them.
