@@ -55,7 +55,10 @@ pub fn chromium(binary: &Path) -> Result<()> {
         (0..5).map(first).map(|ms| Ok(ms?.as_u64().unwrap_or(u64::MAX))).collect::<Result<_>>()?;
     times.sort_unstable();
     println!("page, the first screen in five new browsers that have come to rest: {times:?} ms at most (aim 1000)");
-    an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/"))?)?;
+    // A tab's size differs by some MiB from one look to the next.
+    for _ in 0..3 {
+        an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/"))?)?;
+    }
     drop(server);
     Ok(())
 }
