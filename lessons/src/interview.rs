@@ -11,7 +11,7 @@ use lab_core::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Lesson, Progress, Template, fork, library};
+use crate::{AnsweredBy, Lesson, Progress, Template, fork, library};
 
 /// How long it may take, in minutes: each question with its follow-up takes one and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
@@ -86,7 +86,9 @@ pub fn draw(lessons: &[Lesson], wish: &Wish) -> Vec<Round> {
             let same = |(l, t): &(&Lesson, &Template)| l.name == lesson.name && t.at_end == template.at_end;
             round.second = open.iter().position(same).map(|at| {
                 let (_, next) = open.remove(at);
-                let says = Some("Staying with this cluster:".to_owned());
+                let is_general = matches!(next.answered_by, AnsweredBy::Source(_));
+                let says =
+                    Some(if is_general { "On the same subject:" } else { "Staying with this cluster:" }.to_owned());
                 item(lesson, next, lesson.scenario.clone(), round.first.seed, says)
             });
         }
