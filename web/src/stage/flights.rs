@@ -33,6 +33,8 @@ pub struct FlightsProps {
     pub geometry: Rc<Geometry>,
     pub background: bool,
     pub picked: Option<EventId>,
+    /// What lies over the ways and under the chips.
+    pub children: Html,
 }
 
 #[component]
@@ -48,19 +50,20 @@ pub fn Flights(props: &FlightsProps) -> Html {
     let hot = |frame: &FrameView| followed == Some(frame.event);
     let ways = shown.iter().map(|(frame, lane)| {
         let (_, passed) = lane.at(share(frame, &props.view));
-        html! { <path key={frame.event.0} class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={path(&passed)} /> }
+        html! { <path class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={path(&passed)} /> }
     });
     let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(share(frame, &props.view)).0).collect();
     let seen = uncovered(&places, shown.iter().position(|(frame, _)| hot(frame)));
+    let pick = |frame: &FrameView| {
+        let (choose, event) = (choose.clone(), frame.event);
+        Callback::from(move |_| choose.dispatch(Choose::Frame(event)))
+    };
     let covered = (0..shown.len()).filter(|at| !seen.contains(at)).map(|at| {
         let (facts, (x, y)) = (&shown[at].0.facts, places[at]);
-        html! { <Chip key={shown[at].0.event.0} api_key={facts.api_key} response={facts.response} records={facts.records} {x} {y} /> }
+        html! { <Chip api_key={facts.api_key} response={facts.response} records={facts.records} {x} {y} onclick={pick(shown[at].0)} /> }
     });
     let chips = seen.iter().map(|&at| (shown[at].0, places[at])).map(|(frame, (x, y))| {
-        let onclick = {
-            let (choose, event) = (choose.clone(), frame.event);
-            Callback::from(move |_| choose.dispatch(Choose::Frame(event)))
-        };
+        let onclick = pick(frame);
         let facts = &frame.facts;
         // Between controllers there is no room for words; the caption has them.
         let words = (hot(frame) && y > BROKERS_TOP).then(|| short(&facts.label)).and_then(|words| {
@@ -70,16 +73,18 @@ pub fn Flights(props: &FlightsProps) -> Html {
             Some(html! { <text class={anchor} x={format!("{x:.1}")} y={format!("{y:.1}")}>{ words }</text> })
         });
         html! {
-            <g key={frame.event.0}>
+            <g>
                 <title>{ format!("{} to {}: {}", props.view.name(facts.from), props.view.name(facts.to), facts.label) }</title>
                 <Chip api_key={facts.api_key} response={facts.response} records={facts.records} hot={hot(frame)} {x} {y} {onclick} />
                 { words }
             </g>
         }
     });
+    // Nothing has a key: a message takes over the elements of one that has arrived, and the browser has none to collect.
     html! {
         <>
             { for ways }
+            { props.children.clone() }
             <g class="covered">{ for covered }</g>
             { for chips }
             if surplus > 0 { <text class="t d to-end" x={(props.geometry.width - 4.0).to_string()} y={(props.geometry.clients_top() - 8.0).to_string()}>{ format!("and {surplus} more messages") }</text> }

@@ -104,15 +104,8 @@ fn tenths(ms: u64) -> String {
 pub fn Lanes(props: &LanesProps) -> Html {
     let lab = use_lab();
     let can_cut = lab.no_faults().is_none() && lab.lesson().is_none();
-    let mut delays: Vec<(f64, f64, u64)> = Vec::new();
     let lanes = props.lanes.iter().filter_map(|&(from, to, state)| {
         let lane = props.geometry.lane(from, to)?;
-        if let (State::Slow(ms), ((x, y), _)) = (state, lane.at(0.5)) {
-            // Above a broker, its session is told on the right.
-            let broker = props.sessions.iter().position(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
-            let (x, y) = broker.map_or((x, y - 4.0), |i| (props.geometry.broker_left(i) + 70.0, BROKERS_TOP - 11.0));
-            say_delay(&mut delays, x, y, ms);
-        }
         let (grip, action) = match state {
             State::Cut | State::HalfCut => ("Heal all links", Action::Heal),
             _ => ("Cut this link", Action::Cut { a: from, b: to, one_way: false }),
@@ -127,10 +120,6 @@ pub fn Lanes(props: &LanesProps) -> Html {
             </g>
         })
     });
-    let lanes: Vec<Html> = lanes.collect();
-    let delays = delays.iter().map(|(x, y, ms)| {
-        html! { <text class="t w to-mid lane-say" x={x.to_string()} y={y.to_string()}>{ format!("+{ms} ms") }</text> }
-    });
     let sessions = props.sessions.iter().enumerate().map(|(i, (id, text, fault))| {
         let x = props.geometry.broker_left(i) + 110.0;
         let class = if *fault { "lane dead" } else { "lane meta" };
@@ -141,7 +130,25 @@ pub fn Lanes(props: &LanesProps) -> Html {
             </g>
         }
     });
-    html! { <>{ for lanes }{ for delays }{ for sessions }</> }
+    html! { <>{ for lanes }{ for sessions }</> }
+}
+
+/// What slow links take longer. It is drawn over the ways of messages.
+#[component]
+pub fn Delays(props: &LanesProps) -> Html {
+    let mut delays: Vec<(f64, f64, u64)> = Vec::new();
+    for &(from, to, state) in &props.lanes {
+        let State::Slow(ms) = state else { continue };
+        let Some(((x, y), _)) = props.geometry.lane(from, to).map(|lane| lane.at(0.5)) else { continue };
+        // Above a broker, its session is told on the right.
+        let broker = props.sessions.iter().position(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
+        let (x, y) = broker.map_or((x, y - 4.0), |i| (props.geometry.broker_left(i) + 70.0, BROKERS_TOP - 11.0));
+        say_delay(&mut delays, x, y, ms);
+    }
+    let say = |(x, y, ms): (f64, f64, u64)| {
+        html! { <text class="t w to-mid lane-say" x={x.to_string()} y={y.to_string()}>{ format!("+{ms} ms") }</text> }
+    };
+    delays.into_iter().map(say).collect()
 }
 
 /// Links that run beside each other say the same delay once, and another one below.

@@ -52,7 +52,7 @@ use fleet::Fleet;
 use flights::Flights;
 use geometry::{CONSUMERS_LEFT, Geometry};
 use groups::{GroupCard, use_groups};
-use lanes::Lanes;
+use lanes::{Delays, Lanes, LanesProps};
 use partitions::Partitions;
 use producers::Producers;
 
@@ -81,7 +81,7 @@ pub fn Stage(props: &StageProps) -> Html {
         <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
             <header>
                 <h2>{ "Cluster" }</h2>
-                <span class="small dim">{ model::up_words(&snapshot.view) }</span>
+                <span class="small dim">{ model::up_words(&snapshot.view, shown::has_controllers(snapshot.course.as_deref())) }</span>
                 if let Some(live) = &snapshot.live {
                     <span class="badge lead">{ if live.connected { "live" } else { "live, not connected" } }</span>
                 }
@@ -128,6 +128,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     let headlines = model::headlines(view);
     let wanted = wanted(&headlines, ui, course.is_some() || snapshot.interview.is_some());
     let geometry = Rc::new(Geometry::new(view, &groups, has_controllers, props.room, wanted));
+    let lanes = LanesProps { geometry: geometry.clone(), lanes: lanes::connections(view), sessions };
     let shown = broker::Shown::new(&headlines, &ui.partition, geometry.density, ui.unfolded);
     let lab = use_lab();
     let feet = broker::feet(view, &lab, snapshot.now);
@@ -147,7 +148,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     html! {
         <div class="world" style={size}>
             <svg class="lanes" width={geometry.width.to_string()} height={geometry.height.to_string()} aria-hidden="true">
-                <Lanes geometry={geometry.clone()} lanes={lanes::connections(view)} {sessions} />
+                <Lanes ..lanes.clone() />
             </svg>
             <Controllers view={view.clone()} selection={ui.selection.clone()} width={geometry.width} />
             { for cards }
@@ -160,7 +161,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
                 }
             </div>
             <svg class="lanes" width={geometry.width.to_string()} height={geometry.height.to_string()} aria-hidden="true">
-                <Flights view={view.clone()} geometry={geometry.clone()} background={snapshot.background} {picked} />
+                <Flights view={view.clone()} geometry={geometry.clone()} background={snapshot.background} {picked}><Delays ..lanes /></Flights>
             </svg>
             <Crowns snapshot={snapshot.clone()} />
             if view.nodes.is_empty() { <Nothing snapshot={snapshot.clone()} /> }
