@@ -198,14 +198,73 @@ async fn browser_what_a_step_speaks_of_is_seen() {
     let above = "document.querySelector('.produce').getBoundingClientRect().bottom \
         <= document.querySelector('.scrub').getBoundingClientRect().top + 1";
     assert_eq!(page.eval(above).await, true, "the form for a record, on a phone");
-    // The caption says "epoch 0 begins", many lessons before that is explained.
-    assert!(page.sees(".cap [data-word='leader epoch']").await);
+    assert_eq!(page.text(".cap").await, "The cluster is ready.");
+    // The caption speaks of an epoch, many lessons before that is explained.
+    page.act("wait 1s").await;
+    while page.eval("document.querySelector(\".cap [data-word='leader epoch']\") == null").await == true {
+        assert_ne!(page.eval("lab.view().at").await, 0, "no caption had the word");
+        page.press("ArrowLeft").await;
+    }
 
     page.look(1440, 900, &[]).await;
     page.goto(&server.url("/#lesson=retention")).await;
     page.find("group", "Group billing").await;
     page.act("wait 20s").await;
     assert_eq!(page.eval("document.querySelectorAll('[aria-label=\"Broker 1\"] .segment').length").await, 1);
+    let broker = "document.querySelector('[aria-label=\"Broker 1\"]').textContent";
+    page.run_until("the log's beginning", broker, |text| text.to_string().contains("begins at ")).await;
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_records_that_were_not_done_or_done_twice_stand_out() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=commit-first"), 1440, 900).await;
+    // Offsets on broker 1 whose names end so, and how many marks are drawn there.
+    let marked = async |end: &str| {
+        let broker = "document.querySelector('[aria-label=\"Broker 1\"]')";
+        let offsets =
+            format!("[...{broker}.querySelectorAll('[aria-label$=\"{end}\"]')].map(e => +e.ariaLabel.split(' ')[1])");
+        page.eval(&format!("[{offsets}, {broker}.querySelectorAll('.mishap').length]")).await
+    };
+    for (lesson, end, offsets) in
+        [("commit-first", "has not done it", &[2, 3, 4][..]), ("commit-after", "did it twice", &[0, 1])]
+    {
+        page.goto(&server.url(&format!("/#lesson={lesson}"))).await;
+        page.until("its lesson", "document.querySelector('.course h1')?.innerText", |title| {
+            title.to_string().to_lowercase().contains(&lesson.replace('-', " "))
+        })
+        .await;
+        // Five orders came a second after the beginning, and two of them are done.
+        page.act("wait 8s").await;
+        assert_eq!(marked(end).await, serde_json::json!([[], 0]));
+        assert_eq!(page.eval("document.querySelectorAll('[aria-label=\"Broker 1\"] .at-work').length").await, 1);
+        let reader = page.eval("lab.view().consumers.find(c => c.unprocessed > 0).name").await;
+        let reader = reader.as_str().expect("somebody works");
+        page.act(&format!("kill {reader}; wait 25s")).await;
+        assert_eq!(marked(end).await, serde_json::json!([offsets, offsets.len()]));
+    }
+    // Another crash, of nobody at work, and the goals are met. With one record a poll the first one does no harm either.
+    page.act("add-consumer A; wait 25s; kill A; wait 40s").await;
+    page.try_find_begins("button", "Run it again with").await.expect("the lesson is passed").focus().await;
+    page.press("Enter").await;
+    let counts = |text: &serde_json::Value| text.to_string().contains("done twice: 0 here, 2 in your run");
+    page.until("both counts", "document.querySelector('.showing')?.innerText", counts).await;
+    page.press_button("Watch it from the beginning").await;
+    page.until("the beginning", "lab.view().at < 60e6", |is_early| is_early == true).await;
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_on_a_phone_a_record_is_read_beside_the_lesson() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#lesson=retention"), 390, 844).await;
+    page.find("group", "Group billing").await;
+    for tab in ["Lesson", "Inspect"] {
+        page.eval("document.querySelector('.records button').click()").await;
+        page.rest().await;
+        assert_eq!(page.text(".sheet > .tabs [aria-selected=true]").await, tab);
+    }
     page.close().await;
 }
 

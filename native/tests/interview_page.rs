@@ -70,7 +70,7 @@ impl Candidate {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
             let lesson = lab_lessons::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
             let why = match &lesson.quiz(last["quiz"].as_str().expect("a name")).expect("its question").answered_by {
-                AnsweredBy::Source(_) => "No cluster computes this. It is written in: ",
+                AnsweredBy::Source(_) => "No cluster computes this",
                 AnsweredBy::Kafka(_) => "Nothing had to happen",
             };
             let says = self.page.text(".result").await;

@@ -227,6 +227,9 @@ impl<'a> Pupil<'a> {
     /// What the button is called that does this to a node or a client.
     fn button(&self, verb: &str, node: NodeId) -> String {
         match self.view.consumers().find(|consumer| consumer.id == node) {
+            Some(_) if self.view.applications().any(|it| it.consumer.id == node) => {
+                format!("{verb} application {node}")
+            }
             Some(consumer) => format!("{verb} consumer {}", consumer.name),
             None if self.view.producers().any(|producer| producer.id == node) => format!("{verb} producer {node}"),
             None if node.0 > 100 => format!("{verb} controller {node}"),

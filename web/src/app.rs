@@ -12,7 +12,7 @@ use yew::prelude::*;
 use crate::{
     bridge,
     console::DockBar,
-    context::{Handles, Picked},
+    context::{Handles, Marked},
     hooks::{use_animation_frame, use_is_phone, use_keys},
     inspector::{Inspector, WireRoom},
     keys,
@@ -141,10 +141,11 @@ fn Cluster(props: &ClusterProps) -> Html {
     let handles = Handles { lab, choose: ui.dispatcher() };
     let snapshot = Rc::clone(&snapshot);
     let state = Rc::new((*ui).clone());
-    let picked = Picked(if let Selection::Record(record) = &state.selection { Some(record.clone()) } else { None });
+    let picked = if let Selection::Record(record) = &state.selection { Some(record.clone()) } else { None };
+    let mishaps = snapshot.course.as_ref().map(|course| course.mishaps.clone()).unwrap_or_default();
     html! {
         <ContextProvider<Handles> context={handles}>
-        <ContextProvider<Picked> context={picked}>
+        <ContextProvider<Marked> context={Marked { picked, mishaps }}>
             <a class="skip" href="#cluster" onclick={Callback::from(skip)}>{ "Skip to the cluster" }</a>
             if narrow {
                 <Phone snapshot={snapshot.clone()} ui={state.clone()} />
@@ -159,7 +160,7 @@ fn Cluster(props: &ClusterProps) -> Html {
                     <button class="btn low push" onclick={dismiss}>{ "Dismiss" }</button></div>
             }
             <Dialogs ui={state} snapshot={snapshot} />
-        </ContextProvider<Picked>>
+        </ContextProvider<Marked>>
         </ContextProvider<Handles>>
     }
 }

@@ -1,5 +1,8 @@
 //! The two handles every component may use: the cluster and what is being looked at.
 
+use std::rc::Rc;
+
+use lab_core::goal::Mishap;
 use yew::prelude::*;
 
 use crate::{
@@ -24,15 +27,18 @@ pub fn use_choose() -> UiDispatcher {
     use_context::<Handles>().expect("App provides the handles").choose
 }
 
-/// The record that is inspected.
 #[hook]
-pub fn use_picked() -> Option<RecordId> {
-    use_context::<Picked>().and_then(|picked| picked.0)
+pub fn use_marked() -> Marked {
+    use_context::<Marked>().unwrap_or_default()
 }
 
-/// Beside the handles, since only records are drawn anew when it changes.
-#[derive(Clone, PartialEq)]
-pub struct Picked(pub Option<RecordId>);
+/// Records that stand out. Beside the handles, since only records are drawn anew when it changes.
+#[derive(Clone, Default, PartialEq)]
+pub struct Marked {
+    /// The one that is inspected.
+    pub picked: Option<RecordId>,
+    pub mishaps: Rc<[Mishap]>,
+}
 
 /// A click that chooses something, stable between renders.
 #[hook]

@@ -155,8 +155,11 @@ impl Reducible for Ui {
                     ui.tab = Tab::State;
                 }
                 ui.wide = false;
+                // A record's card is read beside the lesson; who touches it again wants more.
+                if !matches!(selection, Selection::Record(_)) || selection == ui.selection {
+                    ui.sheet = Sheet::Inspect;
+                }
                 ui.selection = selection;
-                ui.sheet = Sheet::Inspect;
             }
             Choose::Large(partition) => {
                 if matches!(ui.selection, Selection::Partition(_)) {

@@ -268,14 +268,14 @@ impl Lab {
 
     /// Runs the lesson's cluster again with another value of the setting that it turns, one's own run thin behind it.
     pub fn turn(&self) {
-        let setting = self.lesson().and_then(|lesson| lesson.turn.clone());
-        let here = self.change(|state| (current(&state.backend), state.backend.now()));
-        match setting.map(|setting| self.vary(&setting)) {
-            Some(Ok(())) => self.course(|course, _| {
-                course.back_to.get_or_insert(here);
-            }),
-            Some(Err(why)) => self.say(why),
-            None => {}
+        let Some(setting) = self.lesson().and_then(|lesson| lesson.turn.clone()) else { return };
+        // First: else the lesson takes the other run for one's own, and forgets what it has seen of that.
+        self.course(|course, backend| {
+            course.back_to.get_or_insert((current(backend), backend.now()));
+        });
+        if let Err(why) = self.vary(&setting) {
+            self.back_to_my_run();
+            self.say(why);
         }
     }
 

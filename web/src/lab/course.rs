@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use lab_core::{
-    goal::Learner,
+    goal::{Evidence, Learner, Mishap},
     id::TopicPartition,
     seam::Time,
     view::{ClusterView, GroupState, GroupView, MemberView, ProcessState},
@@ -31,6 +31,8 @@ pub struct Course {
     branch: usize,
     /// While an answer is shown on a branch of its own: the branch to go back to, and where one was in it.
     pub back_to: Option<(usize, Time)>,
+    /// What is seen of that branch.
+    aside: Option<(usize, Evidence)>,
     /// How many questions were asked: each gets a seed of its own.
     pub(super) count: u64,
     /// What the browser was told last; `None` while a lesson is only asked about.
@@ -71,6 +73,10 @@ pub struct CourseView {
     pub offers: Vec<(String, Result<Vec<Line>, String>)>,
     /// The partition that the step speaks of.
     pub about: Option<TopicPartition>,
+    /// None in an incident: they are to be found.
+    pub mishaps: Rc<[Mishap]>,
+    /// Those of one's own run, while another one is shown.
+    pub own_mishaps: Vec<Mishap>,
     pub variables: Variables,
     pub hidden: Vec<String>,
     /// The learner has to send records.
@@ -116,6 +122,7 @@ impl Course {
             begin,
             branch: current(backend),
             back_to: None,
+            aside: None,
             count: 0,
             remembered: None,
             passed_with: None,
@@ -187,10 +194,24 @@ impl Course {
     /// Looks at what happened since.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
         if self.back_to.is_some() {
-            return;
+            return self.take_in_aside(backend, view);
         }
+        self.aside = None;
         self.take_in(backend, view);
         self.keep_true(backend, playing);
+    }
+
+    /// No goal is reached on a branch that is only shown, but its records are marked as one's own are.
+    fn take_in_aside(&mut self, backend: &Backend, view: &ClusterView) {
+        let branch = current(backend);
+        self.aside.take_if(|(of, _)| *of != branch);
+        let (_, evidence) = self.aside.get_or_insert_with(|| {
+            // From the oldest event that is kept.
+            let events = view.events - backend.events_since(0).len() as u64;
+            (branch, Evidence::begin(&ClusterView { events, ..ClusterView::default() }))
+        });
+        evidence.rewind(view, view.events);
+        evidence.observe(view, &backend.events_since(evidence.seen() as usize));
     }
 
     fn take_in(&mut self, backend: &Backend, view: &ClusterView) {
@@ -256,6 +277,7 @@ impl Course {
     pub fn view(&self, backend: &Backend) -> CourseView {
         let (lesson, progress) = (&self.lesson, &self.progress);
         let shown = progress.shown(lesson);
+        let evidence = self.aside.as_ref().map_or(&progress.evidence, |(_, evidence)| evidence);
         CourseView {
             title: lesson.words.title.clone(),
             number: lesson.number,
@@ -278,6 +300,8 @@ impl Course {
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             offers: progress.offers(lesson),
             about: progress.about(lesson),
+            mishaps: if lesson.boss { Rc::default() } else { evidence.mishaps().into() },
+            own_mishaps: if self.aside.is_some() { progress.evidence.mishaps() } else { Vec::new() },
             variables: progress.variables(lesson),
             hidden: lab_lessons::REGIONS.iter().filter(|r| !shown.contains(r)).map(|r| format!("no-{r}")).collect(),
             produces: lesson.scripts.iter().take(1).flat_map(|it| &it.lines).any(|line| line.starts_with("produce ")),

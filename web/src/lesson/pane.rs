@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use lab_core::goal::Mishap;
 use lab_lessons::{GoalState, Lesson, Line, Variables};
 use web_sys::Element;
 use yew::prelude::*;
@@ -51,8 +52,9 @@ pub fn Pane(props: &PaneProps) -> Html {
                 { place(course) }
                 if course.showing {
                     <section class="showing" role="status">
-                        <p>{ if course.turned { "This is the same seed with the other setting. Your own run is thin behind it, and waits where you left it." } else { "You are watching the answer on a branch of its own. Your run waits where you left it." } }</p>
+                        <p>{ if course.turned { "This is the same seed with the other setting. Your own run waits where you left it." } else { "You are watching the answer on a branch of its own. Your run waits where you left it." } }</p>
                         if course.turned { { for told(lesson.words.paragraphs("turn"), variables).map(|p| html! { <p class="text">{ p }</p> }) } }
+                        if course.turned { { mishaps(course) }{ watch(&lab, lesson) } }
                         <button class="btn" onclick={back}>{ "Back to my run" }</button>
                     </section>
                 }
@@ -75,7 +77,7 @@ pub fn Pane(props: &PaneProps) -> Html {
                         <h2 role="status"><Icon name="check" />{ rich(lesson.words.heading("done"), variables) }</h2>
                         { for told(lesson.words.paragraphs("done"), variables).map(|p| html! { <p class="text">{ p }</p> }) }
                         // A lesson's steps may order more than its goals need: nobody is told off for following them.
-                        if let Some((did, enough)) = course.acts.filter(|(did, enough)| course.boss || did <= enough) { <p class={(!course.boss).then_some("small dim")}>{ if course.boss { credit(did, lesson) } else { par(did, enough) } }</p> }
+                        if let Some((did, enough)) = course.acts.filter(|(did, enough)| course.boss || did <= enough) { <p class={(!course.boss).then_some("small dim")}>{ if course.boss { credit(did, lesson) } else { par(did, enough) + several(lesson) } }</p> }
                         if lesson.turn.is_some() && !course.showing && !lab.is_live() { { turn(&lab, lesson, variables) } }
                         <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />
                     </section>
@@ -104,6 +106,26 @@ fn use_top_of(body: &NodeRef, place: (usize, bool)) {
             around = element.parent_element();
         }
     });
+}
+
+/// The other run stands at its end, and what differs may be over by then.
+fn watch(lab: &Lab, lesson: &Lesson) -> Html {
+    let (lab, begin) = (lab.clone(), lesson.begins_at);
+    let onclick = Callback::from(move |_: MouseEvent| {
+        lab.seek(begin);
+        lab.play(true);
+    });
+    html! { <button class="btn" style="margin-right:8px" {onclick}>{ "Watch it from the beginning" }</button> }
+}
+
+/// What went wrong in both runs: those records may long have left the strips.
+fn mishaps(course: &CourseView) -> Html {
+    let line = |(is_done_again, what)| {
+        let count = |all: &[Mishap]| all.iter().filter(|mishap| mishap.is_done_again == is_done_again).count();
+        let (here, own) = (count(&course.mishaps), count(&course.own_mishaps));
+        html! { if here + own > 0 { <p class="text"><b>{ format!("Records {what}: {here} here, {own} in your run.") }</b></p> } }
+    };
+    [(false, "not done"), (true, "done twice")].into_iter().map(line).collect()
 }
 
 /// Where one is in the course.
@@ -164,6 +186,11 @@ fn par(did: usize, enough: usize) -> String {
     } else {
         format!("You did it with {}. The goals can be reached with {}.", times(did), times(enough))
     }
+}
+
+fn several(lesson: &Lesson) -> &'static str {
+    let does_several = lesson.steps.iter().flat_map(|step| &step.offer).any(|offer| offer.contains(';'));
+    if does_several { " One of the buttons here is several acts." } else { "" }
 }
 
 /// Whether an incident was solved in so few acts that its module counts as known.

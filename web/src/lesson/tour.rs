@@ -1,7 +1,8 @@
 //! The steps of the tour. Each is done when the events say so, in whatever order things were tried.
 
 use lab_core::{
-    id::NodeId,
+    client::partition_for_key,
+    id::{NodeId, TopicPartition},
     trace::{Event, EventKind},
     view::{Action, ClusterView},
 };
@@ -134,6 +135,13 @@ pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: 
             }
         }
         5 => {
+            let partitions = lab.view().headline().iter().filter(|h| h.partition.name.topic == "orders").count();
+            if partitions > 0 {
+                choose.dispatch(Choose::Large(TopicPartition::new(
+                    "orders",
+                    partition_for_key(b"you", partitions) as i32,
+                )));
+            }
             lab.wish(&Action::Produce {
                 producer: None,
                 topic: "orders".into(),

@@ -35,6 +35,8 @@ pub struct Member {
     pub name: String,
     /// Whom to stop, kill or start. Somebody else's client is not ours to end.
     pub consumer: Option<NodeId>,
+    /// Then its buttons are on its own card.
+    pub is_application: bool,
     pub process: ProcessState,
     /// It shares out for all.
     pub leads: bool,
@@ -195,11 +197,16 @@ impl Reader<'_> {
         Member {
             name: self.name_of(member),
             consumer: consumer.filter(|c| !c.foreign).map(|c| c.id),
+            is_application: consumer.is_some_and(|c| self.is_application(c)),
             process,
             leads: self.group.is_some_and(|group| group.leader.as_ref() == Some(&member.id)),
             shares: shares.collect(),
             words,
         }
+    }
+
+    fn is_application(&self, consumer: &ConsumerView) -> bool {
+        self.view.applications().any(|application| application.consumer.id == consumer.id)
     }
 
     /// A consumer that runs, and that the coordinator does not know yet, or any more.
@@ -218,6 +225,7 @@ impl Reader<'_> {
         Member {
             name: consumer.name.clone(),
             consumer: Some(consumer.id),
+            is_application: self.is_application(consumer),
             process: consumer.process,
             leads: false,
             shares: consumer.positions.iter().map(share).collect(),

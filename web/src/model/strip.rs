@@ -45,6 +45,8 @@ pub struct Strip {
     pub transactions: Vec<(i64, InTransaction)>,
     /// Offsets among the newest, first and behind the last, whose records compaction took out.
     pub gaps: Vec<(i64, i64)>,
+    /// Offsets that applications work on, where they take their time.
+    pub at_work: Vec<i64>,
     pub isr: String,
     /// Of a leader whose ISR is smaller than `min.insync.replicas`.
     pub under_min: bool,
@@ -78,6 +80,7 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
     let newest = &r.tail[r.tail.len().saturating_sub(records)..];
     let tail = newest.iter().map(|record| Record::new(view, &partition, record)).collect();
     let in_transaction = r.tail.iter().filter(|record| record.transaction != InTransaction::None);
+    let working = view.consumers().filter(|c| c.process != ProcessState::Down).filter_map(|c| c.working_on.as_ref());
     let p = &headline.partition;
     let isr = match role {
         Role::Leader => isr_words(p),
@@ -104,6 +107,7 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
         tail,
         transactions: in_transaction.map(|record| (record.offset, record.transaction)).collect(),
         gaps: gaps(r),
+        at_work: working.filter(|(of, _)| *of == partition).map(|(_, offset)| *offset).collect(),
         isr,
         under_min: role == Role::Leader && (p.isr.len() as i32) < p.min_insync_replicas,
         pins: if role == Role::Leader { pins(view, &partition) } else { Vec::new() },

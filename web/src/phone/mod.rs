@@ -75,7 +75,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
                     { for partitions(true) }
                     { for view.writers().map(|p| (p, model::transactional_words(p).unwrap_or_else(|| counts(p)))).map(|(p, words)| html! {
                         <p key={p.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center" role="group" aria-label={format!("Producer {}", p.name)}>
-                            <Icon name="producer" /><b>{ &p.name }</b><span style="flex:1;min-width:0">{ words }</span><Acts node={p.id} kind="producer" process={p.process} narrow=true /></p>
+                            <Icon name="producer" /><b>{ &p.name }</b><span style="flex:1;min-width:0">{ words }</span><Acts node={p.id} kind={if view.producers().any(|it| it.id == p.id) { "producer" } else { "application" }} process={p.process} narrow=true /></p>
                     }) }
                     { for model::without_group(view).iter().map(|c| html! {
                         <p key={c.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>

@@ -145,10 +145,8 @@ fn use_subject(asked: &Asked) {
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
-    let source =
-        question.source.as_ref().map(|source| format!("No cluster computes this. It is written in: {source}."));
     let says = match (asked.is_right(), asked.instead.is_some()) {
-        _ if source.is_some() => source.as_deref().unwrap_or_default(),
+        _ if question.source.is_some() => "No cluster computes this: it is looked up.",
         _ if nothing_done => "Nothing had to happen to find out: the cluster as you see it says so.",
         (true, _) if question.kind == Kind::Words => "You had every point, and nothing that is not so.",
         (false, _) if question.kind == Kind::Words => "Read what you left out, or what is not so.",
@@ -168,8 +166,12 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let partly = if is_part { "All that you ticked is true, but there is more. " } else { "" };
     // It gets the focus where no button follows.
     let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
-    let told =
-        html! { <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }</p> };
+    let told = html! {
+        <>
+            <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }</p>
+            if let Some(source) = &question.source { <details class="small dim"><summary>{ "Where it is written" }</summary>{ source }</details> }
+        </>
+    };
     match &asked.instead {
         Some(instead) => {
             html! { <>{ told }<a class="btn main" href={instead.link.clone()} target="_blank" ref={next}>{ "Watch it in the simulator" }</a></> }

@@ -53,6 +53,12 @@ pub fn Questions(props: &QuestionsProps) -> Html {
     let (now, later): (Vec<&Offered>, Vec<&Offered>) = props.questions.iter().partition(|q| q.not_now.is_none());
     let now = grouped(&now, |question| &question.concept);
     let later = grouped(&later, |question| question.not_now.as_deref().unwrap_or_default());
+    let waits = |(why, questions): &(&str, Vec<&Offered>)| {
+        let mut concepts: Vec<&str> = questions.iter().map(|question| question.concept.as_str()).collect();
+        concepts.sort_unstable();
+        concepts.dedup();
+        html! { <p key={why.to_string()}>{ format!("About {}. ", concepts.join(", ")) }{ crate::lesson::filled(why) }</p> }
+    };
     html! {
         <>
             if !now.is_empty() {
@@ -66,12 +72,9 @@ pub fn Questions(props: &QuestionsProps) -> Html {
                     }) }
                 </div>
             }
-            { for later.iter().map(|(why, questions)| {
-                let mut concepts: Vec<&str> = questions.iter().map(|question| question.concept.as_str()).collect();
-                concepts.sort_unstable();
-                concepts.dedup();
-                html! { <p key={why.to_string()} class="small dim">{ format!("One more question, about {}. ", concepts.join(", ")) }{ crate::lesson::filled(why) }</p> }
-            }) }
+            if !later.is_empty() {
+                <details class="small dim"><summary>{ "More questions, for other moments" }</summary>{ for later.iter().map(waits) }</details>
+            }
         </>
     }
 }

@@ -22,7 +22,7 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     let is_fenced = a.producer.transaction == lab_core::view::TransactionPhase::Fenced;
     let who = model::transactional_words(&a.producer).unwrap_or_else(|| "no transactions".into());
     let promise = if a.exactly_once { "exactly once" } else { "at least once" };
-    let ends = format!("{} committed, {} aborted", a.committed, a.aborted);
+    let ends = format!("this run: {} committed, {} aborted", a.committed, a.aborted);
     let payments = effects(a);
     let down = a.consumer.process == ProcessState::Down;
     let description = [promise, &who, &ends, &payments].join(", ");

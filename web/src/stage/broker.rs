@@ -72,7 +72,7 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
         flat: shown.flat,
         coordinates: model::group::coordinated_by(view, node.id),
         transactions: node.broker.iter().flat_map(|broker| &broker.transactions).map(model::state_words).collect(),
-        foot: if foot.is_empty() { standing(node, headlines, &shown.picked) } else { foot },
+        foot: if foot.is_empty() { standing(node, headlines) } else { foot },
     }
 }
 
@@ -103,17 +103,14 @@ impl Shown {
 /// More than these are looked at in a matrix.
 pub const MOST: usize = 12;
 
-/// What a healthy broker's foot says: what waits in it, what it has deleted of the picked log, else what it does.
-fn standing(node: &NodeView, headlines: &[Headline], picked: &TopicPartition) -> AttrValue {
+/// What a healthy broker's foot says: what waits in it, else what it does.
+fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetches wait all the time; a producer that waits is worth a line.
     let mut waiting = broker.parked.iter().filter(|parked| parked.starts_with("Produce"));
     if let Some(parked) = waiting.next() {
         let more = waiting.count();
         return if more > 0 { format!("{parked}, and {more} more wait").into() } else { parked.clone().into() };
-    }
-    if let Some(replica) = broker.replica(picked).filter(|replica| replica.log_start_offset > 0) {
-        return format!("log begins at {}", replica.log_start_offset).into();
     }
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();

@@ -4,14 +4,14 @@ use std::rc::Rc;
 
 use lab_core::{
     trace::{Event, EventKind},
-    view::{ClusterView, InTransaction},
+    view::{ClusterView, InTransaction, ProcessState},
 };
 use lab_lessons::glossary::{self, Piece};
 use yew::prelude::*;
 
-use super::{chip::Chip, shown};
+use super::{chip::Chip, shown, strip::mishap_mark};
 use crate::{
-    context::{use_choose, use_click, use_lab},
+    context::{use_choose, use_click, use_lab, use_marked},
     lab::{Place, Snapshot},
     model,
     ui::{Choose, Dialog},
@@ -32,7 +32,11 @@ pub fn Caption(props: &CaptionProps) -> Html {
     let (view, course) = (&props.snapshot.view, props.snapshot.course.as_deref());
     let is_secret = |event: &Event| event.at < props.snapshot.acts_from && event.kind.is_action();
     let tells = |event: &Event| shown::tells(view, course, event) && !is_secret(event);
+    // How a lesson's cluster was set up is no news for who begins it.
+    let lesson = lab.lesson().filter(|lesson| course.is_some() && !lesson.boss && !lab.is_live());
+    let begin = lesson.map(|lesson| lesson.begins_at).filter(|begin| *begin <= props.snapshot.now);
     let event = lab.story(|story| story.caption(props.snapshot.now, tells).cloned());
+    let event = event.filter(|event| Some(event.at) >= begin);
     let forgotten = lab.story(|story| story.has_forgotten(props.snapshot.now));
     let words = event.map(|event| {
         let why = {
@@ -49,7 +53,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
         html! {
             <>
                 { chip }
-                <Sentence text={event.text(view.as_ref())} {lesson} />
+                <Sentence text={without_uuids(&event.text(view.as_ref()), &event.kind)} {lesson} />
                 <button class="btn low quiet why" onclick={why}>{ "Why?" }</button>
             </>
         }
@@ -77,10 +81,28 @@ pub fn Caption(props: &CaptionProps) -> Html {
         secret.then(|| html! { <span class="dim">{ "What happened last is told when you have answered." }</span> });
     html! {
         <div class={props.class}>
-            { waits.or(idle).or(secret).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else { "Nothing has happened yet." } }</span> }) }
+            { waits.or(idle).or(secret).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else if begin.is_some() { "The cluster is ready." } else { "Nothing has happened yet." } }</span> }) }
             if props.legend { <Legend marks={marks(view)} /> }
         </div>
     }
+}
+
+/// A member id is a name and a UUID (`ClassicGroup.generateMemberId`). The caption says the name, as the card of the group does, and
+/// the UUID's beginning where the id is the news. Why? has it whole.
+fn without_uuids(text: &str, kind: &EventKind) -> String {
+    const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
+    let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };
+    let Some(at) = text.as_bytes().windows(UUID.len()).position(|part| UUID.iter().zip(part).all(fits)) else {
+        return text.into();
+    };
+    let is_news = matches!(
+        kind,
+        EventKind::MemberIdGiven { .. }
+            | EventKind::StaticMemberReturned { .. }
+            | EventKind::MemberJoined { instance_id: Some(_), .. }
+    );
+    let left = if is_news { format!("{}…", &text[at..at + 5]) } else { String::new() };
+    format!("{}{left}{}", &text[..at], without_uuids(&text[at + UUID.len()..], kind))
 }
 
 #[derive(Properties, PartialEq)]
@@ -113,14 +135,18 @@ fn Sentence(props: &SentenceProps) -> Html {
 struct Marks {
     aborted: bool,
     marker: bool,
+    at_work: bool,
 }
 
 fn marks(view: &ClusterView) -> Marks {
     let replicas = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.replicas);
     let plain = replicas.filter(|replica| !replica.name.topic.starts_with("__"));
-    plain.flat_map(|replica| &replica.tail).fold(Marks::default(), |marks, record| Marks {
+    // Also between two records: a legend should not flicker.
+    let at_work = view.consumers().any(|consumer| consumer.processing_ms > 0 && consumer.process != ProcessState::Down);
+    plain.flat_map(|replica| &replica.tail).fold(Marks { at_work, ..Marks::default() }, |marks, record| Marks {
         aborted: marks.aborted || record.transaction == InTransaction::Aborted,
         marker: marks.marker || record.transaction.is_marker(),
+        ..marks
     })
 }
 
@@ -132,14 +158,47 @@ struct LegendProps {
 #[component]
 fn Legend(props: &LegendProps) -> Html {
     let words = use_click(|| Choose::Dialog(Some(Dialog::Words)));
+    let mishaps = use_marked().mishaps;
+    let mishap = |is_done_again: bool, words: &'static str| {
+        html! {
+            if mishaps.iter().any(|mishap| mishap.is_done_again == is_done_again) {
+                <span><svg width="10" height="12" aria-hidden="true">{ mishap_mark(is_done_again, (0.0, 0.0), (10.0, 12.0)) }</svg>{ words }</span>
+            }
+        }
+    };
+    // The caption needs its room: where there are markers and more, the usual marks give theirs.
+    let usual = !props.marks.marker || mishaps.is_empty() && !props.marks.at_work;
     html! {
         <span class="legend">
             <button class="btn low quiet" onclick={words}>{ "Words" }</button>
-            <span data-word="committed"><svg width="8" height="12" aria-hidden="true"><rect class="rec" width="8" height="12" /></svg>{ "committed" }</span>
-            <span data-word="committed"><svg width="8" height="12" aria-hidden="true"><rect class="rec-o" x=".6" y=".6" width="6.8" height="10.8" /></svg>{ "appended" }</span>
+            if usual {
+                <span data-word="committed" data-tells="committed\nA filled record. This broker knows that all in-sync replicas have it, so consumers may read it."><svg width="8" height="12" aria-hidden="true"><rect class="rec" width="8" height="12" /></svg>{ "committed" }</span>
+                <span data-word="committed" data-tells="appended\nA hollow record. This broker has it, and does not know yet that it is committed."><svg width="8" height="12" aria-hidden="true"><rect class="rec-o" x=".6" y=".6" width="6.8" height="10.8" /></svg>{ "appended" }</span>
+            }
             // Both are crossed out: records that do not count, and records that are gone.
-            <span data-word={if props.marks.aborted { "transaction" } else { "truncated" }}><svg width="9" height="12" aria-hidden="true"><rect class="rec-x" x=".6" y=".6" width="7" height="10.8" /><path class="strike" d="M-1 6h11" /></svg>{ if props.marks.aborted { "aborted" } else { "truncated" } }</span>
+            if usual || props.marks.aborted {
+                <span data-word={if props.marks.aborted { "transaction" } else { "truncated" }}><svg width="9" height="12" aria-hidden="true"><rect class="rec-x" x=".6" y=".6" width="7" height="10.8" /><path class="strike" d="M-1 6h11" /></svg>{ if props.marks.aborted { "aborted" } else { "truncated" } }</span>
+            }
             if props.marks.marker { <span data-word="transaction marker"><b>{ "✓ ×" }</b>{ "markers" }</span> }
+            if props.marks.at_work { <span><svg width="12" height="14" aria-hidden="true"><rect class="at-work" x="1.5" y="1.5" width="9" height="11" /></svg>{ "worked on" }</span> }
+            { mishap(false, "not done") }{ mishap(true, "done twice") }
         </span>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    #[test]
+    fn members_are_called_by_their_names() {
+        let sim = Sim::after("sandbox,A.group.id=billing", &[]);
+        let said = |event: &Event| without_uuids(&event.text(&sim.view()), &event.kind);
+        let said: Vec<String> = sim.events_since(0).iter().map(said).collect();
+        assert!(said.iter().any(|text| text == "A joined group billing"), "{said:?}");
+        assert!(said.iter().any(|text| text.contains("the member id A-") && text.ends_with("… to join with")));
     }
 }

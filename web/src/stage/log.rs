@@ -1,10 +1,11 @@
 //! A log strip whose records can be pointed at: each tells what it is, and when it is picked, its journey.
 
+use lab_core::goal::Mishap;
 use yew::prelude::*;
 
 use super::{size::Size, strip::LogStrip};
 use crate::{
-    context::{use_choose, use_picked},
+    context::{Marked, use_choose, use_marked},
     model::{Record, RecordId, Strip, transaction_words},
     ui::{Choose, Selection},
 };
@@ -20,7 +21,7 @@ pub struct LogProps {
 
 #[component]
 pub fn Log(props: &LogProps) -> Html {
-    let (choose, picked) = (use_choose(), use_picked());
+    let (choose, Marked { picked, mishaps }) = (use_choose(), use_marked());
     let (strip, size) = (&props.strip, props.size);
     let drawn = strip.tail.iter().filter(|record| record.offset >= size.first(strip).max(strip.log_start));
     let record = |record: &Record| {
@@ -33,7 +34,14 @@ pub fn Log(props: &LogProps) -> Html {
             size.height
         );
         let transaction = transaction_words(record.transaction).map(|words| format!(", {words}")).unwrap_or_default();
-        let name = format!("{} on broker {}{transaction}", id.name(), strip.broker);
+        let (mut name, mut tells) =
+            (format!("{} on broker {}{transaction}", id.name(), strip.broker), record.tells.clone());
+        let mishaps = mishaps.iter().filter(|it| it.offset == record.offset && it.partition == strip.partition);
+        let at_work = strip.at_work.contains(&record.offset).then(|| "a consumer works on it".to_owned());
+        for words in mishaps.map(mishap_words).chain(at_work) {
+            name += &format!(", {words}");
+            tells += &format!("\n{words}");
+        }
         let is_picked = picked.as_ref() == Some(&id);
         let onclick = {
             let choose = choose.clone();
@@ -43,7 +51,7 @@ pub fn Log(props: &LogProps) -> Html {
         let tabindex = if record.offset + 1 == strip.log_end { "0" } else { "-1" };
         html! {
             <button key={record.offset} {style} {tabindex} aria-label={name} aria-pressed={if is_picked { "true" } else { "false" }}
-                data-tells={record.tells.clone()} {onclick}></button>
+                data-tells={tells} {onclick}></button>
         }
     };
     html! {
@@ -54,4 +62,9 @@ pub fn Log(props: &LogProps) -> Html {
             </div>
         </div>
     }
+}
+
+fn mishap_words(mishap: &Mishap) -> String {
+    let what = if mishap.is_done_again { "did it twice" } else { "committed it, and has not done it" };
+    format!("group {} {what}", mishap.group)
 }

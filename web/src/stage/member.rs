@@ -156,7 +156,9 @@ struct ActsProps {
 fn Acts(props: &ActsProps) -> Html {
     let lab = use_lab();
     let member = &props.member;
-    let Some(consumer) = member.consumer else { return html! { <span class="acts"></span> } };
+    let Some(consumer) = member.consumer.filter(|_| !member.is_application) else {
+        return html! { <span class="acts"></span> };
+    };
     let button = |verb: &str, icon: &'static str, class: &'static str, title: &'static str, action: Action| {
         let lab = lab.clone();
         let onclick = Callback::from(move |event: MouseEvent| {

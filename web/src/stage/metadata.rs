@@ -100,14 +100,19 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
     let (dx, dw) = if committed { (0.0, 1.0) } else { (0.6, 2.2) };
     // Without a key: the elements of each place stay, and the browser has none to collect.
     html! {
-        <g>
-            <title>{ format!("{}: {}", record.offset, record.text) }</title>
+        <g data-tells={tells(record)}>
             <rect {class} x={(x + dx).to_string()} y="32" width={(width - dw).to_string()} height="14" />
             if wide {
                 <text class={if committed { "t on to-mid" } else { "t b to-mid" }} x={(x + width / 2.0 - 0.5).to_string()} y="43">{ &record.mark }</text>
             }
         </g>
     }
+}
+
+/// Its card, which also says what its letters stand for.
+fn tells(record: &MetadataRecordView) -> String {
+    let what = if record.mark == "NO" { "NoOp: nothing was decided, and time has passed" } else { &record.text };
+    format!("{}, record {} of the metadata log\n{what}", record.mark, record.offset)
 }
 
 fn holder(view: &ClusterView) -> Option<&ControllerView> {

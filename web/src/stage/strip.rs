@@ -2,14 +2,18 @@
 //!
 //! Solid is below this replica's own high watermark, hollow is appended above it. The frame is the role. Records of a transaction
 //! are open at the top until its marker stands, and crossed out when that says that they do not count. Where compaction took records
-//! out there is a thread.
+//! out there is a thread. What a group did twice, or committed and did not do, is orange; what an
+//! application works on has a green frame.
 
 use yew::prelude::*;
 
-use lab_core::view::InTransaction;
+use lab_core::{goal::Mishap, view::InTransaction};
 
 use super::size::Size;
-use crate::model::{Pin, Record, Role, Strip};
+use crate::{
+    context::use_marked,
+    model::{Pin, Record, Role, Strip},
+};
 
 #[derive(Properties, PartialEq)]
 pub struct StripProps {
@@ -21,19 +25,20 @@ pub struct StripProps {
 
 #[component]
 pub fn LogStrip(props: &StripProps) -> Html {
-    let (strip, size) = (&props.strip, props.size);
+    let (strip, size, mishaps) = (&props.strip, props.size, use_marked().mishaps);
     let height = size.top + size.height + if size.labels { 21.0 } else { 9.0 };
     let width = size.width() + if size.labels { 36.0 } else { 2.0 };
     html! {
         <svg class={props.class} width={px(width)} height={px(height)} aria-hidden="true">
             <g class={strip.old.then_some("old")}>
                 { bands(strip, size) }
-                { records(strip, size) }
+                { records(strip, size, &mishaps) }
                 { transactions(strip, size) }
                 { frame(strip, size) }
                 { segments(strip, size) }
                 { cut(strip, size) }
                 { flag(strip, size) }
+                { log_start(strip, size) }
                 { log_end(strip, size) }
                 { pins(strip, size) }
                 if size.apart(strip) { { gap(strip, size) } }
@@ -86,7 +91,7 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-fn records(strip: &Strip, size: Size) -> Html {
+fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     let from = visible_start(strip, size);
     let solid_end = strip.high_watermark.clamp(from, strip.log_end.max(from));
     let (y, height) = (size.top + size.inset, size.height - 2.0 * size.inset);
@@ -105,6 +110,16 @@ fn records(strip: &Strip, size: Size) -> Html {
                 y={px(y + 0.6)} width={px(width - 1.2)} height={px(height - 1.2)} />
         }
     });
+    let is_drawn = |offset: &i64| (from..solid_end).contains(offset);
+    let at_work =
+        strip.at_work.iter().filter(|offset| is_drawn(offset)).map(|offset| cell(*offset)).map(|(x, width)| {
+            html! { <rect class="at-work" x={px(x)} y={px(y)} width={px(width)} height={px(height)} /> }
+        });
+    let marked =
+        mishaps.iter().filter(|mishap| mishap.partition == strip.partition && is_drawn(&mishap.offset)).map(|mishap| {
+            let (x, width) = cell(mishap.offset);
+            mishap_mark(mishap.is_done_again, (x, y), (width, height))
+        });
     // A thread holds together what is left.
     let middle = px(size.top + size.height / 2.0);
     let gaps = strip.gaps.iter().filter(|(_, to)| *to > from);
@@ -116,9 +131,20 @@ fn records(strip: &Strip, size: Size) -> Html {
             <path class="rec" d={path.collect::<String>()} />
             <path class="gone" d={thread.collect::<String>()} />
             { for hollow }
+            { for marked }
+            { for at_work }
             { words(strip, size, from, solid_end) }
         </>
     }
+}
+
+/// Done twice: a record that lies on a second one. Not done: one that has lost a corner. The legend draws them too.
+pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
+    let sign = match is_done_again {
+        true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
+        false => format!("M{} {}h-{2}l{2} {2}z", px(x + width), px(y), px(width.min(9.0) * 0.66)),
+    };
+    html! { <g class="mishap"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={sign} /></g> }
 }
 
 /// What is not a plain record: of a transaction that is open or was aborted, and the markers that end them.
@@ -185,7 +211,8 @@ fn words(strip: &Strip, size: Size, from: i64, solid_end: i64) -> Html {
         let squeezed = (name.chars().count() > 3).then(|| px(size.wide_pitch - 3.0));
         let class = classes!("key", (record.offset < solid_end && counts).then_some("on"), is_long.then_some("long"));
         let middle = size.x(strip, record.offset) + (size.wide_pitch - 1.0) / 2.0;
-        html! { <text key={record.offset} {class} x={px(middle)} y={px(y)} textLength={squeezed} lengthAdjust="spacingAndGlyphs">{ name }</text> }
+        // Without a key: the elements of each place stay, and the browser has none to collect.
+        html! { <text {class} x={px(middle)} y={px(y)} textLength={squeezed} lengthAdjust="spacingAndGlyphs">{ name }</text> }
     };
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
@@ -281,6 +308,16 @@ fn flag(strip: &Strip, size: Size) -> Html {
                     if let Some(stable) = stable { <tspan class="lso-word">{ stable }</tspan>{ "\u{2002}" } }{ text }</text>
             }
         </g>
+    }
+}
+
+/// Where a log begins whose oldest records were deleted: that is mostly far to the left of what is drawn.
+fn log_start(strip: &Strip, size: Size) -> Html {
+    let has_room = size.labels && flag_x(strip, size) > 130.0 && strip.stable_word().is_none();
+    html! {
+        if has_room && (1..100_000).contains(&strip.log_start) {
+            <text class="t d" x="0" y={px(size.top + size.height + 11.0)}>{ format!("begins at {}", strip.log_start) }</text>
+        }
     }
 }
 

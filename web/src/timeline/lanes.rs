@@ -98,8 +98,8 @@ pub fn Marks(props: &MarksProps) -> Html {
                     </>
                 }) }
                 { you(scale.within(&events[events.partition_point(|event| event.at < props.acts_from)..]), scale, &props.clients) }
-                <g data-word="leader" pointer-events="none">{ spans(leading, scale, rows.leader) }</g>
-                <g data-word="in-sync replicas" pointer-events="none">{ spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr) }</g>
+                <g data-word="leader" pointer-events="none">{ spans(leading, scale, rows.leader, Some(&props.partition)) }</g>
+                <g data-word="in-sync replicas" pointer-events="none">{ spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr, None) }</g>
                 if let Some(ghost) = &props.ghost { { behind(ghost, &props.partition, scale, rows) } }
                 if let Some((id, generation)) = &props.group { { group(events, scale, id, *generation, rows.group) } }
                 { clients(scale.within(events), scale, rows.clients - 6.0) }
@@ -142,8 +142,8 @@ fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
             EventKind::Started => ("started", node()),
             EventKind::Paused => ("paused", node()),
             EventKind::Resumed => ("resumed", node()),
-            EventKind::LinkCut { a, b, .. } => ("cut", format!("{} {}", named(*a), named(*b))),
-            EventKind::LinkSlowed { a, b, .. } => ("slowed", format!("{} {}", named(*a), named(*b))),
+            EventKind::LinkCut { a, b, .. } => ("cut", format!("{}–{}", named(*a), named(*b))),
+            EventKind::LinkSlowed { a, b, .. } => ("slowed", format!("{}–{}", named(*a), named(*b))),
             EventKind::LinksHealed => ("healed", String::new()),
             EventKind::Typed { line } => ("", line.split_whitespace().next().unwrap_or_default().into()),
             // `config orders retention.ms 1000`: the setting says most.
@@ -151,7 +151,7 @@ fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
                 let words: Vec<&str> = line.split(' ').collect();
                 ("", if words[0] == "config" { words[2] } else { words[0] }.to_owned())
             }
-            EventKind::LinkReset { a, b } => ("reset", format!("{} {}", named(*a), named(*b))),
+            EventKind::LinkReset { a, b } => ("reset", format!("{}–{}", named(*a), named(*b))),
             EventKind::DiskFull { full: true } => ("disk full", node()),
             EventKind::DiskFull { full: false } => ("disk free", node()),
             _ => continue,
@@ -211,8 +211,8 @@ fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Spans of a value over time: where it changed, and its words.
-fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64) -> Html {
+/// Spans of a value over time: where it changed, and its words. Where there is room they say `of` which partition.
+fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
         let x = scale.x(*at);
@@ -228,7 +228,9 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64) -> Html {
             return Html::default();
         }
         let width = (right - x - 1.0).max(1.0);
-        let room = width > text.len() as f64 * 6.0 + 10.0;
+        let fits = |text: &String| width > text.len() as f64 * 6.0 + 10.0;
+        let text = of.map(|partition| format!("{partition}: {text}")).filter(fits).unwrap_or_else(|| text.clone());
+        let room = fits(&text);
         let text_class = if *kind == Kind::Lead { "t l b" } else { "t" };
         html! {
             <g key={i}>
@@ -369,7 +371,7 @@ fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
             changes[i].1 = ms.map_or_else(|| "rebalance".into(), |ms| format!("rebalance, {ms} ms"));
         }
     }
-    spans(changes, scale, y)
+    spans(changes, scale, y, None)
 }
 
 /// Green: acknowledged or read. Broken orange: refused, to be tried again, lost.
