@@ -12,6 +12,24 @@ export async function rest() {
 // `number`: of the function that is called, as in target/wasm-bindgen/later.txt.
 function bring_later(number) {
     performance.mark("waits", { detail: number });
+    try {
+        bring_now();
+    } catch (error) {
+        failed(error);
+    }
+}
+
+// The page cannot go on. What is kept of it may be what is wrong.
+export function failed(error) {
+    const says = document.createElement("div");
+    says.className = "say";
+    says.role = "alert";
+    says.textContent = "A part of the page did not arrive. Check that its server runs, then reload with Shift held down.";
+    document.body.append(says);
+    throw error;
+}
+
+function bring_now() {
     const request = new XMLHttpRequest();
     request.open("GET", LATER, false);
     // A request that is waited for gives text only: one character a byte.

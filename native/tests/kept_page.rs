@@ -27,6 +27,17 @@ async fn until_kept(page: &Page) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn browser_a_program_that_does_not_arrive_is_said() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    page.before_each_load("window.fetch = async () => new Response('')").await;
+    page.reload_document().await;
+    let alert = "document.querySelector('[role=alert]')?.innerText ?? ''";
+    page.until("an alert", alert, |text| text.to_string().contains("did not arrive")).await;
+    page.close().await;
+}
+
+#[tokio::test]
 async fn browser_a_reload_without_a_network_works() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;

@@ -45,14 +45,18 @@ pub fn build(sh: &Shell, build: Build) -> Result<()> {
         Build::Quick => say("building the page (usually 3 minutes the first time, then one)"),
         Build::Dist => say("building the small page (usually 10 minutes)"),
     }
-    make(sh, &folder, build)?;
-    compress(&folder, build)?;
+    // A server that runs meanwhile reads the folder, and browsers keep what it sends for ever: no file is there until all are whole.
+    let new = folder.with_extension("new");
+    make(sh, &new, build)?;
+    compress(&new, build)?;
+    // What is edited while the page is built is newer than it.
+    std::fs::File::options().write(true).open(new.join("index.html"))?.set_modified(begun)?;
+    sh.remove_path(&folder)?;
+    std::fs::rename(new, &folder)?;
     if build == Build::Dist {
         first_load::check(&folder, build)?;
         sh.write_file(stamp, "")?;
     }
-    // What is edited while the page is built is newer than it.
-    std::fs::File::options().write(true).open(page)?.set_modified(begun)?;
     Ok(())
 }
 
@@ -101,7 +105,7 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
                 let [script, first, later] = program(sh, value("data-bin")?, profile)?;
                 // The second name is there for `static/sw.js`, which keeps what the page names.
                 page.push_str(&format!(
-                    "<meta name=\"later\" content=\"/{}\"><script type=\"module\">\n      import init, {{ rest }} from \"/{}\";\n      init({{ module_or_path: \"/{}\" }}).then(rest);\n    </script>",
+                    "<meta name=\"later\" content=\"/{}\"><script type=\"module\">\n      import init, {{ rest, failed }} from \"/{}\";\n      init({{ module_or_path: \"/{}\" }}).then(rest, failed);\n    </script>",
                     later.0, script.0, first.0
                 ));
                 files.extend([script, first, later]);
@@ -116,7 +120,6 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
         std::fs::write(folder.join(name), content)?;
     }
     let page = first_load::with_lessons(&page, folder)?;
-    // Last: a page that is there is whole.
     std::fs::write(folder.join("index.html"), page)?;
     Ok(())
 }

@@ -108,8 +108,13 @@ impl Page {
     }
 
     pub async fn reload(&self) {
-        self.client.refresh().await.expect("the page loads again");
+        self.reload_document().await;
         self.ready().await;
+    }
+
+    /// Does not wait for its program.
+    pub async fn reload_document(&self) {
+        self.client.refresh().await.expect("the page loads again");
     }
 
     /// The document is there before the program that draws it.
