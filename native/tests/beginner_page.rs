@@ -246,7 +246,8 @@ async fn browser_records_that_were_not_done_or_done_twice_stand_out() {
     }
     // Another crash, of nobody at work, and the goals are met. With one record a poll the first one does no harm either.
     page.act("add-consumer A; wait 25s; kill A; wait 40s").await;
-    page.try_find_begins("button", "Run it again with").await.expect("the lesson is passed").focus().await;
+    page.look(390, 844, &[]).await;
+    page.try_find_begins("button", "Run it again with").await.expect("it is offered, also on a phone").focus().await;
     page.press("Enter").await;
     let counts = |text: &serde_json::Value| text.to_string().contains("done twice: 0 here, 2 in your run");
     page.until("both counts", "document.querySelector('.showing')?.innerText", counts).await;

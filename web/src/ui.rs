@@ -192,7 +192,11 @@ impl Reducible for Ui {
             }
             Choose::Dock(dock) => ui.dock = dock,
             Choose::Dialog(dialog) => ui.dialog = dialog,
-            Choose::Settings(settings) => ui.settings = settings,
+            Choose::Settings(settings) => {
+                // The next step of the tour speaks of what Compare would cover.
+                ui.dock.take_if(|dock| *dock == Dock::Compare && settings.tour_step > ui.settings.tour_step);
+                ui.settings = settings;
+            }
             Choose::Sheet(sheet) => {
                 ui.sheet_up = if ui.sheet == sheet { !ui.sheet_up } else { ui.sheet_up || sheet != Sheet::Lesson };
                 ui.sheet = sheet;

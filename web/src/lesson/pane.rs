@@ -77,7 +77,7 @@ pub fn Pane(props: &PaneProps) -> Html {
                         <h2 role="status"><Icon name="check" />{ rich(lesson.words.heading("done"), variables) }</h2>
                         { for told(lesson.words.paragraphs("done"), variables).map(|p| html! { <p class="text">{ p }</p> }) }
                         // A lesson's steps may order more than its goals need: nobody is told off for following them.
-                        if let Some((did, enough)) = course.acts.filter(|(did, enough)| course.boss || did <= enough) { <p class={(!course.boss).then_some("small dim")}>{ if course.boss { credit(did, lesson) } else { par(did, enough) + several(lesson) } }</p> }
+                        if let Some((did, enough)) = course.acts.filter(|(did, enough)| course.boss || did <= enough && is_one_act_a_button(lesson)) { <p class={(!course.boss).then_some("small dim")}>{ if course.boss { credit(did, lesson) } else { par(did, enough) } }</p> }
                         if lesson.turn.is_some() && !course.showing && !lab.is_live() { { turn(&lab, lesson, variables) } }
                         <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />
                     </section>
@@ -188,9 +188,9 @@ fn par(did: usize, enough: usize) -> String {
     }
 }
 
-fn several(lesson: &Lesson) -> &'static str {
-    let does_several = lesson.steps.iter().flat_map(|step| &step.offer).any(|offer| offer.contains(';'));
-    if does_several { " One of the buttons here is several acts." } else { "" }
+/// Where one button is several acts, their number tells nobody anything.
+fn is_one_act_a_button(lesson: &Lesson) -> bool {
+    !lesson.steps.iter().flat_map(|step| &step.offer).any(|offer| offer.contains(';'))
 }
 
 /// Whether an incident was solved in so few acts that its module counts as known.

@@ -32,7 +32,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
             <span key={share.partition.to_string()} class={classes!("micro", "share", (!share.words.is_empty()).then_some("warn"))} title={numbers(share)}>
                 <PartitionName share={share.clone()} />{ little_gauge(share) }<b>{ count(share.lag()) }</b></span>
         });
-        html! { <div class="line">{ who }<span class="reads">{ for reads }if !member.words.is_empty() { <span class="micro dim">{ &member.words }</span> }</span>{ buttons }</div> }
+        html! { <div class="line">{ who }<span class="reads">{ for reads }{ committed(member) }if !member.words.is_empty() { <span class="micro dim">{ &member.words }</span> }</span>{ buttons }</div> }
     } else if member.shares.is_empty() {
         html! { <div class="line first">{ who }<span class="say-more">{ &member.words }</span>{ buttons }</div> }
     } else {
@@ -50,6 +50,16 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     html! {
         <li {class} aria-label={format!("Consumer {}", member.name)} aria-description={told(member)} title={member.words.clone()}
             data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)}>{ body }</li>
+    }
+}
+
+/// A phone has no columns for the numbers, and room for one of them.
+fn committed(member: &Member) -> Html {
+    match &member.shares[..] {
+        [share] if share.committed >= 0 && member.words.is_empty() => {
+            html! { <span class="micro one-offset" data-word="committed offset">{ format!("committed {}", share.committed) }</span> }
+        }
+        _ => Html::default(),
     }
 }
 
