@@ -69,15 +69,27 @@ impl Chromium {
 
     /// Has the page's garbage collected.
     pub fn collect_garbage(&self) -> Result<()> {
-        let command = json!({ "cmd": "HeapProfiler.collectGarbage", "params": {} });
-        self.post(&format!("/session/{}/goog/cdp/execute", self.session), &command)?;
+        self.cdp("HeapProfiler.collectGarbage")?;
         self.settle();
         Ok(())
+    }
+
+    /// What the page has spent on script and style since the first call, by Chromium's own counters.
+    pub fn script_and_style_ms(&self) -> Result<f64> {
+        self.cdp("Performance.enable")?;
+        let answer = self.cdp("Performance.getMetrics")?;
+        let metrics = answer["metrics"].as_array().context("Chromium tells no metrics")?;
+        let wanted = metrics.iter().filter(|it| it["name"] == "ScriptDuration" || it["name"] == "RecalcStyleDuration");
+        Ok(wanted.filter_map(|it| it["value"].as_f64()).sum::<f64>() * 1000.0)
     }
 
     /// The processes that hold its tabs.
     pub fn tabs(&self) -> Vec<u32> {
         self.processes("--type=renderer")
+    }
+
+    fn cdp(&self, command: &str) -> Result<Value> {
+        self.post(&format!("/session/{}/goog/cdp/execute", self.session), &json!({ "cmd": command, "params": {} }))
     }
 
     /// Waits, for ten seconds at most, until the browser leaves the cores idle: it goes on starting for a while after it answers.

@@ -35,9 +35,13 @@ pub fn chromium(binary: &Path) -> Result<()> {
     }
     drop(page);
     let page = Chromium::open(&chromedriver, &format!("http://{address}/#scenario=nine-brokers"))?;
+    page.eval(FIRST_SCREEN)?;
+    let before = page.script_and_style_ms()?;
     let out = page.eval(FRAME_TIMES)?;
+    let each = (page.script_and_style_ms()? - before) / out["frames"].as_f64().unwrap_or(1.0);
     println!(
-        "page, 9 brokers x 24 partitions x RF 3, playing: a frame takes {} ms of script and layout (median; p95 {}), \
+        "page, 9 brokers x 24 partitions x RF 3, playing: a frame takes {each:.1} ms of script and style (mean; aim 8), \
+         {} ms with layout and paint (median; p95 {}), \
          {} ms from frame to frame (median; p95 {})",
         out["work"][0], out["work"][1], out["between"][0], out["between"][1]
     );
@@ -134,7 +138,7 @@ const MANY_SEEDS: &str = "
     return {seconds, between: [.5, .95].map(q => +between[Math.floor(between.length * q)].toFixed(1))};";
 
 /// Plays for five seconds. Work is from the beginning of a frame until the page is idle again: a message posted in a
-/// frame's first callback is delivered after script, style and layout of that frame.
+/// frame's first callback is delivered after script, style, layout and paint of that frame.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));
@@ -152,4 +156,4 @@ const FRAME_TIMES: &str = "
         performance.now() < end ? requestAnimationFrame(frame) : done();
     }));
     const stats = a => { a.sort((x, y) => x - y); return [.5, .95].map(q => +a[Math.floor(a.length * q)].toFixed(1)); };
-    return {between: stats(between), work: stats(work)};";
+    return {between: stats(between), work: stats(work), frames: work.length};";
