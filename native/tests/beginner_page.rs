@@ -205,6 +205,7 @@ async fn browser_what_a_step_speaks_of_is_seen() {
         assert_ne!(page.eval("lab.view().at").await, 0, "no caption had the word");
         page.press("ArrowLeft").await;
     }
+    assert!(page.sees(".cap [data-word='leader epoch']").await);
 
     page.look(1440, 900, &[]).await;
     page.goto(&server.url("/#lesson=retention")).await;

@@ -70,7 +70,11 @@ impl Candidate {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
             let lesson = lab_lessons::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
             let why = match &lesson.quiz(last["quiz"].as_str().expect("a name")).expect("its question").answered_by {
-                AnsweredBy::Source(_) => "No cluster computes this",
+                AnsweredBy::Source(source) => {
+                    let told = self.page.eval("document.querySelector('.result + details')?.textContent").await;
+                    assert_eq!(told, format!("Where it is written{source}"), "{last}");
+                    "No cluster computes this: it is looked up."
+                }
                 AnsweredBy::Kafka(_) => "Nothing had to happen",
             };
             let says = self.page.text(".result").await;
