@@ -18,6 +18,8 @@ pub mod zoo;
 // What everything is told with.
 pub mod hash;
 pub mod id;
+mod pattern;
+pub mod printable;
 pub mod random;
 pub mod time;
 

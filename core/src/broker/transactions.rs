@@ -13,6 +13,7 @@ use crate::{
     group::OFFSETS_TOPIC,
     id::TopicPartition,
     metadata::image::MetadataImage,
+    pattern::Pattern,
     reply::Reply,
     seam::Ctx,
     transaction::{
@@ -170,8 +171,12 @@ impl Api for ListTransactionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let pattern = self.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty());
         let may_know = |id: &str| broker.may(&reply, Resource::TransactionalId(id));
-        let matches = |id: &str| pattern.is_none_or(|pattern| is_match(pattern, id)) && may_know(id);
-        let listed = broker.transactions.list(&self, ctx.now.wall_ms, matches);
+        // KIP-1152; Kafka: `TransactionStateManager.listTransactionStates`.
+        let pattern = pattern.map(Pattern::new).transpose().map_err(|_| ErrorCode::InvalidRegularExpression);
+        let listed = pattern.and_then(|pattern| {
+            let matches = |id: &str| pattern.as_ref().is_none_or(|pattern| pattern.matches(id)) && may_know(id);
+            broker.transactions.list(&self, ctx.now.wall_ms, matches)
+        });
         let mut seen = BTreeMap::new();
         let unknown =
             |state: &String| state.parse::<TransactionState>().is_err() && seen.insert(state.clone(), ()).is_none();
@@ -184,18 +189,5 @@ impl Api for ListTransactionsRequest {
             },
         };
         broker.conns.answer::<Self>(ctx, &reply, &response);
-    }
-}
-
-/// Of regular expressions, text with `.` and `.*` (`fidelity.rs` says so).
-fn is_match(pattern: &str, id: &str) -> bool {
-    if let Some(rest) = pattern.strip_prefix(".*") {
-        return (0..=id.len()).filter(|&at| id.is_char_boundary(at)).any(|at| is_match(rest, &id[at..]));
-    }
-    let (mut pattern, mut id) = (pattern.chars(), id.chars());
-    match (pattern.next(), id.next()) {
-        (None, None) => true,
-        (Some(wanted), Some(found)) if wanted == '.' || wanted == found => is_match(pattern.as_str(), id.as_str()),
-        _ => false,
     }
 }

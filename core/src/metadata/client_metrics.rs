@@ -9,6 +9,7 @@ use crate::{
         table::{self, Scope},
         value::{items, trim},
     },
+    pattern::{Pattern, PatternError},
     wire::error::ErrorCode,
 };
 
@@ -64,41 +65,8 @@ fn is_match(pattern: &str) -> bool {
     !pattern.contains('=') && PARAMETERS.contains(&trim(name)) && is_regular_expression(trim(pattern))
 }
 
-/// Whether brackets are closed and something stands before what repeats it. Java's rules are more; nothing here ever runs
-/// the pattern.
+/// Kafka compiles the pattern with `java.util.regex`, which has more constructs than [`Pattern`]. The lab never runs the
+/// pattern, so it rejects only syntax errors.
 fn is_regular_expression(text: &str) -> bool {
-    let (mut open, mut in_class, mut repeatable) = (0_usize, 0_usize, false);
-    let mut chars = text.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '\\' => {
-                if chars.next().is_none() {
-                    return false;
-                }
-                repeatable = true;
-            }
-            '[' => in_class += 1,
-            ']' if in_class > 0 => {
-                in_class -= 1;
-                repeatable = true;
-            }
-            _ if in_class > 0 => {}
-            '(' => {
-                open += 1;
-                repeatable = false;
-                if chars.as_str().starts_with('?') {
-                    chars.next();
-                }
-            }
-            ')' if open == 0 => return false,
-            ')' => {
-                open -= 1;
-                repeatable = true;
-            }
-            '*' | '+' | '?' | '{' if !repeatable => return false,
-            '|' => repeatable = false,
-            _ => repeatable = true,
-        }
-    }
-    open == 0 && in_class == 0
+    !matches!(Pattern::new(text), Err(PatternError::Syntax(_)))
 }
