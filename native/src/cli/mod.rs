@@ -5,6 +5,7 @@ mod complete;
 mod configs;
 mod consume;
 mod faults;
+mod format;
 mod fuzz;
 mod groups;
 mod lesson;
@@ -27,7 +28,7 @@ use clap::{Args, Parser, Subcommand};
 use lab_core::{id::NodeId, view::Action};
 
 use crate::{
-    failure::{Failure, Outcome},
+    failure::Outcome,
     http::Files,
     node,
     supervisor::layout,
@@ -238,7 +239,7 @@ fn run(command: Command, page: Files) -> Outcome {
     match command {
         Command::Serve { http } => serve::run(&http, page),
         Command::Up(args) => up::run(args, page),
-        Command::Format { config, cluster_id } => format(&config, cluster_id),
+        Command::Format { config, cluster_id } => format::run(&config, cluster_id),
         Command::Node { config, metrics_port, supervised, origin_us, cluster_id, record } => {
             let options = node::Options { supervised, origin_us, cluster_id, metrics_port, record };
             node::run(node::read_config(&config)?, &options)
@@ -269,25 +270,6 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Attach(args) => attach::run(&args, page),
         Command::Completions { shell } => complete::run(shell),
     }
-}
-
-fn format(config: &std::path::Path, cluster_id: Option<String>) -> Outcome {
-    if let Some(id) = &cluster_id
-        && lab_core::id::Uuid::parse(id).is_none()
-    {
-        return Err(Failure::usage(format!("--cluster-id {id} is no Kafka id: 22 characters of URL-safe base64")));
-    }
-    let config = node::read_config(config)?;
-    let id = cluster_id.unwrap_or_else(|| node::random_uuid().to_string());
-    let meta = node::format(&config, &id)?;
-    println!(
-        "formatted {} for node {} of cluster {}, directory id {}",
-        config.data_dir.display(),
-        meta.node_id,
-        meta.cluster_id,
-        meta.directory_id
-    );
-    Ok(())
 }
 
 fn log_to_stderr() {
