@@ -44,7 +44,7 @@ impl Admin {
 
     /// Why the last topic was not created.
     pub fn last_error(&self) -> Option<&str> {
-        self.last_error.as_deref()
+        self.links.request_error().or(self.last_error.as_deref())
     }
 
     fn move_on(&mut self, ctx: &mut Ctx<'_>) {
@@ -72,7 +72,7 @@ impl Admin {
         let Some(topic) = self.topics.front().filter(|_| !self.asked && ctx.ms() >= self.not_before_ms) else { return };
         let topics = vec![topic.clone()];
         let Some(peer) = self.links.any_ready(ctx) else { return };
-        let Some(version) = self.links.version::<CreateTopicsRequest>(peer, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<CreateTopicsRequest>(peer, i16::MAX) else { return };
         let request = CreateTopicsRequest { topics, timeout_ms: 30_000, ..CreateTopicsRequest::default() };
         self.links.send(ctx, peer, version, &request, ());
         self.asked = true;

@@ -22,12 +22,17 @@ pub(crate) struct Links<T> {
     network: NetworkClient<T>,
     bootstrap: BTreeMap<Peer, Endpoint>,
     brokers: BTreeMap<Peer, Endpoint>,
+    /// Why a request could not be sent. A retry would fail the same way, so it is never cleared.
+    request_error: Option<String>,
+    /// The broker that last refused a connection, until a connection to it succeeds.
+    unreachable: Option<Peer>,
 }
 
 impl<T> Links<T> {
     pub(crate) fn new(bootstrap: &[Endpoint], settings: NetworkSettings, rng: fastrand::Rng) -> Self {
         let bootstrap = bootstrap.iter().zip(1..).map(|(endpoint, i)| (-i, endpoint.clone())).collect();
-        Self { network: NetworkClient::new(settings, rng), bootstrap, brokers: BTreeMap::new() }
+        let network = NetworkClient::new(settings, rng);
+        Self { network, bootstrap, brokers: BTreeMap::new(), request_error: None, unreachable: None }
     }
 
     /// Learns where the brokers are. Connections to addresses of the bootstrap list have done their work.
@@ -90,6 +95,32 @@ impl<T> Links<T> {
         self.network.version::<R>(NodeId(peer), limit)
     }
 
+    /// As [`Self::version`], and sets [`Self::request_error`] if a ready peer has no usable version
+    /// (`UnsupportedVersionException`).
+    pub(crate) fn negotiate<R: Request>(&mut self, peer: Peer, limit: i16) -> Option<i16> {
+        let version = self.version::<R>(peer, limit);
+        if version.is_none() && self.network.is_ready(NodeId(peer)) {
+            let error = format!("{} supports no usable version of {}", self.address(peer), R::KEY.name());
+            self.request_error = Some(error);
+        }
+        version
+    }
+
+    /// Why a request could not be sent: the broker lacks the API, or the request cannot be encoded. Retrying does not help.
+    pub(crate) fn request_error(&self) -> Option<&str> {
+        self.request_error.as_deref().or(self.network.encode_error())
+    }
+
+    /// Names the address that last refused a connection, unless it has accepted one since.
+    pub(crate) fn connect_error(&self) -> Option<String> {
+        self.unreachable.map(|peer| format!("cannot connect to {}", self.address(peer)))
+    }
+
+    fn address(&self, peer: Peer) -> String {
+        let endpoint = self.brokers.get(&peer).or_else(|| self.bootstrap.get(&peer));
+        endpoint.map_or_else(|| format!("broker {peer}"), Endpoint::to_string)
+    }
+
     /// Sends to a ready peer. The answer, or its loss, comes back with `tag`.
     pub(crate) fn send<R: Request>(&mut self, ctx: &mut Ctx<'_>, peer: Peer, version: i16, request: &R, tag: T) {
         self.network.send(&mut in_ms(ctx), NodeId(peer), version, request, tag);
@@ -127,10 +158,18 @@ impl<T> Links<T> {
     pub(crate) fn take_events(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetworkEvent<T>> {
         let events = self.network.take_events();
         for event in &events {
-            if let NetworkEvent::Disconnected { node, refused: true } = *event
-                && node.0 >= 0
-            {
-                ctx.out.trace(|| EventKind::ConnectRefused { to: node });
+            match *event {
+                NetworkEvent::Disconnected { node, refused: true } => {
+                    self.unreachable = Some(node.0);
+                    if node.0 >= 0 {
+                        ctx.out.trace(|| EventKind::ConnectRefused { to: node });
+                    }
+                }
+                // Any response makes an unreachable bootstrap address irrelevant.
+                NetworkEvent::Answer { node, .. } => {
+                    self.unreachable = self.unreachable.filter(|&peer| peer >= 0 && peer != node.0);
+                }
+                _ => {}
             }
         }
         events

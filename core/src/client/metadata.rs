@@ -109,7 +109,7 @@ impl Metadata {
             return;
         }
         let Some(peer) = links.any_ready(ctx) else { return };
-        let Some(version) = links.version::<MetadataRequest>(peer, i16::MAX) else { return };
+        let Some(version) = links.negotiate::<MetadataRequest>(peer, i16::MAX) else { return };
         let topic = |name: &String| MetadataRequestTopic { name: Some(name.clone()), topic_id: Uuid::ZERO };
         let request = MetadataRequest {
             topics: Some(self.topics.keys().map(topic).collect()),

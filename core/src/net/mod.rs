@@ -14,4 +14,5 @@ mod tests;
 pub use api_versions::assumed_version;
 pub use backoff::backoff_ms;
 pub use connections::Connections;
+pub(crate) use network_client::CLIENT_SOFTWARE_VERSION;
 pub use network_client::{ClientRequest, NetworkClient, NetworkEvent, NetworkSettings};

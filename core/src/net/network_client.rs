@@ -25,6 +25,10 @@ use crate::{
     },
 };
 
+/// The version that clients report in ApiVersions. It is part of simulated frames, so it changes only when the clients'
+/// requests do; that keeps the hashes of links and recordings valid across releases.
+pub(crate) const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
+
 /// How a client behaves, by the names of Kafka's keys.
 #[derive(Clone, Debug)]
 pub struct NetworkSettings {
@@ -74,12 +78,13 @@ pub struct NetworkClient<T> {
     next_correlation_id: i32,
     pub(super) rng: fastrand::Rng,
     pub(super) events: Vec<NetworkEvent<T>>,
+    encode_error: Option<String>,
 }
 
 impl<T> NetworkClient<T> {
     /// `rng` spreads the attempts to connect again.
     pub fn new(settings: NetworkSettings, rng: fastrand::Rng) -> Self {
-        Self { settings, nodes: BTreeMap::new(), next_correlation_id: 0, rng, events: Vec::new() }
+        Self { settings, nodes: BTreeMap::new(), next_correlation_id: 0, rng, events: Vec::new(), encode_error: None }
     }
 }
 
@@ -132,7 +137,15 @@ impl<T> NetworkClient<T> {
         let parts = frame::try_request_parts(version, correlation_id, &self.settings.client_id, request);
         // Only a node that said so may have none that can say this.
         assert!(parts.is_ok() || self.settings.discover_broker_versions, "version {version} cannot say {request:?}");
+        if let Err(error) = &parts {
+            self.encode_error = Some(frame::encode_error_text::<R>(version, error));
+        }
         ClientRequest { correlation_id, version, parts: parts.unwrap_or_default() }
+    }
+
+    /// Why the last request that could not be encoded was not sent.
+    pub(crate) fn encode_error(&self) -> Option<&str> {
+        self.encode_error.as_deref()
     }
 
     /// The same of a frame that `write` writes for the given correlation id.
@@ -225,7 +238,7 @@ impl<T> NetworkClient<T> {
     fn ask_versions(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16) {
         let request = ApiVersionsRequest {
             client_software_name: "kafka-lab".into(),
-            client_software_version: env!("CARGO_PKG_VERSION").into(),
+            client_software_version: CLIENT_SOFTWARE_VERSION.into(),
         };
         let request = self.new_request(version, &request);
         self.transmit(ctx, node, request, None, self.settings.request_timeout_ms);

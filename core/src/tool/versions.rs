@@ -25,7 +25,7 @@ fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(),
     for broker in brokers {
         let request = ApiVersionsRequest {
             client_software_name: "kafka-lab".into(),
-            client_software_version: env!("CARGO_PKG_VERSION").into(),
+            client_software_version: crate::net::CLIENT_SOFTWARE_VERSION.into(),
         };
         let answer = cluster.ask("apiVersions", To::Broker(broker.node_id), &request, |answer| answer.error_code)?;
         check(answer.error_code, None)?;

@@ -52,3 +52,23 @@ pub struct Coordinator {
     #[wire(versions = "4+", nullable = "4+", ignorable)]
     pub error_message: Option<String>,
 }
+
+impl FindCoordinatorRequest {
+    /// Builds the lookup of one key for `version`. Keys are batched from version 4 on (KIP-699).
+    pub fn for_key(version: i16, key_type: i8, key: &str) -> Self {
+        if version >= 4 {
+            Self { key_type, coordinator_keys: vec![key.to_owned()], ..Self::default() }
+        } else {
+            Self { key_type, key: key.to_owned(), ..Self::default() }
+        }
+    }
+}
+
+impl FindCoordinatorResponse {
+    /// The result of a lookup of one key, in any version.
+    pub fn into_coordinator(self) -> Coordinator {
+        let Self { error_code, error_message, node_id, host, port, coordinators, .. } = self;
+        let unbatched = Coordinator { key: String::new(), node_id, host, port, error_code, error_message };
+        coordinators.into_iter().next().unwrap_or(unbatched)
+    }
+}

@@ -70,6 +70,18 @@ pub fn try_request_parts<R: Request>(
     parts(Writer::new(), R::KEY.request_header_version(version), &header, version, request)
 }
 
+/// Explains an error of [`try_request_parts`] to a user.
+pub fn encode_error_text<R: Request>(version: i16, error: &EncodeError) -> String {
+    let cause = match error {
+        EncodeError::TooLong { len } if i32::try_from(*len).is_ok() => {
+            format!("a name or value has {len} bytes, and the protocol allows {}", i16::MAX)
+        }
+        EncodeError::Unsupported { field, .. } => format!("the broker is too old to support {field}"),
+        error => error.to_string(),
+    };
+    format!("cannot encode the {} request (version {version}): {cause}", R::KEY.name())
+}
+
 /// The response frame to a request of type `R`. What the asker's version cannot say is left out ([`Writer::lenient`]).
 /// Panics if there is no such version: nobody can have asked in it.
 pub fn response_parts<R: Request>(version: i16, correlation_id: i32, response: &R::Response) -> Vec<Part> {

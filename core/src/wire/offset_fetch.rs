@@ -115,3 +115,42 @@ pub struct OffsetFetchResponsePartitions {
     #[wire(versions = "8+")]
     pub error_code: i16,
 }
+
+impl OffsetFetchRequest {
+    /// The first version that carries several groups (KIP-709).
+    pub const BATCHED_SINCE: i16 = 8;
+
+    /// Builds the request for all committed offsets of one group for `version`.
+    pub fn for_group(version: i16, group_id: &str) -> Self {
+        let group_id = group_id.to_owned();
+        if version >= Self::BATCHED_SINCE {
+            let group = OffsetFetchRequestGroup { group_id, topics: None, ..Default::default() };
+            Self { groups: vec![group], ..Self::default() }
+        } else {
+            Self { group_id, topics: None, ..Self::default() }
+        }
+    }
+}
+
+impl OffsetFetchResponse {
+    /// The result of a request for one group, in any version. Unbatched versions leave `group_id` empty.
+    pub fn into_group(self) -> OffsetFetchResponseGroup {
+        let partition = |p: OffsetFetchResponsePartition| OffsetFetchResponsePartitions {
+            partition_index: p.partition_index,
+            committed_offset: p.committed_offset,
+            committed_leader_epoch: p.committed_leader_epoch,
+            metadata: p.metadata,
+            error_code: p.error_code,
+        };
+        let topic = |t: OffsetFetchResponseTopic| OffsetFetchResponseTopics {
+            name: t.name,
+            topic_id: Uuid::ZERO,
+            partitions: t.partitions.into_iter().map(partition).collect(),
+        };
+        self.groups.into_iter().next().unwrap_or_else(|| OffsetFetchResponseGroup {
+            group_id: String::new(),
+            topics: self.topics.into_iter().map(topic).collect(),
+            error_code: self.error_code,
+        })
+    }
+}

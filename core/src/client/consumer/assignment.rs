@@ -78,7 +78,8 @@ impl Consumer {
         });
         // A driver asks for itself, and may seek.
         let unreadable = if self.application.is_some() { self.unreadable() } else { None };
-        let thrown = self.membership.as_ref().and_then(Membership::thrown).map(str::to_owned);
+        let thrown = self.membership.as_ref().and_then(Membership::thrown);
+        let thrown = thrown.or(self.links.request_error()).map(str::to_owned);
         if let Some(why) = lost.or(unreadable).or(thrown) {
             self.failed = Some(why);
             self.closing = true;

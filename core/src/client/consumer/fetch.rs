@@ -31,7 +31,7 @@ impl Consumer {
                 continue;
             }
             let by_id = partitions.iter().all(|p| self.metadata.topic(&p.topic).is_some_and(|t| !t.id.is_zero()));
-            let Some(version) = self.links.version::<FetchRequest>(leader, if by_id { i16::MAX } else { 12 }) else {
+            let Some(version) = self.links.negotiate::<FetchRequest>(leader, if by_id { i16::MAX } else { 12 }) else {
                 continue;
             };
             let mut request = FetchRequest {

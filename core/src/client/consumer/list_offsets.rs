@@ -20,7 +20,7 @@ impl Consumer {
             if !self.links.ready(ctx, leader) {
                 continue;
             }
-            let Some(version) = self.links.version::<ListOffsetsRequest>(leader, 10) else { continue };
+            let Some(version) = self.links.negotiate::<ListOffsetsRequest>(leader, 10) else { continue };
             let mut request = ListOffsetsRequest {
                 replica_id: -1,
                 isolation_level: self.config.read_committed.into(),

@@ -147,6 +147,32 @@ impl Consumer {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 
+    /// Why the consumer has stopped for good: the exception that `poll()` throws in Java.
+    pub fn fatal_error(&self) -> Option<&str> {
+        self.failed.as_deref()
+    }
+
+    /// The error because of which it is retrying now. Unlike the view's `last_error`, it is cleared on recovery.
+    pub fn retry_cause(&self) -> Option<String> {
+        let group = self.membership.as_ref().and_then(Membership::retry_cause).map(str::to_owned);
+        let partition = self.positions.iter().find_map(|(name, position)| {
+            if let Some(error) = self.topic_error(&name.topic) {
+                Some(format!("{name}: {}", error.name()))
+            } else if self.metadata.leader(&name.topic, name.partition).is_none() {
+                Some(format!("{name} has no leader"))
+            } else {
+                self.last_error.as_ref().filter(|_| position.failures > 0).map(|error| format!("{name}: {error}"))
+            }
+        });
+        let cause = group.or(partition)?;
+        Some(self.links.connect_error().map_or_else(|| cause.clone(), |error| format!("{cause}; {error}")))
+    }
+
+    /// Stops automatic offset commits, including the one on close. For a driver that could not process what it polled.
+    pub fn disable_auto_commit(&mut self) {
+        self.membership.iter_mut().for_each(Membership::disable_auto_commit);
+    }
+
     pub fn view(&self) -> ConsumerView {
         let committed = |p: &TopicPartition| self.membership.as_ref().and_then(|m| m.committed(p)).unwrap_or(-1);
         let position = |(partition, position): (&TopicPartition, &Position)| PositionView {

@@ -116,7 +116,7 @@ impl Membership {
         };
         let offsets: BTreeMap<TopicPartition, OffsetAndEpoch> =
             positions.iter().filter(mine).filter(new).map(|(p, &reached)| (p.clone(), reached)).collect();
-        let version = self.links.version::<OffsetCommitRequest>(coordinator, BY_NAME);
+        let version = self.links.negotiate::<OffsetCommitRequest>(coordinator, BY_NAME);
         let (Some(version), false, false) = (version, offsets.is_empty(), self.committing) else { return false };
         let mut topics: Vec<OffsetCommitRequestTopic> = Vec::new();
         for (partition, reached) in &offsets {

@@ -11,7 +11,7 @@ use crate::{
     seam::Ctx,
     wire::{
         error::ErrorCode,
-        find_coordinator::{FindCoordinatorRequest, GROUP},
+        find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP},
         frame,
     },
 };
@@ -23,13 +23,8 @@ impl Membership {
             return self.coordinator;
         }
         let any = self.links.any_ready(ctx)?;
-        let version = self.links.version::<FindCoordinatorRequest>(any, i16::MAX)?;
-        let mut request = FindCoordinatorRequest { key_type: GROUP, ..Default::default() };
-        if version >= 4 {
-            request.coordinator_keys = vec![self.group_id.clone()];
-        } else {
-            request.key.clone_from(&self.group_id);
-        }
+        let version = self.links.negotiate::<FindCoordinatorRequest>(any, i16::MAX)?;
+        let request = FindCoordinatorRequest::for_key(version, GROUP, &self.group_id);
         self.finding = true;
         self.links.send(ctx, any, version, &request, Tag::FindCoordinator);
         None
@@ -40,12 +35,9 @@ impl Membership {
         let Ok((_, response)) = frame::parse_response::<FindCoordinatorRequest>(version, bytes) else {
             return self.try_later(ctx, ErrorCode::UnknownServerError);
         };
-        let (error, id, host, port) = match response.coordinators.into_iter().next() {
-            Some(c) => (c.error_code, c.node_id, c.host, c.port),
-            None => (response.error_code, response.node_id, response.host, response.port),
-        };
-        if error != 0 {
-            return self.try_later(ctx, ErrorCode::from_code(error));
+        let Coordinator { error_code, node_id: id, host, port, .. } = response.into_coordinator();
+        if error_code != 0 {
+            return self.try_later(ctx, ErrorCode::from_code(error_code));
         }
         self.failures = 0;
         self.links.add_broker(id, Endpoint { host, port: port as u16 });

@@ -15,7 +15,7 @@ impl Membership {
         if self.stage != Stage::Stable || self.heartbeat_sent || ctx.ms() < self.next_heartbeat_ms {
             return;
         }
-        let Some(version) = self.links.version::<HeartbeatRequest>(coordinator, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<HeartbeatRequest>(coordinator, i16::MAX) else { return };
         let request = HeartbeatRequest {
             group_id: self.group_id.clone(),
             generation_id: self.generation,

@@ -80,7 +80,7 @@ impl Membership {
 
     /// Static members do not leave: they mean to come back (KIP-345).
     pub(super) fn send_leave(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer, reason: &str) -> bool {
-        let version = self.links.version::<LeaveGroupRequest>(coordinator, i16::MAX);
+        let version = self.links.negotiate::<LeaveGroupRequest>(coordinator, i16::MAX);
         let (Some(version), false, None) = (version, self.member_id.is_empty(), &self.config.group_instance_id) else {
             return false;
         };

@@ -231,6 +231,15 @@ impl Membership {
         self.last_error.as_deref().filter(|_| self.fatal)
     }
 
+    /// The error because of which it is retrying now. Waiting for other members to join is no error.
+    pub(super) fn retry_cause(&self) -> Option<&str> {
+        self.last_error.as_deref().filter(|_| self.failures > 0 && self.stage != Stage::Joining)
+    }
+
+    pub(super) fn disable_auto_commit(&mut self) {
+        self.config.enable_auto_commit = false;
+    }
+
     pub(super) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         self.links.handle(ctx, input);
         self.take_events(ctx);
@@ -246,6 +255,9 @@ impl Membership {
     ) {
         self.links.expire(ctx);
         self.take_events(ctx);
+        if let Some(error) = self.links.request_error() {
+            (self.last_error, self.fatal) = (Some(error.to_owned()), true);
+        }
         if poll == Poll::Inside {
             self.catch_up(ctx, metadata, positions);
         }

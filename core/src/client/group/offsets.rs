@@ -19,7 +19,6 @@ use crate::{
 
 /// Newer versions name topics by id.
 pub(super) const BY_NAME: i16 = 9;
-const BATCHED_SINCE: i16 = 8;
 
 impl Membership {
     /// Where to begin in what was assigned.
@@ -28,10 +27,10 @@ impl Membership {
         if self.stage != Stage::Stable || self.unpositioned.is_empty() || !idle {
             return;
         }
-        let Some(version) = self.links.version::<OffsetFetchRequest>(coordinator, BY_NAME) else { return };
+        let Some(version) = self.links.negotiate::<OffsetFetchRequest>(coordinator, BY_NAME) else { return };
         let wanted: Vec<TopicPartition> = self.unpositioned.iter().cloned().collect();
         let mut request = OffsetFetchRequest { require_stable: version >= 7, ..Default::default() };
-        if version >= BATCHED_SINCE {
+        if version >= OffsetFetchRequest::BATCHED_SINCE {
             let topics = assign::by_topic(&wanted).into_iter().map(|t| OffsetFetchRequestTopics {
                 name: t.topic,
                 partition_indexes: t.partitions,
@@ -57,25 +56,16 @@ impl Membership {
         let Ok((_, response)) = frame::parse_response::<OffsetFetchRequest>(version, bytes) else {
             return self.try_later(ctx, ErrorCode::UnknownServerError);
         };
-        let (mut error, mut offsets) = (response.error_code, Vec::new());
-        for group in &response.groups {
-            error = group.error_code;
-            for topic in &group.topics {
-                offsets.extend(topic.partitions.iter().map(|p| {
-                    let reached = OffsetAndEpoch { offset: p.committed_offset, leader_epoch: p.committed_leader_epoch };
-                    (TopicPartition::new(topic.name.as_str(), p.partition_index), reached, p.error_code)
-                }));
-            }
+        let group = response.into_group();
+        if group.error_code != 0 {
+            return self.refused(ctx, ErrorCode::from_code(group.error_code));
         }
-        for topic in &response.topics {
-            offsets.extend(topic.partitions.iter().map(|p| {
+        let offsets = group.topics.iter().flat_map(|topic| {
+            topic.partitions.iter().map(|p| {
                 let reached = OffsetAndEpoch { offset: p.committed_offset, leader_epoch: p.committed_leader_epoch };
                 (TopicPartition::new(topic.name.as_str(), p.partition_index), reached, p.error_code)
-            }));
-        }
-        if error != 0 {
-            return self.refused(ctx, ErrorCode::from_code(error));
-        }
+            })
+        });
         for (partition, reached, error) in offsets {
             if error != 0 {
                 self.try_later(ctx, ErrorCode::from_code(error));

@@ -52,7 +52,7 @@ impl Membership {
                 return;
             }
         }
-        let Some(version) = self.links.version::<JoinGroupRequest>(coordinator, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<JoinGroupRequest>(coordinator, i16::MAX) else { return };
         if !self.is_cooperative() && !self.owned.is_empty() {
             self.had = (self.owned.iter().cloned().collect(), self.generation);
             self.give_up_all(ctx, false);
@@ -121,7 +121,7 @@ impl Membership {
             Some(assignor) if leads => self.share_out(assignor, &response, metadata),
             _ => Vec::new(),
         };
-        let Some(version) = self.links.version::<SyncGroupRequest>(coordinator, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<SyncGroupRequest>(coordinator, i16::MAX) else { return };
         let request = SyncGroupRequest {
             group_id: self.group_id.clone(),
             generation_id: self.generation,

@@ -85,7 +85,7 @@ impl Producer {
         }
     }
 
-    fn queue(&mut self, topic: &str, partition: i32) -> Option<&mut Queue> {
+    pub(super) fn queue(&mut self, topic: &str, partition: i32) -> Option<&mut Queue> {
         self.topics.get_mut(topic)?.partitions.get_mut(usize::try_from(partition).ok()?)
     }
 
@@ -149,6 +149,11 @@ impl Producer {
             Some(ctx.out.trace(|| EventKind::BatchRetried { partition, error: error as i16, why: why.into() }));
         queue.requeue(batch);
         self.retries += 1;
+        // A sequence gap is only the effect of an earlier batch's error, and after a storage error the broker gives up
+        // the leadership: neither should hide the first cause.
+        if !out_of_order && self.retried_error != Some(ErrorCode::KafkaStorageError) {
+            self.retried_error = Some(error);
+        }
         self.last_error = Some(error.name().into());
     }
 

@@ -58,9 +58,8 @@ impl Producer {
             return None;
         }
         let any = self.links.any_ready(ctx)?;
-        let version = self.links.version::<FindCoordinatorRequest>(any, i16::MAX)?;
-        let coordinator_keys = vec![key.to_owned()];
-        let request = FindCoordinatorRequest { key_type: of as i8, coordinator_keys, ..Default::default() };
+        let version = self.links.negotiate::<FindCoordinatorRequest>(any, i16::MAX)?;
+        let request = FindCoordinatorRequest::for_key(version, of as i8, key);
         self.links.send(ctx, any, version, &request, Tag::FindCoordinator(of));
         self.coordinator(of).is_asking = true;
         None
@@ -68,7 +67,7 @@ impl Producer {
 
     pub(super) fn coordinator_answer(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorOf, version: i16, bytes: &Bytes) {
         let response = frame::parse_response::<FindCoordinatorRequest>(version, bytes);
-        let found = response.ok().and_then(|(_, response)| response.coordinators.into_iter().next());
+        let found = response.ok().map(|(_, response)| response.into_coordinator());
         match found {
             Some(found) if found.error_code == 0 => {
                 self.links.add_broker(found.node_id, Endpoint { host: found.host, port: found.port as u16 });

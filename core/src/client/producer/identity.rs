@@ -27,7 +27,7 @@ impl Producer {
             None => self.links.any_ready(ctx),
         };
         let Some(peer) = peer else { return };
-        let Some(version) = self.links.version::<InitProducerIdRequest>(peer, 5) else { return };
+        let Some(version) = self.links.negotiate::<InitProducerIdRequest>(peer, 5) else { return };
         let request = InitProducerIdRequest {
             transaction_timeout_ms: transactional_id.as_ref().map_or(i32::MAX, |_| self.config.transaction_timeout_ms),
             transactional_id,
@@ -41,13 +41,15 @@ impl Producer {
         match frame::parse_response::<InitProducerIdRequest>(version, frame) {
             Ok((_, response)) if response.error_code == 0 => {
                 self.asked_identity = false;
-                self.identity_failures = 0;
+                (self.identity_failures, self.retried_error) = (0, None);
                 self.identity = Some((response.producer_id, response.producer_epoch));
             }
             Ok((_, response)) => {
-                self.last_error = Some(format!("InitProducerId: {}", ErrorCode::from_code(response.error_code).name()));
+                let error = ErrorCode::from_code(response.error_code);
+                self.last_error = Some(format!("InitProducerId: {}", error.name()));
+                self.retried_error = Some(error);
                 if self.config.transactional_id.is_some() {
-                    self.coordinator_failed(ctx, CoordinatorOf::Transaction, ErrorCode::from_code(response.error_code));
+                    self.coordinator_failed(ctx, CoordinatorOf::Transaction, error);
                 }
                 self.identity_failed(ctx);
             }

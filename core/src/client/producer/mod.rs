@@ -12,6 +12,7 @@ mod placing;
 mod sending;
 
 mod answers;
+mod confirmation;
 
 mod identity;
 
@@ -55,6 +56,8 @@ enum Tag {
     EndTxn,
     /// The batches of the request: topic, partition, serial.
     Produce(Vec<(String, i32, u64)>),
+    /// The batches of the `acks=0` request that precedes this one.
+    Confirmation(Vec<(String, i32, u64)>),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -98,6 +101,9 @@ pub struct Producer {
     retries: u64,
     failed: u64,
     last_error: Option<String>,
+    /// The last retriable error since the buffer was empty.
+    retried_error: Option<ErrorCode>,
+    confirms_writes: bool,
 }
 
 impl Producer {
@@ -137,6 +143,8 @@ impl Producer {
             retries: 0,
             failed: 0,
             last_error: None,
+            retried_error: None,
+            confirms_writes: false,
         };
         producer.move_on(ctx);
         producer
@@ -154,6 +162,9 @@ impl Producer {
         }
         if self.buffered_bytes + size > self.config.buffer_memory {
             return Err(SendError::BufferFull);
+        }
+        if self.waiting() == 0 {
+            self.retried_error = None;
         }
         self.buffered_bytes += size;
         let handle = self.next_handle;
@@ -200,6 +211,28 @@ impl Producer {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 
+    /// Why buffered records can never be sent: a request cannot be encoded, the broker lacks an API, or a topic is invalid
+    /// or not authorized (`Metadata.maybeThrowExceptionForTopic`).
+    pub fn fatal_error(&self) -> Option<String> {
+        let of_topic = || {
+            let error = self.topics.keys().filter_map(|topic| self.topic_error(topic)).find(|e| !e.is_retriable())?;
+            Some(format!("{} ({})", error.name(), error.message()))
+        };
+        self.links.request_error().map(str::to_owned).or_else(of_topic)
+    }
+
+    /// What last kept records from being stored: the cause behind a REQUEST_TIMED_OUT of `delivery.timeout.ms`.
+    pub fn retry_cause(&self) -> Option<String> {
+        let leaderless = || {
+            let mut topics = self.topics.keys().filter_map(|name| self.metadata.topic(name));
+            topics.any(|topic| topic.partitions.iter().any(|leader| leader.id < 0))
+        };
+        let error = self.retried_error.or_else(|| leaderless().then_some(ErrorCode::LeaderNotAvailable));
+        let error = error.map(|error| format!("{} ({})", error.name(), error.message()));
+        let causes: Vec<String> = error.into_iter().chain(self.links.connect_error()).collect();
+        (!causes.is_empty()).then(|| causes.join("; "))
+    }
+
     pub fn view(&self) -> ProducerView {
         let (producer_id, producer_epoch) = self.identity.unwrap_or((-1, -1));
         let mut acked_offsets = Vec::new();
@@ -223,7 +256,7 @@ impl Producer {
             waiting: self.waiting(),
             retries: self.retries,
             failed: self.failed,
-            last_error: self.last_error.clone(),
+            last_error: self.links.request_error().or(self.last_error.as_deref()).map(str::to_owned),
             acked_offsets,
             leaders: self.metadata.leaders(partitions),
             transactional_id: self.config.transactional_id.clone(),
@@ -313,6 +346,8 @@ impl Producer {
                 NetworkEvent::Answer { tag: Tag::Produce(batches), version, frame, .. } => {
                     self.produce_answer(ctx, batches, version, &frame);
                 }
+                NetworkEvent::Answer { tag: Tag::Confirmation(batches), .. } => self.confirmed(ctx, batches),
+                NetworkEvent::Lost { tag: Tag::Confirmation(batches), .. } => self.unconfirmed(ctx, batches),
                 NetworkEvent::Lost { tag: Tag::Produce(batches), .. } => {
                     self.metadata.expire();
                     for (topic, partition, serial) in batches {

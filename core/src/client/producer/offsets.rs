@@ -60,7 +60,7 @@ impl Producer {
             return;
         }
         let Some(coordinator) = self.find_coordinator(ctx, CoordinatorOf::Group, &group_id) else { return };
-        let Some(version) = self.links.version::<TxnOffsetCommitRequest>(coordinator, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, i16::MAX) else { return };
         let offsets = self.offsets.as_ref().expect("looked at above");
         let request = TxnOffsetCommitRequest {
             transactional_id: self.config.transactional_id.clone().unwrap_or_default(),

@@ -76,7 +76,7 @@ impl Producer {
 
     fn produce(&mut self, ctx: &mut Ctx<'_>, leader: Peer, partitions: Vec<(String, usize)>) -> bool {
         let by_id = partitions.iter().all(|(t, _)| self.metadata.topic(t).is_some_and(|t| !t.id.is_zero()));
-        let Some(version) = self.links.version::<ProduceRequest>(leader, if by_id { i16::MAX } else { 12 }) else {
+        let Some(version) = self.links.negotiate::<ProduceRequest>(leader, if by_id { i16::MAX } else { 12 }) else {
             return false;
         };
         let mut request = ProduceRequest {
@@ -128,9 +128,7 @@ impl Producer {
         self.begin_transaction(ctx.ms());
         if self.config.acks == Acks::None {
             self.links.send_quietly(ctx, leader, version, &request);
-            for (topic, partition, serial) in batches {
-                self.stored(ctx, &topic, partition, serial, -1);
-            }
+            self.written(ctx, leader, batches);
         } else {
             self.links.send(ctx, leader, version, &request, Tag::Produce(batches));
         }

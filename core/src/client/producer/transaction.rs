@@ -195,7 +195,7 @@ impl Producer {
             return;
         };
         let Some(coordinator) = self.own_coordinator(ctx) else { return };
-        let Some(version) = self.links.version::<EndTxnRequest>(coordinator, i16::MAX) else { return };
+        let Some(version) = self.links.negotiate::<EndTxnRequest>(coordinator, i16::MAX) else { return };
         let request = EndTxnRequest { transactional_id, producer_id, producer_epoch, committed };
         self.links.send(ctx, coordinator, version, &request, Tag::EndTxn);
         self.transaction_coordinator.is_asking = true;

@@ -1,0 +1,44 @@
+//! When a batch counts as delivered with `acks=0`, where the broker sends no response.
+//!
+//! Kafka's producer completes the batch once the socket has taken it. A machine cannot see its sockets, so by default the
+//! batch completes when it is handed to the driver. A process that exits after its last record needs more than that.
+
+use super::{Producer, Tag};
+use crate::{
+    client::links::Peer,
+    seam::Ctx,
+    wire::{api_versions::ApiVersionsRequest, error::ErrorCode},
+};
+
+impl Producer {
+    /// Completes `acks=0` batches only after the broker has read them. An ApiVersions request follows each Produce request,
+    /// and a broker handles the requests of a connection in order.
+    pub fn confirm_writes(&mut self) {
+        self.confirms_writes = true;
+    }
+
+    pub(super) fn written(&mut self, ctx: &mut Ctx<'_>, leader: Peer, batches: Vec<(String, i32, u64)>) {
+        if self.confirms_writes {
+            self.links.send(ctx, leader, 0, &ApiVersionsRequest::default(), Tag::Confirmation(batches));
+        } else {
+            self.confirmed(ctx, batches);
+        }
+    }
+
+    pub(super) fn confirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
+        for (topic, partition, serial) in batches {
+            self.stored(ctx, &topic, partition, serial, -1);
+        }
+    }
+
+    /// A broker closes the connection when an `acks=0` request fails (`KafkaApis.handleProduceRequest`). The batches are
+    /// not retried, because `acks=0` means at most once.
+    pub(super) fn unconfirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
+        for (topic, partition, serial) in batches {
+            if let Some(batch) = self.queue(&topic, partition).and_then(|queue| queue.take_in_flight(serial)) {
+                let why = "the connection closed before the broker had read the request";
+                self.batch_failed(ctx, &topic, partition, batch, ErrorCode::NetworkException, why);
+            }
+        }
+    }
+}
