@@ -1,7 +1,7 @@
 //! A plain blocking client of any Kafka cluster, for one question at a time: what the command line's tables come from.
 
 use std::{
-    io::{Read, Write},
+    io::{self, Read, Write},
     net::{TcpStream, ToSocketAddrs},
     time::Duration,
 };
@@ -14,11 +14,13 @@ use lab_core::{
     view::Action,
     wire::{
         api::{ApiKey, Request},
-        api_versions::{ApiVersion, ApiVersionsRequest},
+        api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
         create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+        describe_quorum::DescribeQuorumRequest,
         error::ErrorCode,
         frame,
         metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseBroker},
+        offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup, OffsetFetchResponseGroup},
     },
 };
 
@@ -32,6 +34,8 @@ const CONNECT_WITHIN: Duration = Duration::from_secs(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(65);
 /// More than any answer of a sane cluster.
 const ANSWER_MAX: usize = 256 << 20;
+/// The last version of OffsetCommit and OffsetFetch that identifies topics by name (KIP-848).
+pub(crate) const OFFSETS_BY_NAME: i16 = 9;
 
 /// A connection to one broker that knows which versions it speaks.
 #[derive(Debug)]
@@ -76,7 +80,7 @@ impl Client {
 
     pub fn connect_to(to: &Endpoint) -> Outcome<Self> {
         let addresses = (to.host.as_str(), to.port).to_socket_addrs().doing(|| format!("cannot find {to}"))?;
-        let mut result = Err(std::io::Error::other("it has no address"));
+        let mut result = Err(io::Error::other("it has no address"));
         for address in addresses {
             result = TcpStream::connect_timeout(&address, CONNECT_WITHIN);
             if result.is_ok() {
@@ -85,18 +89,45 @@ impl Client {
         }
         let stream = result.doing(|| format!("cannot connect to {to}"))?;
         stream.set_read_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot talk to {to}"))?;
+        stream.set_write_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot talk to {to}"))?;
         stream.set_nodelay(true).doing(|| format!("cannot talk to {to}"))?;
         let mut client = Self { stream, versions: Vec::new(), correlation_id: 0, to: to.clone() };
-        let hello = ApiVersionsRequest {
-            client_software_name: CLIENT_ID.into(),
-            client_software_version: env!("CARGO_PKG_VERSION").into(),
-        };
-        let answer = client.call_version(3, &hello)?;
+        let answer = client.api_versions()?;
         if answer.error_code != 0 {
             return Err(refused(&format!("{to} does not tell its versions"), answer.error_code, None));
         }
         client.versions = answer.api_keys;
         Ok(client)
+    }
+
+    /// A broker that lacks version 3 of the request rejects it in version 0, which every broker has (KIP-511).
+    fn api_versions(&mut self) -> Outcome<ApiVersionsResponse> {
+        let request = ApiVersionsRequest {
+            client_software_name: CLIENT_ID.into(),
+            client_software_version: env!("CARGO_PKG_VERSION").into(),
+        };
+        let response = self.exchange(3, &request)?;
+        match self.parse::<ApiVersionsRequest>(3, &response) {
+            Ok(response) if response.error_code != ErrorCode::UnsupportedVersion as i16 => Ok(response),
+            _ => self.call_version(0, &request),
+        }
+    }
+
+    /// Connects to a broker that accepts requests for the controller, such as CreateTopics. Under KRaft every broker
+    /// forwards them (KIP-590); under ZooKeeper only the broker that is the controller handles them.
+    pub(crate) fn connect_to_controller(bootstrap: &str) -> Outcome<Self> {
+        let mut client = Self::connect(bootstrap)?;
+        if client.has_quorum() {
+            return Ok(client);
+        }
+        let metadata = client.metadata(Some(&[]))?;
+        let controller = metadata.brokers.iter().find(|broker| broker.node_id == metadata.controller_id);
+        Self::connect_to_broker(controller.ok_or_else(|| Failure::new("the cluster has no controller at the moment"))?)
+    }
+
+    /// Whether the cluster has a KRaft quorum. Brokers under ZooKeeper do not offer DescribeQuorum.
+    pub(crate) fn has_quorum(&self) -> bool {
+        self.negotiate::<DescribeQuorumRequest>(i16::MAX).is_ok()
     }
 
     /// Connects to a broker that another one told of.
@@ -112,19 +143,29 @@ impl Client {
 
     /// Asks and waits for the answer, in the newest version that both sides speak.
     pub fn call<R: Request>(&mut self, request: &R) -> Outcome<R::Response> {
-        let version = self.version(R::KEY, *R::versions().start(), *R::versions().end())?;
-        self.call_version(version, request)
+        self.call_up_to(i16::MAX, request)
     }
 
     /// As [`Self::call`], in no newer version than `max`.
     pub fn call_up_to<R: Request>(&mut self, max: i16, request: &R) -> Outcome<R::Response> {
-        let version = self.version(R::KEY, *R::versions().start(), max.min(*R::versions().end()))?;
-        self.call_version(version, request)
+        self.call_version(self.negotiate::<R>(max)?, request)
+    }
+
+    /// As [`Self::call`], for a request whose fields depend on the negotiated version.
+    pub(crate) fn call_with<R: Request>(&mut self, build: impl FnOnce(i16) -> R) -> Outcome<R::Response> {
+        let version = self.negotiate::<R>(i16::MAX)?;
+        self.call_version(version, &build(version))
+    }
+
+    /// The newest version of `R` that both sides support, at most `max`.
+    fn negotiate<R: Request>(&self, max: i16) -> Outcome<i16> {
+        self.version(R::KEY, *R::versions().start(), max.min(*R::versions().end()))
     }
 
     fn version(&self, key: ApiKey, min: i16, max: i16) -> Outcome<i16> {
         let theirs = self.versions.iter().find(|version| version.api_key == key.code());
-        let theirs = theirs.ok_or_else(|| Failure::new(format!("{} does not know {}", self.to, key.name())))?;
+        let theirs =
+            theirs.ok_or_else(|| Failure::new(format!("{} does not support {} requests", self.to, key.name())))?;
         let version = theirs.max_version.min(max);
         if version < theirs.min_version.max(min) {
             let (low, high) = (theirs.min_version, theirs.max_version);
@@ -138,9 +179,16 @@ impl Client {
     }
 
     fn call_version<R: Request>(&mut self, version: i16, request: &R) -> Outcome<R::Response> {
+        let response = self.exchange(version, request)?;
+        self.parse::<R>(version, &response)
+    }
+
+    /// Sends a request and returns the frame of its response.
+    fn exchange<R: Request>(&mut self, version: i16, request: &R) -> Outcome<Bytes> {
         self.correlation_id += 1;
         let what = || format!("{} does not answer {}", self.to, R::KEY.name());
-        let parts = frame::request_parts(version, self.correlation_id, CLIENT_ID, request);
+        let parts = frame::try_request_parts(version, self.correlation_id, CLIENT_ID, request)
+            .map_err(|error| Failure::new(frame::encode_error_text::<R>(version, &error)))?;
         let len: usize = parts.iter().map(Part::len).sum();
         let mut bytes = Vec::with_capacity(len + 4);
         bytes.extend((len as i32).to_be_bytes());
@@ -153,14 +201,18 @@ impl Client {
         let mut stream = &self.stream;
         stream.write_all(&bytes).doing(what)?;
         let mut prefix = [0; 4];
-        stream.read_exact(&mut prefix).doing(what)?;
+        stream.read_exact(&mut prefix).map_err(read_error).doing(what)?;
         let len = usize::try_from(i32::from_be_bytes(prefix)).ok().filter(|len| *len <= ANSWER_MAX);
         let len =
             len.ok_or_else(|| Failure::new(format!("{} is no Kafka broker: its answer makes no sense", self.to)))?;
         // Grows with what comes, not with what is announced.
         let mut answer = Vec::new();
-        stream.take(len as u64).read_to_end(&mut answer).doing(what)?;
-        let (correlation_id, response) = frame::parse_response::<R>(version, &Bytes::from(answer))
+        stream.take(len as u64).read_to_end(&mut answer).map_err(read_error).doing(what)?;
+        Ok(answer.into())
+    }
+
+    fn parse<R: Request>(&self, version: i16, response: &Bytes) -> Outcome<R::Response> {
+        let (correlation_id, response) = frame::parse_response::<R>(version, response)
             .doing(|| format!("the answer of {} cannot be read", self.to))?;
         if correlation_id != self.correlation_id {
             return Err(Failure::new(format!("{} answered another question", self.to)));
@@ -176,6 +228,22 @@ impl Client {
         self.call(&MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() })
     }
 
+    /// All committed offsets of groups that this broker coordinates. Before Kafka 3.0 each group takes a request (KIP-709).
+    pub(crate) fn committed_offsets(&mut self, groups: &[String]) -> Outcome<Vec<OffsetFetchResponseGroup>> {
+        let version = self.negotiate::<OffsetFetchRequest>(OFFSETS_BY_NAME)?;
+        if version >= OffsetFetchRequest::BATCHED_SINCE {
+            let group =
+                |id: &String| OffsetFetchRequestGroup { group_id: id.clone(), topics: None, ..Default::default() };
+            let request = OffsetFetchRequest { groups: groups.iter().map(group).collect(), ..Default::default() };
+            return Ok(self.call_version(version, &request)?.groups);
+        }
+        let fetch = |id: &String| {
+            let group = self.call_version(version, &OffsetFetchRequest::for_group(version, id))?.into_group();
+            Ok(OffsetFetchResponseGroup { group_id: id.clone(), ..group })
+        };
+        groups.iter().map(fetch).collect()
+    }
+
     /// A connection to the broker that leads this partition.
     fn leader_of(&mut self, partition: &TopicPartition) -> Outcome<Self> {
         let metadata = self.metadata(Some(std::slice::from_ref(&partition.topic)))?;
@@ -183,6 +251,15 @@ impl Client {
         let leader = all.into_iter().find(|p| p.partition_index == partition.partition).map(|p| p.leader_id);
         let broker = metadata.brokers.iter().find(|broker| Some(broker.node_id) == leader);
         Self::connect_to_broker(broker.ok_or_else(|| Failure::new(format!("nobody leads {partition}")))?)
+    }
+}
+
+/// Replaces the standard library's wording for a closed connection and a timeout.
+fn read_error(error: io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::UnexpectedEof => "it closed the connection (only PLAINTEXT listeners are supported)".into(),
+        io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => "the request timed out".into(),
+        _ => error.to_string(),
     }
 }
 
@@ -216,7 +293,7 @@ pub fn create_topic(
         ..Default::default()
     };
     let request = CreateTopicsRequest { topics: vec![wanted], timeout_ms: 30_000, ..Default::default() };
-    let answer = Client::connect(bootstrap)?.call(&request)?;
+    let answer = Client::connect_to_controller(bootstrap)?.call(&request)?;
     match answer.topics.first() {
         Some(result) if result.error_code == 0 => Ok(()),
         Some(result) => {
@@ -236,10 +313,10 @@ pub fn perform(bootstrap: &str, action: Action) -> Outcome {
             crate::clients::produce_one(bootstrap, &topic, partition, key, value)
         }
         Action::Admin { command } => {
-            let mut client = Client::connect(bootstrap)?;
-            if let AdminCommand::DeleteRecords { partition, .. } = &command {
-                client = client.leader_of(partition)?;
-            }
+            let mut client = match &command {
+                AdminCommand::DeleteRecords { partition, .. } => Client::connect(bootstrap)?.leader_of(partition)?,
+                _ => Client::connect_to_controller(bootstrap)?,
+            };
             command.ask(&mut client)
         }
         _ => Err(Failure::new("no client can do this")),

@@ -8,7 +8,7 @@ use lab_core::{
     client::{
         ClientConfig, Consumer, ConsumerConfig, Delivery, FetchedRecord, Producer, ProducerConfig, Record, SendError,
     },
-    command::{Command, ConsumerCommand},
+    command::{Command, ConsumerCommand, OffsetReset},
     id::NodeId,
     job::JobResult,
     program::{Process, Program},
@@ -41,12 +41,15 @@ pub const CLOSE_WITHIN: Duration = Duration::from_secs(5);
 /// Runs `body` on an event loop of its own.
 pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
-    LocalSet::new().block_on(&runtime, body)
+    let result = LocalSet::new().block_on(&runtime, body);
+    // A write to a full pipe, or a name lookup, may still block a thread.
+    runtime.shutdown_background();
+    result
 }
 
 /// A client runs for as long as somebody has it. Its driver's tasks alone would keep it going: a producer that was dropped would
 /// go on with its transaction, and take its transactional id back from its successor.
-struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
+pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 
 impl<M: Machine + 'static> Deref for Running<M> {
     type Target = Driver<M, NoFiles>;
@@ -62,7 +65,7 @@ impl<M: Machine + 'static> Drop for Running<M> {
     }
 }
 
-fn drive<M: Machine + 'static>(
+pub(crate) fn drive<M: Machine + 'static>(
     id: NodeId,
     clock: Clock,
     outbox: Outbox,
@@ -175,6 +178,24 @@ impl RunningProducer {
     pub fn last_error(&self) -> Option<String> {
         self.0.read(|producer, _, _| producer.view().last_error)
     }
+
+    /// See [`Producer::confirm_writes`].
+    pub(crate) fn confirm_writes(&self) {
+        self.0.with(|producer, _| producer.confirm_writes());
+    }
+
+    /// See [`Producer::fatal_error`].
+    pub(crate) fn fatal_error(&self) -> Option<String> {
+        self.0.read(|producer, _, _| producer.fatal_error())
+    }
+
+    /// Adds to a delivery failure the error that caused the retries, which a timeout would hide.
+    pub(crate) fn explain(&self, failure: Failure) -> Failure {
+        match self.0.read(|producer, _, _| producer.retry_cause()) {
+            Some(cause) => failure.next(format!("The last error was: {cause}")),
+            None => failure,
+        }
+    }
 }
 
 /// A consumer that is running.
@@ -223,6 +244,31 @@ impl RunningConsumer {
 
     pub fn last_error(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.view().last_error)
+    }
+
+    /// See [`Consumer::fatal_error`].
+    pub(crate) fn fatal_error(&self) -> Option<String> {
+        self.0.read(|consumer, _, _| consumer.fatal_error().map(str::to_owned))
+    }
+
+    /// See [`Consumer::retry_cause`].
+    pub(crate) fn retry_cause(&self) -> Option<String> {
+        self.0.read(|consumer, _, _| consumer.retry_cause())
+    }
+
+    /// See [`Consumer::disable_auto_commit`].
+    pub(crate) fn disable_auto_commit(&self) {
+        self.0.with(|consumer, _| consumer.disable_auto_commit());
+    }
+
+    /// Seeks back to records of the last poll that were not processed, so that no offset commit includes them.
+    pub(crate) fn put_back(&self, records: &[FetchedRecord]) {
+        // A poll returns the records of each partition together and in order.
+        for first in records.chunk_by(|a, b| a.partition == b.partition).map(|run| &run[0]) {
+            // A partition that is no longer assigned is not committed either.
+            let _ =
+                self.0.with(|consumer, ctx| consumer.seek(ctx, &first.partition, OffsetReset::Offset(first.offset)));
+        }
     }
 
     /// What stands where it reads next cannot be read, and why.
@@ -327,17 +373,18 @@ impl RunningTool {
 pub fn check(deliveries: &[Delivery]) -> Outcome {
     for delivery in deliveries {
         if let Err(code) = delivery.result {
-            let code = ErrorCode::from_code(code);
             let count = delivery.handles.len();
-            return Err(Failure::new(format!(
-                "{count} record(s) for {} were not stored: {} ({})",
-                delivery.partition,
-                code.name(),
-                code.message()
-            )));
+            return Err(Failure::new(format!("{count} record(s) were not stored: {}", delivery_error(delivery, code))));
         }
     }
     Ok(())
+}
+
+/// Names the destination of a failed delivery and its error. A record has no partition until the topic's metadata is known.
+pub(crate) fn delivery_error(delivery: &Delivery, code: i16) -> String {
+    let (code, to) = (ErrorCode::from_code(code), &delivery.partition);
+    let to = if to.partition < 0 { format!("topic {}", to.topic) } else { format!("partition {to}") };
+    format!("{to}: {} ({})", code.name(), code.message())
 }
 
 /// Sends one record and waits for its acknowledgement.
@@ -364,7 +411,13 @@ pub fn produce_one(
             ..Record::default()
         };
         let mut deliveries = producer.send(record).await?;
-        deliveries.extend(producer.flush().await);
-        check(&deliveries)
+        while producer.waiting() > 0 {
+            if let Some(error) = producer.fatal_error() {
+                return Err(Failure::new(format!("the record was not stored: {error}")));
+            }
+            producer.stirred().await;
+        }
+        deliveries.extend(producer.deliveries());
+        check(&deliveries).map_err(|failure| producer.explain(failure))
     })
 }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use lab_core::printable::printable;
+
 /// Printed to stderr by `main`; never with a backtrace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -22,6 +24,18 @@ impl Failure {
     /// Exit code 2: the command was used wrongly.
     pub fn usage(cause: impl Into<String>) -> Self {
         Self { cause: cause.into(), next: None, code: 2 }
+    }
+
+    /// Ends the program with this status and no message, as after a signal.
+    pub fn exit(code: u8) -> Self {
+        Self { cause: String::new(), next: None, code }
+    }
+
+    /// Escapes control characters, including line breaks, for messages that quote names or a broker's text.
+    #[must_use]
+    pub fn escaped(self) -> Self {
+        let escape = |text: String| printable(&text).into_owned();
+        Self { cause: escape(self.cause), next: self.next.map(escape), code: self.code }
     }
 
     /// What to do about it, as a sentence.

@@ -7,14 +7,10 @@ use lab_core::{
         consumer_protocol::{self, ConsumerProtocolAssignment},
         describe_groups::{DescribeGroupsRequest, DescribedGroup, DescribedGroupMember},
         list_groups::ListGroupsRequest,
-        offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup},
     },
 };
 
 use crate::{admin::Client, failure::Outcome};
-
-/// Newer versions of OffsetFetch name topics by id (KIP-848).
-const BY_NAME: i16 = 9;
 
 /// Groups of the classic protocol with members and committed offsets; of others (KIP-848) name, state and offsets.
 pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcome<Vec<GroupView>> {
@@ -27,18 +23,11 @@ pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcom
     }
     let request = DescribeGroupsRequest { groups: ids.clone(), ..Default::default() };
     let described = client.call(&request)?.groups;
-    let wanted = ids.iter().map(|id| OffsetFetchRequestGroup {
-        group_id: id.clone(),
-        // All that it has committed.
-        topics: None,
-        ..Default::default()
-    });
-    // Before version 8 a request is for one group; Kafka 3.0 and newer take them all at once (KIP-709).
-    let offsets = client.call_up_to(BY_NAME, &OffsetFetchRequest { groups: wanted.collect(), ..Default::default() })?;
+    let offsets = client.committed_offsets(&ids)?;
     let mut views = Vec::new();
     for group in described {
         let state = listed.iter().find(|listed| listed.group_id == group.group_id);
-        let committed = offsets.groups.iter().find(|of| of.group_id == group.group_id);
+        let committed = offsets.iter().find(|of| of.group_id == group.group_id);
         let committed = committed.into_iter().flat_map(|of| &of.topics).flat_map(|topic| {
             let offset_of = |p: &lab_core::wire::offset_fetch::OffsetFetchResponsePartitions| {
                 (TopicPartition::new(topic.name.clone(), p.partition_index), p.committed_offset)

@@ -114,7 +114,7 @@ async fn look_on(
             }
             Err(failure) if failure.cause() != trouble => {
                 failure.cause().clone_into(&mut trouble);
-                warn!("{failure}");
+                warn!("{}", failure.escaped());
                 view.send_modify(|view| Arc::make_mut(view).at = observer.now());
                 view.send_modify(|view| observer::nobody_answers(Arc::make_mut(view)));
             }

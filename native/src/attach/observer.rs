@@ -57,6 +57,8 @@ struct Answers {
     metadata: MetadataResponse,
     /// Absent where the cluster is older than KRaft, or says it to nobody.
     quorum: Option<ResponsePartitionData>,
+    /// Under ZooKeeper, the broker that is also the controller.
+    zookeeper_controller: Option<NodeId>,
 }
 
 impl Observer {
@@ -107,7 +109,10 @@ impl Observer {
                 .collect(),
             partitions,
         };
-        add_controllers(&mut nodes, answers.quorum, active, self.now());
+        match answers.zookeeper_controller.and_then(|id| nodes.get_mut(&id)) {
+            Some(node) => (node.kind, node.controller) = (NodeKind::Combined, Some(sole_controller(active))),
+            None => add_controllers(&mut nodes, answers.quorum, active, self.now()),
+        }
         Ok(ClusterView { at: self.now(), nodes: nodes.into_values().collect(), ..ClusterView::default() })
     }
 
@@ -206,7 +211,10 @@ impl Observer {
             }
             Err(_) => {
                 self.clients.remove(&id);
-                self.silent.insert(id, Instant::now() + AGAIN_AFTER);
+                // A look that skipped the broker must not extend its back-off, or it would never be retried.
+                if !self.is_backing_off(id) {
+                    self.silent.insert(id, Instant::now() + AGAIN_AFTER);
+                }
             }
         }
         let (as_of, mut broker) = self.said.get(&id).cloned().unwrap_or_default();
@@ -222,8 +230,12 @@ impl Observer {
         }
     }
 
+    fn is_backing_off(&self, id: NodeId) -> bool {
+        self.silent.get(&id).is_some_and(|until| *until > Instant::now())
+    }
+
     fn client(&mut self, id: NodeId, address: &Endpoint) -> Outcome<&mut Client> {
-        if self.silent.get(&id).is_some_and(|until| *until > Instant::now()) {
+        if self.is_backing_off(id) {
             return Err(Failure::new(format!("broker {id} does not answer")));
         }
         let client = match self.clients.entry(id) {
@@ -249,9 +261,9 @@ pub(super) fn nobody_answers(view: &mut ClusterView) {
 }
 
 fn ask_cluster(client: &mut Client) -> Outcome<Answers> {
-    let cluster = client.call(&DescribeClusterRequest {
-        endpoint_type: 1,
-        include_fenced_brokers: true,
+    let cluster = client.call_with(|version| DescribeClusterRequest {
+        // Kafka 4.0 and later (KIP-1073).
+        include_fenced_brokers: version >= 2,
         ..Default::default()
     })?;
     if cluster.error_code != 0 {
@@ -266,7 +278,12 @@ fn ask_cluster(client: &mut Client) -> Outcome<Answers> {
         TopicData { topic_name: "__cluster_metadata".into(), partitions: vec![PartitionData { partition_index: 0 }] };
     let quorum = client.call(&DescribeQuorumRequest { topics: vec![of_quorum] }).ok();
     let quorum = quorum.and_then(|mut answer| answer.topics.pop()?.partitions.pop()).filter(|q| q.error_code == 0);
-    Ok(Answers { cluster, metadata, quorum })
+    let zookeeper_controller = (!client.has_quorum()).then_some(NodeId(metadata.controller_id));
+    Ok(Answers { cluster, metadata, quorum, zookeeper_controller })
+}
+
+fn sole_controller(active: ActiveView) -> ControllerView {
+    ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
 /// The voters with what the leader says of them, and the leader with what it holds true of the cluster. Without a quorum
@@ -278,10 +295,9 @@ fn add_controllers(
     now: Time,
 ) {
     let Some(quorum) = quorum else {
-        let controller = ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() };
         // A broker may be node 0, too.
         let nobody = || NodeView { id: NodeId(0), kind: NodeKind::Controller, as_of: now, ..NodeView::default() };
-        nodes.entry(NodeId(0)).or_insert_with(nobody).controller = Some(controller);
+        nodes.entry(NodeId(0)).or_insert_with(nobody).controller = Some(sole_controller(active));
         return;
     };
     let leader = NodeId(quorum.leader_id);

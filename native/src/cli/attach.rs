@@ -7,6 +7,7 @@ use tokio::{
     signal::unix::{SignalKind, signal},
 };
 
+use super::{Bootstrap, print};
 use crate::{
     attach::Attached,
     failure::{Outcome, While},
@@ -15,9 +16,8 @@ use crate::{
 
 #[derive(Debug, Args)]
 pub(super) struct AttachArgs {
-    /// Brokers of the cluster; one that answers is enough
-    #[arg(long, value_name = "HOST:PORT,...")]
-    bootstrap: String,
+    #[command(flatten)]
+    bootstrap: Bootstrap,
     /// Address of the page
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
@@ -25,9 +25,9 @@ pub(super) struct AttachArgs {
 
 pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
     let (listener, address) = http::bind(&args.http)?;
-    let (attached, handle) = Attached::new(&args.bootstrap)?;
+    let (attached, handle) = Attached::new(&args.bootstrap.address()?)?;
     let seen = handle.view.borrow().headline().len();
-    println!("cluster {} at {}: {seen} partitions", handle.cluster_id, handle.bootstrap);
+    print::line(&format!("cluster {} at {}: {seen} partitions", handle.cluster_id, handle.bootstrap));
     println!("page http://{address}/#live");
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = runtime.block_on(async {

@@ -88,14 +88,14 @@ impl Resource {
 pub(super) fn run(command: ConfigsCommand) -> Outcome {
     match command {
         ConfigsCommand::Describe { resource, all, bootstrap, json } => {
-            describe(&bootstrap.address(), &resource, all, json)
+            describe(&bootstrap.address()?, &resource, all, json)
         }
         ConfigsCommand::Set { resource, pairs, bootstrap, json } => {
             let changes = pairs.into_iter().map(|(name, value)| (name, Some(value))).collect();
-            alter(&bootstrap.address(), &resource, changes, json)
+            alter(&bootstrap.address()?, &resource, changes, json)
         }
         ConfigsCommand::Unset { resource, keys, bootstrap, json } => {
-            alter(&bootstrap.address(), &resource, keys.into_iter().map(|key| (key, None)).collect(), json)
+            alter(&bootstrap.address()?, &resource, keys.into_iter().map(|key| (key, None)).collect(), json)
         }
     }
 }
@@ -162,8 +162,8 @@ fn alter(bootstrap: &str, resource: &Resource, changes: Vec<(String, Option<Stri
             if as_json {
                 print::json(&json!({ "changed": keys, "without_effect": warnings }));
             } else {
-                println!("changed {}", keys.join(", "));
-                warnings.iter().for_each(|warning| eprintln!("{warning}"));
+                print::line(&format!("changed {}", keys.join(", ")));
+                warnings.iter().for_each(|warning| print::note(warning));
             }
             Ok(())
         }

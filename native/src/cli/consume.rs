@@ -1,25 +1,44 @@
-//! `consume`: records to standard output, by core's own consumer.
+//! `consume`: writes records to standard output, with core's consumer.
+//!
+//! The consumer commits offsets only inside a poll and on close. All records of a poll are written before the next poll, and
+//! the rest is put back before the close, so a group never skips a record that was not written.
 
-use std::io::Write;
+use std::{
+    borrow::Cow,
+    io::{ErrorKind, IsTerminal},
+};
 
+use bytes::Bytes;
 use clap::Args;
 use lab_core::{
     client::{ConsumerConfig, FetchedRecord},
     command::OffsetReset,
     id::TopicPartition,
+    printable::printable,
+    wire::error::ErrorCode,
 };
 use serde_json::json;
-use tokio::time::{Duration, Instant};
+use tokio::{
+    select,
+    time::{Duration, Instant, timeout},
+};
 
-use super::Bootstrap;
+use super::{
+    Bootstrap,
+    output::{self, Lines},
+    print,
+    signals::Signals,
+};
 use crate::{
     admin::{Client, refused},
     clients::{self, RunningConsumer},
-    failure::{Failure, Outcome, While},
+    failure::{Failure, Outcome},
 };
 
-/// Nothing came and something is wrong for this long: give up.
+/// The command fails when an error lasts this long and no record arrives.
 const PATIENCE: Duration = Duration::from_secs(30);
+/// How long a write in progress may take after a signal.
+const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(super) struct ConsumeArgs {
@@ -76,10 +95,30 @@ pub(super) fn require(bootstrap: &str, topic: &str, partitions: &[i32]) -> Outco
     Ok(())
 }
 
+/// A person may start the consumer before the producer whose first record creates the topic.
+fn wait_for_topic(bootstrap: &str, topic: &str) -> Outcome {
+    let mut client = Client::connect(bootstrap)?;
+    let mut has_told = false;
+    loop {
+        let topics = client.metadata(Some(&[topic.to_owned()]))?.topics;
+        if !topics.iter().any(|found| ErrorCode::from_code(found.error_code).is_retriable()) {
+            return Ok(());
+        }
+        if !std::mem::replace(&mut has_told, true) {
+            print::note(&format!("topic {topic} does not exist yet; waiting for it (Ctrl-C to quit)"));
+        }
+        std::thread::sleep(Duration::from_millis(250));
+    }
+}
+
 pub(super) fn run(args: &ConsumeArgs) -> Outcome {
-    let bootstrap = args.bootstrap.address();
+    let bootstrap = args.bootstrap.address()?;
+    if !args.exit && std::io::stderr().is_terminal() {
+        wait_for_topic(&bootstrap, &args.topic)?;
+    }
     require(&bootstrap, &args.topic, &args.partition)?;
     clients::block_on(async {
+        let mut signals = Signals::install()?;
         let all = args.partition.is_empty();
         let config = ConsumerConfig {
             name: "kafka-lab-consume".into(),
@@ -87,63 +126,149 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
             topics: if all { vec![args.topic.clone()] } else { Vec::new() },
             partitions: args.partition.iter().map(|p| TopicPartition::new(args.topic.as_str(), *p)).collect(),
             auto_offset_reset: args.from,
+            allow_auto_topic_creation: false,
+            // Fetching waits until the buffer is empty, so memory is bounded by `fetch.max.bytes` for records of any size.
+            max_buffered_records: 1,
             ..ConsumerConfig::default()
         };
         let consumer = RunningConsumer::start(&bootstrap, config)?;
-        let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-        let mut left = args.count.unwrap_or(u64::MAX);
-        let mut good = Instant::now();
-        while left > 0 {
-            // Asked first: what arrives in between is taken below.
-            let at_end = consumer.at_end();
-            // All before it has been written.
-            if let Some(why) = consumer.unreadable() {
-                out.flush().doing(|| "cannot write".into())?;
-                return Err(Failure::new(why).next("`--from` with an offset behind it goes on there."));
-            }
-            let records = consumer.poll().await;
-            if records.is_empty() {
-                out.flush().doing(|| "cannot write".into())?;
-                if args.exit && at_end {
-                    break;
-                }
-                match consumer.last_error() {
-                    Some(error) if good.elapsed() > PATIENCE => return Err(Failure::new(error)),
-                    Some(_) => {}
-                    None => good = Instant::now(),
-                }
-                continue;
-            }
-            good = Instant::now();
-            for record in records.into_iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
-                left -= 1;
-                if let Err(error) = write(&mut out, &record, args.json) {
-                    // `consume | head` has read enough.
-                    return if error.kind() == std::io::ErrorKind::BrokenPipe {
-                        Ok(())
-                    } else {
-                        Err(error).doing(|| "cannot write".into())
-                    };
-                }
-            }
+        let outcome = copy(&consumer, args, &mut signals).await;
+        select! {
+            () = consumer.close() => {}
+            _ = signals.next() => {}
         }
-        out.flush().doing(|| "cannot write".into())?;
-        consumer.close().await;
-        Ok(())
+        if !consumer.is_closed() {
+            print::note("the group coordinator did not respond, so the last offsets may not be committed");
+        }
+        outcome
     })
 }
 
-fn write(out: &mut impl Write, record: &FetchedRecord, as_json: bool) -> std::io::Result<()> {
-    if !as_json {
-        out.write_all(record.value.as_deref().unwrap_or_default())?;
-        return out.write_all(b"\n");
+/// Copies records to standard output. On return, the consumer's position is the first record that was not written.
+async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Signals) -> Outcome {
+    let mut closed = std::pin::pin!(output::closed());
+    let to_terminal = std::io::stdout().is_terminal();
+    let mut left = args.count.map_or(usize::MAX, |count| usize::try_from(count).unwrap_or(usize::MAX));
+    while left > 0 {
+        let records = select! {
+            biased;
+            // Records that are still in the pipe were never read.
+            () = &mut closed => {
+                consumer.disable_auto_commit();
+                return Ok(());
+            }
+            status = signals.next() => return Err(Failure::exit(status)),
+            records = next_records(consumer, args.exit) => records?,
+        };
+        if records.is_empty() {
+            break;
+        }
+        let mut lines = Lines::default();
+        for record in records.iter().take(left) {
+            lines.push(&line(record, args.json, to_terminal));
+        }
+        let mut writing = lines.write();
+        let outcome = select! {
+            result = writing.finished() => result.err().map(|error| {
+                if error.kind() == ErrorKind::BrokenPipe {
+                    consumer.disable_auto_commit();
+                }
+                output::outcome(error)
+            }),
+            status = signals.next() => {
+                let _ = timeout(FINISH_WRITE_WITHIN, writing.finished()).await;
+                Some(Err(Failure::exit(status)))
+            }
+        };
+        let written = writing.written();
+        consumer.put_back(&records[written..]);
+        left -= written;
+        if let Some(outcome) = outcome {
+            return outcome;
+        }
     }
-    let text = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned());
-    let headers: Vec<_> = record.headers.iter().map(|(name, value)| json!([name, text(value)])).collect();
-    let line = json!({
+    Ok(())
+}
+
+/// Waits for records. Returns none if `stop_at_end` is set and every partition has been read to its end.
+async fn next_records(consumer: &RunningConsumer, stop_at_end: bool) -> Outcome<Vec<FetchedRecord>> {
+    let mut healthy_at = Instant::now();
+    loop {
+        // Checked before the poll, which returns whatever arrives in between.
+        let at_end = consumer.at_end();
+        if let Some(error) = consumer.fatal_error() {
+            return Err(Failure::new(error));
+        }
+        if let Some(error) = consumer.unreadable() {
+            return Err(Failure::new(error).next("`--from` with an offset behind it goes on there."));
+        }
+        let records = consumer.poll().await;
+        if !records.is_empty() || (stop_at_end && at_end) {
+            return Ok(records);
+        }
+        match consumer.retry_cause() {
+            Some(cause) if healthy_at.elapsed() > PATIENCE => {
+                return Err(Failure::new(format!("cannot consume after {} s of retries: {cause}", PATIENCE.as_secs())));
+            }
+            Some(_) => {}
+            None => healthy_at = Instant::now(),
+        }
+    }
+}
+
+fn line(record: &FetchedRecord, as_json: bool, to_terminal: bool) -> Cow<'_, [u8]> {
+    let value = record.value.as_deref().unwrap_or_default();
+    match (as_json, to_terminal) {
+        (true, _) => print::to_json(&to_json(record)).into_bytes().into(),
+        (false, true) => for_terminal(value).into_bytes().into(),
+        (false, false) => value.into(),
+    }
+}
+
+/// Escapes invalid UTF-8, and control characters other than tab and line feed.
+fn for_terminal(value: &[u8]) -> String {
+    let mut text = String::with_capacity(value.len());
+    for chunk in value.utf8_chunks() {
+        for piece in chunk.valid().split_inclusive(['\t', '\n']) {
+            let body = piece.trim_end_matches(['\t', '\n']);
+            text += &printable(body);
+            text += &piece[body.len()..];
+        }
+        text += &chunk.invalid().escape_ascii().to_string();
+    }
+    text
+}
+
+/// JSON strings cannot hold invalid UTF-8, so such bytes are given a second time in hexadecimal.
+fn to_json(record: &FetchedRecord) -> serde_json::Value {
+    let text = |bytes: &Option<Bytes>| bytes.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned());
+    let hex = |bytes: &Option<Bytes>| {
+        bytes.as_ref().filter(|bytes| str::from_utf8(bytes).is_err()).map(|bytes| format!("{bytes:x}"))
+    };
+    let header = |(name, value): &(String, Option<Bytes>)| match hex(value) {
+        Some(hex) => json!([name, text(value), hex]),
+        None => json!([name, text(value)]),
+    };
+    let mut object = json!({
         "topic": record.partition.topic, "partition": record.partition.partition, "offset": record.offset,
         "timestamp": record.timestamp, "leader_epoch": record.leader_epoch,
-        "key": text(&record.key), "value": text(&record.value), "headers": headers,
+        "key": text(&record.key), "value": text(&record.value),
+        "headers": record.headers.iter().map(header).collect::<Vec<_>>(),
     });
-    writeln!(out, "{line}")
+    for (field, bytes) in [("key_hex", &record.key), ("value_hex", &record.value)] {
+        if let Some(hex) = hex(bytes) {
+            object[field] = hex.into();
+        }
+    }
+    object
+}
+
+#[cfg(test)]
+mod tests {
+    use super::for_terminal;
+
+    #[test]
+    fn a_terminal_gets_no_control_sequences() {
+        assert_eq!(for_terminal(b"a\tb\n\x1b[2J\r\xe4 \xc3\xa4"), "a\tb\n\\u{1b}[2J\\r\\xe4 ä");
+    }
 }

@@ -37,7 +37,7 @@ fn act(on: &Running, action: Action, led_to: impl FnOnce(&Status) -> serde_json:
     Ok(())
 }
 
-fn status_of(dir: &Path) -> Outcome<Status> {
+pub(super) fn status_of(dir: &Path) -> Outcome<Status> {
     let status = control::ask(dir, &Request::Status)?.status;
     status.ok_or_else(|| Failure::new("the cluster is being stopped"))
 }

@@ -12,24 +12,21 @@ use lab_core::{
         delete_groups::DeleteGroupsRequest,
         describe_groups::{DescribeGroupsRequest, DescribedGroup},
         error::ErrorCode,
-        find_coordinator::FindCoordinatorRequest,
+        find_coordinator::{FindCoordinatorRequest, GROUP},
         list_groups::ListGroupsRequest,
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
         offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
-        offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup},
     },
 };
 use serde_json::json;
 
 use super::{Bootstrap, consume::offset, print};
 use crate::{
-    admin::{Client, refused},
+    admin::{Client, OFFSETS_BY_NAME, refused},
     clock::Clock,
     failure::{Failure, Outcome},
 };
 
-/// Newer versions of OffsetCommit and OffsetFetch name topics by id.
-const BY_NAME: i16 = 9;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 /// The coordinator of a new cluster's first group is there after a moment.
@@ -81,11 +78,11 @@ pub(super) enum GroupsCommand {
 
 pub(super) fn run(command: GroupsCommand) -> Outcome {
     match command {
-        GroupsCommand::List { bootstrap, json } => list(&bootstrap.address(), json),
-        GroupsCommand::Describe { group, bootstrap, json } => describe(&bootstrap.address(), &group, json),
-        GroupsCommand::Delete { group, bootstrap, json } => delete(&bootstrap.address(), &group, json),
+        GroupsCommand::List { bootstrap, json } => list(&bootstrap.address()?, json),
+        GroupsCommand::Describe { group, bootstrap, json } => describe(&bootstrap.address()?, &group, json),
+        GroupsCommand::Delete { group, bootstrap, json } => delete(&bootstrap.address()?, &group, json),
         GroupsCommand::ResetOffsets { group, to, topic, dry_run, bootstrap, json } => {
-            reset(&bootstrap.address(), &group, to, topic.as_deref(), dry_run, json)
+            reset(&bootstrap.address()?, &group, to, topic.as_deref(), dry_run, json)
         }
     }
 }
@@ -103,7 +100,13 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
                 None,
             ));
         }
-        groups.extend(response.groups.into_iter().map(|g| (g.group_id.clone(), (g, broker.node_id))));
+        for mut group in response.groups {
+            // Brokers that do not report the type have only classic groups (KIP-848).
+            if group.group_type.is_empty() {
+                group.group_type = "classic".into();
+            }
+            groups.insert(group.group_id.clone(), (group, broker.node_id));
+        }
     }
     if as_json {
         let group = |(id, (g, coordinator)): (&String, &(lab_core::wire::list_groups::ListedGroup, i32))| json!({ "group": id, "state": g.group_state, "type": g.group_type, "coordinator": coordinator });
@@ -119,7 +122,8 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
 
 fn describe(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
     let (mut coordinator, node_id) = coordinator(bootstrap, group_id)?;
-    let group = described(&mut coordinator, group_id)?;
+    let not_found = || refused(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
+    let group = described(&mut coordinator, group_id)?.ok_or_else(not_found)?;
     let committed = committed(&mut coordinator, group_id)?;
     let mut owners: BTreeMap<TopicPartition, (String, String, String)> = BTreeMap::new();
     for member in &group.members {
@@ -151,12 +155,12 @@ fn describe(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
         return Ok(());
     }
     let count = group.members.len();
-    println!(
+    print::line(&format!(
         "group {group_id}: {}, {count} member{}, coordinator broker {node_id}{}",
         group.group_state,
         if count == 1 { "" } else { "s" },
         if group.protocol_data.is_empty() { String::new() } else { format!(", shared out by {}", group.protocol_data) }
-    );
+    ));
     let row = |p: &TopicPartition| {
         let (member, host, client) = owners.get(p).cloned().unwrap_or_else(none);
         let (at, end) = (committed.get(p), ends.get(p));
@@ -175,7 +179,7 @@ fn delete(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
     let response = coordinator.call(&DeleteGroupsRequest { groups_names: vec![group_id.to_owned()] })?;
     match response.results.first().map(|r| r.error_code) {
         Some(0) if as_json => print::json(&json!({ "deleted": group_id })),
-        Some(0) => println!("deleted group {group_id}"),
+        Some(0) => print::line(&format!("deleted group {group_id}")),
         Some(code) => return Err(refused(&format!("cannot delete group {group_id}"), code, None)),
         None => return Err(Failure::new("the broker did not answer for the group")),
     }
@@ -220,7 +224,7 @@ fn reset(
         (p, offset.clamp(start, end.max(start)))
     };
     let wanted: BTreeMap<TopicPartition, i64> = wanted.into_iter().map(within).collect();
-    let state = described(&mut coordinator, group_id).map(|g| g.group_state).unwrap_or_else(|_| "Dead".into());
+    let state = described(&mut coordinator, group_id)?.map_or_else(|| "Dead".into(), |g| g.group_state);
     if !matches!(state.as_str(), "Empty" | "Dead") {
         return Err(Failure::new(format!("group {group_id} is {state}: its members would not notice a reset"))
             .next("Stop its consumers first; a consumer that was killed is out when its session has ended."));
@@ -265,7 +269,7 @@ fn commit(coordinator: &mut Client, group_id: &str, offsets: &BTreeMap<TopicPart
         topics: topics.into_values().collect(),
         ..Default::default()
     };
-    let response = coordinator.call_up_to(BY_NAME, &request)?;
+    let response = coordinator.call_up_to(OFFSETS_BY_NAME, &request)?;
     for topic in &response.topics {
         if let Some(part) = topic.partitions.iter().find(|p| p.error_code != 0) {
             let what = format!("cannot commit for {}-{}", topic.name, part.partition_index);
@@ -278,18 +282,19 @@ fn commit(coordinator: &mut Client, group_id: &str, offsets: &BTreeMap<TopicPart
 /// The broker that coordinates the group, and its id.
 fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
     let mut any = Client::connect(bootstrap)?;
-    let request = FindCoordinatorRequest { coordinator_keys: vec![group_id.to_owned()], ..Default::default() };
     let mut last = 0;
     for _ in 0..ATTEMPTS {
-        let response = any.call(&request)?;
-        let Some(found) = response.coordinators.into_iter().next() else {
-            return Err(Failure::new("the broker did not answer for the group"));
-        };
-        if found.error_code == 0 {
-            let endpoint = Endpoint { host: found.host, port: found.port as u16 };
-            return Ok((Client::connect_to(&endpoint)?, found.node_id));
-        }
+        let found =
+            any.call_with(|version| FindCoordinatorRequest::for_key(version, GROUP, group_id))?.into_coordinator();
         last = found.error_code;
+        if last == 0 {
+            let mut client = Client::connect_to(&Endpoint { host: found.host, port: found.port as u16 })?;
+            // A new coordinator rejects requests until it has loaded its partition of __consumer_offsets.
+            last = describe_classic(&mut client, group_id)?.error_code;
+            if !ErrorCode::from_code(last).is_retriable() {
+                return Ok((client, found.node_id));
+            }
+        }
         if !ErrorCode::from_code(last).is_retriable() {
             break;
         }
@@ -298,23 +303,35 @@ fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
     Err(refused(&format!("no broker coordinates group {group_id}"), last, None))
 }
 
-fn described(coordinator: &mut Client, group_id: &str) -> Outcome<DescribedGroup> {
+fn describe_classic(coordinator: &mut Client, group_id: &str) -> Outcome<DescribedGroup> {
     let request = DescribeGroupsRequest { groups: vec![group_id.to_owned()], ..Default::default() };
     let group = coordinator.call(&request)?.groups.into_iter().next();
-    let group = group.ok_or_else(|| Failure::new("the broker did not answer for the group"))?;
-    if group.error_code != 0 {
-        let text = group.error_message.as_deref();
-        return Err(refused(&format!("cannot describe group {group_id}"), group.error_code, text));
+    group.ok_or_else(|| Failure::new("the broker did not answer for the group"))
+}
+
+/// The group, or `None` if it does not exist.
+fn described(coordinator: &mut Client, group_id: &str) -> Outcome<Option<DescribedGroup>> {
+    let group = describe_classic(coordinator, group_id)?;
+    match ErrorCode::from_code(group.error_code) {
+        // Before version 6, a missing group is reported as Dead without an error (KIP-1043).
+        ErrorCode::None if group.group_state != "Dead" => return Ok(Some(group)),
+        ErrorCode::None | ErrorCode::GroupIdNotFound => {}
+        _ => {
+            let text = group.error_message.as_deref();
+            return Err(refused(&format!("cannot describe group {group_id}"), group.error_code, text));
+        }
     }
-    Ok(group)
+    // DescribeGroups does not find groups of newer protocols (KIP-848), but ListGroups has their state.
+    let listed = coordinator.call(&ListGroupsRequest::default())?.groups.into_iter().find(|g| g.group_id == group_id);
+    Ok(listed.map(|listed| {
+        print::note(&format!("group {group_id} has type {}: its members are not shown", listed.group_type));
+        DescribedGroup { group_id: listed.group_id, group_state: listed.group_state, ..Default::default() }
+    }))
 }
 
 fn committed(coordinator: &mut Client, group_id: &str) -> Outcome<BTreeMap<TopicPartition, i64>> {
-    let group = OffsetFetchRequestGroup { group_id: group_id.to_owned(), topics: None, ..Default::default() };
-    let request = OffsetFetchRequest { groups: vec![group], ..Default::default() };
-    let response = coordinator.call_up_to(BY_NAME, &request)?;
     let mut offsets = BTreeMap::new();
-    for group in response.groups {
+    for group in coordinator.committed_offsets(&[group_id.to_owned()])? {
         if group.error_code != 0 {
             return Err(refused(&format!("cannot read the offsets of group {group_id}"), group.error_code, None));
         }

@@ -67,7 +67,7 @@ pub(super) fn run(command: LogCommand) -> Outcome {
             );
             if !headers_only {
                 for record in records(&batch, metadata).as_array().into_iter().flatten() {
-                    println!("  {record}");
+                    println!("  {}", print::to_json(record));
                 }
             }
         }

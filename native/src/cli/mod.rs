@@ -9,13 +9,16 @@ mod format;
 mod fuzz;
 mod groups;
 mod lesson;
+mod lines;
 mod log_dump;
+mod output;
 mod perf;
 mod print;
 mod produce;
 mod quorum;
 mod replay;
 mod serve;
+mod signals;
 mod simulate;
 mod tool;
 mod topics;
@@ -28,7 +31,7 @@ use clap::{Args, Parser, Subcommand};
 use lab_core::{id::NodeId, view::Action};
 
 use crate::{
-    failure::Outcome,
+    failure::{Failure, Outcome},
     http::Files,
     node,
     supervisor::layout,
@@ -190,19 +193,26 @@ struct Running {
 }
 
 /// Which cluster to talk to.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 struct Bootstrap {
-    /// Any Kafka cluster [default: the running cluster of kafka-lab up, else 127.0.0.1:9092]
-    #[arg(long, value_name = "HOST:PORT")]
+    /// Brokers of any Kafka cluster [default: the running cluster of kafka-lab up, else 127.0.0.1:9092]
+    #[arg(long, visible_alias = "bootstrap-server", value_name = "HOST:PORT,...")]
     bootstrap: Option<String>,
+    /// Use the cluster that kafka-lab up runs in this directory
+    #[arg(long, value_name = "DIR", conflicts_with = "bootstrap")]
+    dir: Option<PathBuf>,
 }
 
 impl Bootstrap {
-    fn address(&self) -> String {
+    fn address(&self) -> Outcome<String> {
+        if let Some(dir) = &self.dir {
+            // The ports in cluster.json may belong to another cluster: the directory may be a copy, or left by a crash.
+            return Ok(faults::status_of(dir)?.bootstrap);
+        }
         let running =
             || layout::read(&layout::default_dir()).ok().flatten().filter(|file| file.supervisor_pid.is_some());
         let address = self.bootstrap.clone().or_else(|| running().map(|file| file.bootstrap));
-        address.unwrap_or_else(|| "127.0.0.1:9092".into())
+        Ok(address.unwrap_or_else(|| "127.0.0.1:9092".into()))
     }
 }
 
@@ -216,23 +226,32 @@ pub fn main(page: Files) -> ExitCode {
         }
     };
     log_to_stderr();
-    std::panic::set_hook(Box::new(|panic| {
-        // `... | head` has read enough: Rust reports that as a panic of `println!`.
-        if panic.to_string().contains("Broken pipe") {
-            std::process::exit(0);
-        }
-        eprintln!(
-            "kafka-lab: BUG: {panic}\n  This is a mistake in the lab, not in what you asked. Please report it with the command line."
-        );
-        std::process::exit(1);
-    }));
+    std::panic::set_hook(Box::new(|panic| std::process::exit(report_panic(&panic.to_string()))));
     match run(cli.command, page) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            eprintln!("kafka-lab: {failure}");
+            if !failure.cause().is_empty() {
+                format!("kafka-lab: {failure}").split('\n').for_each(print::note);
+            }
             ExitCode::from(failure.code())
         }
     }
+}
+
+/// Reports a panic and returns the exit status. `println!` panics when its output fails, which is not a bug.
+fn report_panic(panic: &str) -> i32 {
+    // The reader of a pipe, such as `head`, has read enough.
+    if panic.contains("failed printing to std") && panic.contains("Broken pipe") {
+        return 0;
+    }
+    let text = match panic.split_once("failed printing to stdout: ") {
+        Some((_, error)) => format!("kafka-lab: cannot write to standard output: {error}"),
+        None => format!(
+            "kafka-lab: BUG: {panic}\n  This is a mistake in the lab, not in what you asked. Please report it with the command line."
+        ),
+    };
+    text.split('\n').for_each(print::note);
+    1
 }
 
 fn run(command: Command, page: Files) -> Outcome {
@@ -253,21 +272,21 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Cut { a, b, one_way, on } => faults::links(&on, Action::Cut { a: NodeId(a), b: NodeId(b), one_way }),
         Command::Slow { a, b, ms, on } => faults::links(&on, Action::Slow { a: NodeId(a), b: NodeId(b), ms }),
         Command::Heal(on) => faults::links(&on, Action::Heal),
-        Command::Topics(command) => topics::run(command),
+        Command::Topics(command) => topics::run(command).map_err(Failure::escaped),
         Command::Tool(args) => tool::run(&args),
-        Command::Produce(args) => produce::run(&args),
-        Command::Consume(args) => consume::run(&args),
-        Command::Configs(command) => configs::run(command),
-        Command::Quorum(command) => quorum::run(command),
-        Command::Log(command) => log_dump::run(command),
+        Command::Produce(args) => produce::run(&args).map_err(Failure::escaped),
+        Command::Consume(args) => consume::run(&args).map_err(Failure::escaped),
+        Command::Configs(command) => configs::run(command).map_err(Failure::escaped),
+        Command::Quorum(command) => quorum::run(command).map_err(Failure::escaped),
+        Command::Log(command) => log_dump::run(command).map_err(Failure::escaped),
         Command::Sim(args) => simulate::sim(&args),
         Command::Fuzz(args) => fuzz::fuzz(&args),
         Command::Zoo(args) => zoo::run(&args),
         Command::Replay(args) => replay::run(&args),
-        Command::Groups(command) => groups::run(command),
+        Command::Groups(command) => groups::run(command).map_err(Failure::escaped),
         Command::Lesson(command) => lesson::lesson(&command),
-        Command::Perf(command) => perf::run(command),
-        Command::Attach(args) => attach::run(&args, page),
+        Command::Perf(command) => perf::run(command).map_err(Failure::escaped),
+        Command::Attach(args) => attach::run(&args, page).map_err(Failure::escaped),
         Command::Completions { shell } => complete::run(shell),
     }
 }

@@ -57,7 +57,7 @@ pub(super) struct ProduceArgs {
     #[command(flatten)]
     load: Load,
     /// Size of each value in bytes
-    #[arg(long, default_value_t = 100)]
+    #[arg(long, default_value_t = 100, value_parser = size)]
     size: usize,
     /// Records a second [default: as fast as they are taken]
     #[arg(long, value_name = "N")]
@@ -90,11 +90,17 @@ pub(super) struct E2eArgs {
     #[command(flatten)]
     load: Load,
     /// Size of each value in bytes
-    #[arg(long, default_value_t = 100)]
+    #[arg(long, default_value_t = 100, value_parser = size)]
     size: usize,
     /// 1 or all
     #[arg(long, default_value = "all", value_parser = produce::acks)]
     acks: Acks,
+}
+
+fn size(text: &str) -> Result<usize, String> {
+    let max = ProducerConfig::default().max_request_size;
+    let size = text.parse().ok().filter(|size| *size <= max);
+    size.ok_or_else(|| format!("expected a number of bytes up to {max} (max.request.size)"))
 }
 
 pub(super) fn run(command: PerfCommand) -> Outcome {
@@ -106,12 +112,13 @@ pub(super) fn run(command: PerfCommand) -> Outcome {
     if load.records == 0 {
         return Err(Failure::usage("--records 0 measures nothing: at least 1 is wanted"));
     }
-    consume::require(&load.bootstrap.address(), &load.topic, &[])?;
+    let bootstrap = load.bootstrap.address()?;
+    consume::require(&bootstrap, &load.topic, &[])?;
     clients::block_on(async {
         match &command {
-            PerfCommand::Produce(args) => produce(args).await,
-            PerfCommand::Consume(args) => consume(args).await,
-            PerfCommand::E2e(args) => end_to_end(args).await,
+            PerfCommand::Produce(args) => produce(&bootstrap, args).await,
+            PerfCommand::Consume(args) => consume(&bootstrap, args).await,
+            PerfCommand::E2e(args) => end_to_end(&bootstrap, args).await,
         }
     })
 }
@@ -171,7 +178,7 @@ impl Meter {
             if !self.recent.is_empty() {
                 line += &format!(", p50 {} ms, max {} ms", ms(&self.recent, 50.0), ms(&self.recent, 100.0));
             }
-            eprintln!("{line}");
+            print::note(&line);
         }
         self.recent.reset();
         (self.told_at, self.told_records, self.told_bytes) = (Instant::now(), self.records, self.bytes);
@@ -223,9 +230,10 @@ fn producer_config(acks: Acks) -> ProducerConfig {
     }
 }
 
-async fn produce(args: &ProduceArgs) -> Outcome {
+async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
     let config = ProducerConfig { linger_ms: args.linger, batch_size: args.batch_size, ..producer_config(args.acks) };
-    let producer = RunningProducer::start(&args.load.bootstrap.address(), config)?;
+    let producer = RunningProducer::start(bootstrap, config)?;
+    producer.confirm_writes();
     let values: Vec<Bytes> = (0..16).map(|n| value(args.size, n)).collect();
     let mut meter = Meter::new(args.load.json);
     // When the record of each handle was handed over; handles count from 0.
@@ -244,7 +252,7 @@ async fn produce(args: &ProduceArgs) -> Outcome {
             sent_at.pop_front();
             first += 1;
         }
-        clients::check(&deliveries)
+        clients::check(&deliveries).map_err(|failure| producer.explain(failure))
     };
     for n in 0..args.load.records {
         if let Some(rate) = args.rate {
@@ -279,7 +287,7 @@ async fn produce(args: &ProduceArgs) -> Outcome {
     Ok(())
 }
 
-fn consumer(load: &Load, from: OffsetReset) -> Outcome<RunningConsumer> {
+fn consumer(bootstrap: &str, load: &Load, from: OffsetReset) -> Outcome<RunningConsumer> {
     let config = ConsumerConfig {
         name: "kafka-lab-perf".into(),
         topics: vec![load.topic.clone()],
@@ -287,17 +295,20 @@ fn consumer(load: &Load, from: OffsetReset) -> Outcome<RunningConsumer> {
         max_buffered_records: 50_000,
         ..ConsumerConfig::default()
     };
-    RunningConsumer::start(&load.bootstrap.address(), config)
+    RunningConsumer::start(bootstrap, config)
 }
 
-async fn consume(args: &ConsumeArgs) -> Outcome {
-    let consumer = consumer(&args.load, args.from)?;
+async fn consume(bootstrap: &str, args: &ConsumeArgs) -> Outcome {
+    let consumer = consumer(bootstrap, &args.load, args.from)?;
     let mut meter = Meter::new(args.load.json);
     let mut good = Instant::now();
     while meter.records < args.load.records {
+        if let Some(error) = consumer.fatal_error().or_else(|| consumer.unreadable()) {
+            return Err(Failure::new(error));
+        }
         let records = consumer.poll().await;
         if records.is_empty() && good.elapsed() > PATIENCE {
-            let why = consumer.last_error().unwrap_or_else(|| "there are no more".into());
+            let why = consumer.retry_cause().unwrap_or_else(|| "there are no more".into());
             return Err(Failure::new(format!("{} of {} records came: {why}", meter.records, args.load.records))
                 .next("Ask for fewer with --records, or write more with `kafka-lab perf produce`."));
         }
@@ -315,10 +326,10 @@ async fn consume(args: &ConsumeArgs) -> Outcome {
     Ok(())
 }
 
-async fn end_to_end(args: &E2eArgs) -> Outcome {
+async fn end_to_end(bootstrap: &str, args: &E2eArgs) -> Outcome {
     let config = ProducerConfig { linger_ms: 0, ..producer_config(args.acks) };
-    let producer = RunningProducer::start(&args.load.bootstrap.address(), config)?;
-    let consumer = consumer(&args.load, OffsetReset::Latest)?;
+    let producer = RunningProducer::start(bootstrap, config)?;
+    let consumer = consumer(bootstrap, &args.load, OffsetReset::Latest)?;
     // The consumer has to know its end before there is something behind it.
     let ready = Instant::now();
     while !consumer.at_end() {

@@ -1,26 +1,55 @@
-//! Tables for people and JSON for programs.
+//! Tables for people and JSON for programs. Names come from clients and brokers, so control characters are escaped here.
 
+use std::{borrow::Cow, io::Write};
+
+use lab_core::printable::printable;
 use serde::Serialize;
+
+/// Prints one line to standard output.
+pub(super) fn line(text: &str) {
+    println!("{}", printable(text));
+}
+
+/// Prints one line to standard error. A write error is ignored, because there is nowhere left to report it.
+pub(super) fn note(text: &str) {
+    let _ = writeln!(std::io::stderr(), "{}", printable(text));
+}
 
 /// Prints one JSON value on one line.
 pub(super) fn json(value: &impl Serialize) {
-    println!("{}", serde_json::to_string(value).expect("plain data"));
+    println!("{}", to_json(value));
+}
+
+/// JSON that is safe on a terminal. The control characters that JSON allows unescaped become `\uXXXX`, which parses to the
+/// same value.
+pub(super) fn to_json(value: &impl Serialize) -> String {
+    let json = serde_json::to_string(value).expect("plain data");
+    let is_safe = |text: &str| matches!(printable(text), Cow::Borrowed(_));
+    if is_safe(&json) {
+        return json;
+    }
+    let escape = |c: char| Some(c.to_string()).filter(|c| is_safe(c)).unwrap_or_else(|| format!("\\u{:04x}", c as u32));
+    json.chars().map(escape).collect()
 }
 
 /// Prints rows under headings, each column as wide as its widest cell.
 pub(super) fn table(headings: &[&str], rows: &[Vec<String>]) {
+    let rows: Vec<Vec<Cow<'_, str>>> =
+        rows.iter().map(|row| row.iter().map(|cell| printable(cell)).collect()).collect();
     let width = |column: usize| {
         let cells = rows.iter().map(|row| row[column].chars().count());
         cells.chain([headings[column].chars().count()]).max().unwrap_or_default()
     };
     let widths: Vec<usize> = (0..headings.len()).map(width).collect();
     let line = |cells: &mut dyn Iterator<Item = &str>| {
-        let padded = cells.zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
+        // `format!` panics on a width above 65,535, which a long name can reach.
+        let padded =
+            cells.zip(&widths).map(|(cell, width)| cell.to_owned() + &" ".repeat(width - cell.chars().count()));
         println!("{}", padded.collect::<Vec<_>>().join("  ").trim_end());
     };
     line(&mut headings.iter().copied());
-    for row in rows {
-        line(&mut row.iter().map(String::as_str));
+    for row in &rows {
+        line(&mut row.iter().map(|cell| &**cell));
     }
 }
 

@@ -1,33 +1,51 @@
-//! `produce`: records from standard input, by core's own producer.
+//! `produce`: sends the lines of standard input as records, with core's producer.
+//!
+//! However the input ends (end of file, a bad line, a signal), the records read so far are flushed first.
 
-use std::io::{BufRead, IsTerminal};
+use std::{cell::Cell, ffi::OsString, io::IsTerminal, os::unix::ffi::OsStrExt};
 
 use bytes::Bytes;
 use clap::Args;
 use lab_core::client::{Acks, Delivery, ProducerConfig, Record};
 use serde_json::json;
+use tokio::{
+    select,
+    time::{Duration, Instant},
+};
 
-use super::{Bootstrap, duration_ms, print};
+use super::{
+    Bootstrap, duration_ms,
+    lines::{self, LineSplitter},
+    output::{self, Lines},
+    print,
+    signals::Signals,
+};
 use crate::{
     clients::{self, RunningProducer},
     failure::{Failure, Outcome, While},
 };
 
+/// Reading pauses while this many records are unacknowledged. `buffer.memory` limits their bytes.
+const MAX_UNACKNOWLEDGED: u64 = 20_000;
+/// Reading continues this long after a signal, for lines that were already in the pipe.
+const DRAIN: Duration = Duration::from_millis(250);
+const BLANK_LINE: &str = "no key separator in a blank line";
+
 #[derive(Debug, Args)]
 pub(super) struct ProduceArgs {
     topic: String,
     /// Partition [default: chosen by the key, as Kafka's producer does]
-    #[arg(long)]
+    #[arg(long, value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
     /// Key of every record
     #[arg(long)]
-    key: Option<String>,
+    key: Option<OsString>,
     /// Text between key and value of each line
     #[arg(long, value_name = "TEXT", conflicts_with = "key")]
-    key_separator: Option<String>,
+    key_separator: Option<OsString>,
     /// One record with this value, instead of standard input
     #[arg(long)]
-    value: Option<String>,
+    value: Option<OsString>,
     /// 0, 1 or all
     #[arg(long, default_value = "all", value_parser = acks)]
     acks: Acks,
@@ -46,73 +64,255 @@ pub(super) fn acks(text: &str) -> Result<Acks, String> {
 }
 
 pub(super) fn run(args: &ProduceArgs) -> Outcome {
+    if args.key_separator.as_ref().is_some_and(|separator| separator.is_empty()) {
+        return Err(Failure::usage("--key-separator must not be empty"));
+    }
+    let bootstrap = args.bootstrap.address()?;
     clients::block_on(async {
-        let config = ProducerConfig {
-            name: "kafka-lab-produce".into(),
-            acks: args.acks,
-            // Without acknowledgement by all there is nothing to be idempotent with (KIP-98).
-            enable_idempotence: args.acks == Acks::All,
-            delivery_timeout_ms: args.timeout,
-            request_timeout_ms: args.timeout.min(10_000),
-            ..ProducerConfig::default()
-        };
-        let producer = RunningProducer::start(&args.bootstrap.address(), config)?;
-        let mut stored = 0;
-        let mut take = |deliveries: Vec<Delivery>| -> Outcome {
-            for delivery in &deliveries {
-                if args.json {
-                    let offset = delivery.result.as_ref().ok();
-                    let error = delivery.result.as_ref().err();
-                    print::json(&json!({
-                        "topic": delivery.partition.topic, "partition": delivery.partition.partition,
-                        "base_offset": offset, "records": delivery.handles.len(), "error": error,
-                    }));
-                }
-                stored += delivery.handles.len();
+        let mut signals = Signals::install()?;
+        let mut session = Session::start(&bootstrap, args)?;
+        let interrupt = Cell::new(None);
+        let second_signal = async {
+            interrupt.set(Some(Interrupt { status: signals.next().await, drain_until: Instant::now() + DRAIN }));
+            select! {
+                _ = signals.next() => return,
+                () = tokio::time::sleep(DRAIN * 4) => print::note("waiting for acknowledgements; press Ctrl-C again to quit"),
             }
-            clients::check(&deliveries)
+            signals.next().await;
         };
-        match &args.value {
-            Some(value) => take(producer.send(record(args, value)?).await?)?,
-            None => {
-                let stdin = std::io::stdin();
-                if stdin.is_terminal() {
-                    eprintln!("one record a line, end with Ctrl-D");
-                }
-                for line in stdin.lock().lines() {
-                    let line = line.doing(|| "cannot read standard input".into())?;
-                    take(producer.send(record(args, &line)?).await?)?;
-                    tokio::task::yield_now().await;
-                    take(producer.deliveries())?;
-                }
-            }
-        }
-        let rest = producer.flush().await;
-        let why = producer.last_error();
-        take(rest).map_err(|failure| match why {
-            Some(why) => failure.next(format!("The last error was: {why}")),
-            None => failure,
-        })?;
-        if !args.json {
-            eprintln!("{stored} record(s) stored");
-        }
-        Ok(())
+        let work = async {
+            let read = session.send_input(&interrupt).await;
+            (read, session.flush().await)
+        };
+        let (read, flushed) = select! {
+            results = work => results,
+            () = second_signal => (Ok(()), Err(Failure::new("interrupted"))),
+        };
+        session.conclude(read, flushed)?;
+        interrupt.get().map_or(Ok(()), |interrupt| Err(Failure::exit(interrupt.status)))
     })
 }
 
-fn record(args: &ProduceArgs, line: &str) -> Outcome<Record> {
+#[derive(Clone, Copy)]
+struct Interrupt {
+    status: u8,
+    drain_until: Instant,
+}
+
+/// One run of the command: the producer, and the counts for the final report.
+struct Session<'a> {
+    args: &'a ProduceArgs,
+    producer: RunningProducer,
+    max_line_bytes: usize,
+    /// A person is typing, so a bad line is reported and skipped.
+    interactive: bool,
+    lines: u64,
+    /// Numbers of the skipped lines, in ascending order.
+    skipped: Vec<u64>,
+    /// The first of a run of blank lines without a key separator. The run is an error unless it ends the input.
+    blank_line: Option<u64>,
+    stored: u64,
+    failed: u64,
+    /// The handle of the earliest record that failed, and why.
+    first_failure: Option<(u64, String)>,
+    output_error: Option<std::io::Error>,
+}
+
+impl<'a> Session<'a> {
+    fn start(bootstrap: &str, args: &'a ProduceArgs) -> Outcome<Self> {
+        let config = ProducerConfig {
+            name: "kafka-lab-produce".into(),
+            acks: args.acks,
+            // Idempotence requires acks=all (KIP-98).
+            enable_idempotence: args.acks == Acks::All,
+            delivery_timeout_ms: args.timeout.min(i32::MAX as u64),
+            request_timeout_ms: args.timeout.min(10_000),
+            ..ProducerConfig::default()
+        };
+        let max_line_bytes = config.max_request_size;
+        let producer = RunningProducer::start(bootstrap, config)?;
+        producer.confirm_writes();
+        Ok(Self {
+            args,
+            producer,
+            max_line_bytes,
+            interactive: args.value.is_none() && std::io::stdin().is_terminal(),
+            lines: 0,
+            skipped: Vec::new(),
+            blank_line: None,
+            stored: 0,
+            failed: 0,
+            first_failure: None,
+            output_error: None,
+        })
+    }
+
+    /// Sends lines until the input ends, a signal arrives or a record fails. The error is a fault of the input.
+    async fn send_input(&mut self, interrupt: &Cell<Option<Interrupt>>) -> Outcome {
+        if let Some(value) = &self.args.value {
+            let record = record(self.args, bytes(value)).doing(|| "--value".into())?;
+            return self.send(record).await.doing(|| "--value".into());
+        }
+        if self.interactive {
+            print::note("one record a line, end with Ctrl-D");
+        }
+        let (mut chunks, mut splitter) = (lines::read_stdin(), LineSplitter::new(self.max_line_bytes));
+        while interrupt.get().is_none_or(|interrupt| Instant::now() < interrupt.drain_until) {
+            self.report(self.producer.deliveries()).await;
+            if self.failed > 0 || self.producer.fatal_error().is_some() {
+                return Ok(());
+            }
+            let chunk = select! {
+                chunk = chunks.recv(), if self.producer.waiting() < MAX_UNACKNOWLEDGED => chunk,
+                () = self.producer.stirred() => continue,
+            };
+            let Some(chunk) = chunk else { break };
+            let mut chunk = chunk.doing(|| "cannot read standard input".into())?;
+            while self.failed == 0
+                && let Some(line) = splitter.next(&mut chunk).map_err(|error| self.bad_line(self.lines + 1, error))?
+            {
+                self.send_line(line).await?;
+            }
+            // The sockets and the signal handler run on this thread too.
+            tokio::task::yield_now().await;
+        }
+        match splitter.finish().map_err(|error| self.bad_line(self.lines + 1, error))? {
+            // The same signal probably stopped the writer in the middle of this line.
+            Some(_) if interrupt.get().is_some() => {
+                print::note(&format!("line {} is incomplete and was not sent", self.lines + 1))
+            }
+            Some(line) => self.send_line(line).await?,
+            None => {}
+        }
+        Ok(())
+    }
+
+    async fn send_line(&mut self, line: Bytes) -> Outcome {
+        self.lines += 1;
+        let is_blank = line.trim_ascii().is_empty();
+        match (record(self.args, line), self.blank_line) {
+            (Err(error), _) if self.interactive => {
+                print::note(&format!("line {} was skipped: {error}", self.lines));
+                self.skipped.push(self.lines);
+                Ok(())
+            }
+            (Err(_), first) if is_blank => {
+                self.blank_line = first.or(Some(self.lines));
+                Ok(())
+            }
+            (Err(error), _) => Err(self.bad_line(self.lines, error)),
+            (Ok(_), Some(blank)) => Err(self.bad_line(blank, BLANK_LINE)),
+            (Ok(record), None) => self.send(record).await.map_err(|error| self.bad_line(self.lines, error)),
+        }
+    }
+
+    /// The failure for a bad line. Blank lines that precede it were not trailing after all, and are reported instead.
+    fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
+        let cause = match self.blank_line {
+            Some(blank) => format!("line {blank}: {BLANK_LINE}"),
+            None => format!("line {number}: {error}"),
+        };
+        Failure::new(cause).next("This line and the lines after it were not sent.")
+    }
+
+    async fn send(&mut self, record: Record) -> Outcome {
+        let deliveries = self.producer.send(record).await?;
+        self.report(deliveries).await;
+        Ok(())
+    }
+
+    /// Waits until every record is acknowledged or has failed.
+    async fn flush(&mut self) -> Outcome {
+        self.producer.begin_flush();
+        loop {
+            let is_done = self.producer.waiting() == 0;
+            self.report(self.producer.deliveries()).await;
+            if is_done {
+                return Ok(());
+            }
+            if let Some(error) = self.producer.fatal_error() {
+                return Err(Failure::new(error));
+            }
+            self.producer.stirred().await;
+        }
+    }
+
+    /// Counts deliveries and prints them for `--json`. Producing continues if standard output fails.
+    async fn report(&mut self, deliveries: Vec<Delivery>) {
+        let mut lines = Lines::default();
+        for delivery in &deliveries {
+            let records = delivery.handles.len() as u64;
+            match (delivery.result, delivery.handles.first()) {
+                (Err(code), Some(&handle)) => {
+                    self.failed += records;
+                    if self.first_failure.as_ref().is_none_or(|(first, _)| handle < *first) {
+                        self.first_failure = Some((handle, clients::delivery_error(delivery, code)));
+                    }
+                }
+                _ => self.stored += records,
+            }
+            if self.args.json && self.output_error.is_none() {
+                let line = print::to_json(&json!({
+                    "topic": delivery.partition.topic, "partition": delivery.partition.partition,
+                    "base_offset": delivery.result.ok(), "records": records, "error": delivery.result.err(),
+                }));
+                lines.push(line.as_bytes());
+            }
+        }
+        if !lines.is_empty() {
+            self.output_error = lines.write().finished().await.err();
+        }
+    }
+
+    /// Prints the number of stored records and returns the most serious failure.
+    fn conclude(&mut self, read: Outcome, flushed: Outcome) -> Outcome {
+        let sent = self.delivery_outcome(flushed);
+        if !self.args.json || read.is_err() || sent.is_err() {
+            let verb = if self.args.acks == Acks::None { "sent" } else { "stored" };
+            print::note(&format!("{} record(s) {verb}", self.stored));
+        }
+        if let (Err(failure), Err(_)) = (&read, &sent) {
+            print::note(&format!("kafka-lab: {}", failure.cause()));
+        }
+        sent.and(read)?;
+        if !self.skipped.is_empty() {
+            return Err(Failure::new(format!("{} line(s) were skipped", self.skipped.len())));
+        }
+        self.output_error.take().map_or(Ok(()), output::outcome)
+    }
+
+    fn delivery_outcome(&self, flushed: Outcome) -> Outcome {
+        let missing = self.failed + self.producer.waiting();
+        let cause = match (&self.first_failure, flushed) {
+            (Some((_, error)), _) if self.args.value.is_some() => format!(": {error}"),
+            (Some((handle, error)), _) => format!(", the first on line {}: {error}", self.line_of(*handle)),
+            (None, Err(failure)) => format!(": {failure}"),
+            (None, Ok(())) => return Ok(()),
+        };
+        Err(self.producer.explain(Failure::new(format!("{missing} record(s) were not stored{cause}"))))
+    }
+
+    /// Handles count the records from 0, and every line that was not skipped is a record.
+    fn line_of(&self, handle: u64) -> u64 {
+        self.skipped.iter().fold(handle + 1, |line, skipped| line + u64::from(*skipped <= line))
+    }
+}
+
+fn bytes(argument: &OsString) -> Bytes {
+    Bytes::copy_from_slice(argument.as_bytes())
+}
+
+fn record(args: &ProduceArgs, line: Bytes) -> Result<Record, String> {
     let (key, value) = match &args.key_separator {
-        Some(separator) => match line.split_once(separator.as_str()) {
-            Some((key, value)) => (Some(key.to_owned()), value),
-            None => return Err(Failure::new(format!("this line has no {separator:?} between key and value: {line}"))),
-        },
-        None => (args.key.clone(), line),
+        Some(separator) => {
+            let at = line.windows(separator.len()).position(|window| window == separator.as_bytes());
+            let at = at.ok_or_else(|| {
+                let start = String::from_utf8_lossy(&line[..line.len().min(60)]);
+                format!("no key separator {separator:?} in {start:?}{}", if line.len() > 60 { "..." } else { "" })
+            })?;
+            (Some(line.slice(..at)), line.slice(at + separator.len()..))
+        }
+        None => (args.key.as_ref().map(bytes), line),
     };
-    Ok(Record {
-        topic: args.topic.clone(),
-        partition: args.partition,
-        key: key.map(Bytes::from),
-        value: Some(Bytes::copy_from_slice(value.as_bytes())),
-        ..Record::default()
-    })
+    Ok(Record { topic: args.topic.clone(), partition: args.partition, key, value: Some(value), ..Record::default() })
 }

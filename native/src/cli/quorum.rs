@@ -25,8 +25,13 @@ pub(super) fn run(command: QuorumCommand) -> Outcome {
     let QuorumCommand::Describe { bootstrap, json: as_json } = command;
     let partition = PartitionData { partition_index: 0 };
     let topic = TopicData { topic_name: "__cluster_metadata".into(), partitions: vec![partition] };
-    let answer = Client::connect(&bootstrap.address())?.call(&DescribeQuorumRequest { topics: vec![topic] })?;
     let what = "cannot describe the quorum";
+    let mut client = Client::connect(&bootstrap.address()?)?;
+    if !client.has_quorum() {
+        return Err(Failure::new(format!("{what}: the broker does not support DescribeQuorum"))
+            .next("Only KRaft clusters have a metadata quorum; this one probably uses ZooKeeper."));
+    }
+    let answer = client.call(&DescribeQuorumRequest { topics: vec![topic] })?;
     if answer.error_code != 0 {
         return Err(refused(what, answer.error_code, answer.error_message.as_deref()));
     }

@@ -26,7 +26,7 @@ pub(super) fn run(args: &ToolArgs) -> Outcome {
     }
     // Here the cluster is where the line says.
     let named = args.words.iter().skip_while(|word| *word != "--bootstrap-server").nth(1).cloned();
-    let bootstrap = Bootstrap { bootstrap: named }.address();
+    let bootstrap = Bootstrap { bootstrap: named, dir: None }.address()?;
     let (typed, lines) = unbounded_channel();
     std::thread::spawn(move || {
         let all = std::io::stdin().lock().lines().map_while(Result::ok).chain([END_OF_INPUT.to_owned()]);

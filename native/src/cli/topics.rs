@@ -57,18 +57,18 @@ pub(super) enum TopicsCommand {
 
 pub(super) fn run(command: TopicsCommand) -> Outcome {
     match command {
-        TopicsCommand::List { bootstrap, json } => list(&bootstrap.address(), json),
+        TopicsCommand::List { bootstrap, json } => list(&bootstrap.address()?, json),
         TopicsCommand::Create { topic, partitions, replication_factor, config, bootstrap, json } => {
-            admin::create_topic(&bootstrap.address(), &topic, partitions, replication_factor, &config)?;
+            admin::create_topic(&bootstrap.address()?, &topic, partitions, replication_factor, &config)?;
             if json {
                 print::json(&json!({ "created": topic }));
             } else {
-                println!("created topic {topic}");
+                print::line(&format!("created topic {topic}"));
             }
             Ok(())
         }
-        TopicsCommand::Describe { topics, bootstrap, json } => describe(&bootstrap.address(), &topics, json),
-        TopicsCommand::Delete { topic, bootstrap, json } => delete(&bootstrap.address(), &topic, json),
+        TopicsCommand::Describe { topics, bootstrap, json } => describe(&bootstrap.address()?, &topics, json),
+        TopicsCommand::Delete { topic, bootstrap, json } => delete(&bootstrap.address()?, &topic, json),
     }
 }
 
@@ -79,7 +79,7 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
     if as_json {
         print::json(&names);
     } else {
-        names.iter().for_each(|name| println!("{name}"));
+        names.iter().for_each(|name| print::line(name));
     }
     Ok(())
 }
@@ -122,12 +122,16 @@ fn describe(bootstrap: &str, topics: &[String], as_json: bool) -> Outcome {
 }
 
 fn delete(bootstrap: &str, topic: &str, as_json: bool) -> Outcome {
-    let request = DeleteTopicsRequest {
-        topics: vec![DeleteTopicState { name: Some(topic.into()), ..Default::default() }],
-        topic_names: vec![topic.into()],
-        timeout_ms: 30_000,
-    };
-    let answer = Client::connect(bootstrap)?.call(&request)?;
+    let answer = Client::connect_to_controller(bootstrap)?.call_with(|version| {
+        let request = DeleteTopicsRequest { timeout_ms: 30_000, ..Default::default() };
+        // Version 6 identifies a topic by name or by id (KIP-516).
+        if version >= 6 {
+            let topics = vec![DeleteTopicState { name: Some(topic.into()), ..Default::default() }];
+            DeleteTopicsRequest { topics, ..request }
+        } else {
+            DeleteTopicsRequest { topic_names: vec![topic.into()], ..request }
+        }
+    })?;
     let result = answer.responses.first().ok_or_else(|| Failure::new("the broker did not answer for the topic"))?;
     if result.error_code != 0 {
         return Err(refused(
@@ -139,7 +143,7 @@ fn delete(bootstrap: &str, topic: &str, as_json: bool) -> Outcome {
     if as_json {
         print::json(&json!({ "deleted": topic }));
     } else {
-        println!("deleted topic {topic}");
+        print::line(&format!("deleted topic {topic}"));
     }
     Ok(())
 }
