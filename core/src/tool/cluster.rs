@@ -8,10 +8,12 @@ use std::{collections::BTreeMap, fmt};
 
 use bytes::Bytes;
 
+use super::streams::Out;
 use crate::{
     client::{AdminConfig, Links},
     id::Endpoint,
-    net::NetworkEvent,
+    net::{NetworkEvent, NetworkSettings},
+    printable::printable,
     seam::{Ctx, Input},
     wire::{
         api::Request,
@@ -23,9 +25,6 @@ use crate::{
 
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;
-const RETRY_BACKOFF_MS: u64 = 100;
-/// So often it is asked at most while nobody has taken over.
-const TRIES: u32 = (API_TIMEOUT_MS / RETRY_BACKOFF_MS) as u32;
 
 /// Why a run ends before the tool is done.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,7 +48,7 @@ impl Refusal {
     pub fn new(code: i16, text: Option<&str>) -> Self {
         let code = ErrorCode::from_code(code);
         let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| super::words::sentence(code));
-        Self { code, text: text.into() }
+        Self { code, text: printable(text).into() }
     }
 }
 
@@ -64,12 +63,28 @@ pub(super) fn check(code: i16, text: Option<&str>) -> Result<(), Stop> {
     if code == 0 { Ok(()) } else { Err(Stop::Failed(Refusal::new(code, text))) }
 }
 
-pub(super) fn failed<T>(text: impl Into<String>) -> Result<T, Stop> {
-    Err(Stop::Failed(Refusal { code: ErrorCode::None, text: text.into() }))
+/// Fails with a message of one line, in which control characters are escaped.
+pub(super) fn failed<T>(text: impl AsRef<str>) -> Result<T, Stop> {
+    Err(Stop::Failed(Refusal { code: ErrorCode::None, text: printable(text.as_ref()).into() }))
 }
 
-pub(super) fn misused<T>(text: impl Into<String>) -> Result<T, Stop> {
-    Err(Stop::Misused(text.into()))
+/// As [`failed`], followed by the list of options.
+pub(super) fn misused<T>(text: impl AsRef<str>) -> Result<T, Stop> {
+    Err(Stop::Misused(printable(text.as_ref()).into()))
+}
+
+/// The configuration of an admin tool's client.
+#[derive(Clone, Debug)]
+pub(super) struct AdminSettings {
+    pub network: NetworkSettings,
+    pub api_timeout_ms: u64,
+    pub retry_backoff_ms: u64,
+}
+
+impl AdminSettings {
+    pub fn of(client: &AdminConfig) -> Self {
+        Self { network: client.network(), api_timeout_ms: API_TIMEOUT_MS, retry_backoff_ms: client.retry_backoff_ms }
+    }
 }
 
 /// Who is asked.
@@ -77,6 +92,8 @@ pub(super) fn misused<T>(text: impl Into<String>) -> Result<T, Stop> {
 pub(super) enum To {
     /// Any broker knows, or passes it on to the controller.
     Any,
+    /// With KRaft any broker forwards the request. With ZooKeeper only the broker that is the controller accepts it.
+    Controller,
     Broker(i32),
 }
 
@@ -87,7 +104,7 @@ enum Answer {
         frame: Bytes,
     },
     /// It was given up.
-    Nothing(String),
+    Nothing(Refusal),
 }
 
 /// Connections of a tool, and what it was answered.
@@ -97,21 +114,35 @@ pub(super) struct Answers {
     began_ms: u64,
     answers: Vec<Answer>,
     under_way: bool,
-    tries: u32,
+    /// The first responses, which a restart keeps: see [`Cluster::checkpoint`].
+    kept: usize,
+    /// When the first of the current series of restarts happened.
+    restarted_ms: Option<u64>,
+    /// A broker has responded with NOT_CONTROLLER.
+    seeks_controller: bool,
+    api_timeout_ms: u64,
+    retry_backoff_ms: u64,
+    /// Output from before the first run, with which every run begins.
+    pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
 }
 
 impl Answers {
-    pub fn new(client: &AdminConfig, now_ms: u64) -> Self {
-        let links = Links::new(&client.bootstrap, client.network(), fastrand::Rng::with_seed(client.seed));
+    pub fn new(client: &AdminConfig, settings: AdminSettings, warnings: Out, now_ms: u64) -> Self {
+        let links = Links::new(&client.bootstrap, settings.network, fastrand::Rng::with_seed(client.seed));
         Self {
             links,
             wake_ms: None,
             began_ms: now_ms,
             answers: Vec::new(),
             under_way: false,
-            tries: 0,
+            kept: 0,
+            restarted_ms: None,
+            seeks_controller: false,
+            api_timeout_ms: settings.api_timeout_ms,
+            retry_backoff_ms: settings.retry_backoff_ms,
+            warnings,
             not_before_ms: 0,
         }
     }
@@ -137,7 +168,15 @@ impl Answers {
     /// The open question is asked once more, after a rest.
     fn again(&mut self, now_ms: u64) {
         self.under_way = false;
-        self.not_before_ms = now_ms + RETRY_BACKOFF_MS;
+        self.not_before_ms = now_ms + self.retry_backoff_ms;
+    }
+
+    pub fn trouble(&self) -> Option<String> {
+        self.links.connect_error()
+    }
+
+    fn give_up(&mut self, code: ErrorCode, why: &str) {
+        self.answers.push(Answer::Nothing(Refusal { code, text: printable(why).into() }));
     }
 
     pub fn deadline_ms(&self) -> Option<u64> {
@@ -165,42 +204,48 @@ impl<'a, 'b> Cluster<'a, 'b> {
 
     /// Asks, or remembers the answer. `call` is what Kafka's admin client calls this; `error` finds the code that decides
     /// whether it is asked again: while leaders and coordinators move.
-    pub fn ask<R: Request>(
+    pub fn ask<R: Request + Clone>(
         &mut self,
         call: &str,
         to: To,
         request: &R,
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Stop> {
-        self.ask_up_to(i16::MAX, call, to, request, error)
+        self.ask_with(i16::MAX, call, to, |_| request.clone(), error)
     }
 
-    /// As [`Self::ask`], in no newer version than `limit`.
-    pub fn ask_up_to<R: Request>(
+    /// As [`Self::ask`], with a request that is built for the negotiated version, which is at most `limit`. If the broker
+    /// lacks the API or the version cannot carry the request, the error is UNSUPPORTED_VERSION.
+    pub fn ask_with<R: Request>(
         &mut self,
         limit: i16,
         call: &str,
         to: To,
-        request: &R,
+        request: impl FnOnce(i16) -> R,
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Stop> {
-        let Some(answer) = self.memory.answers.get(self.next) else {
-            if let Some(peer) = self.ready(call, to) {
-                match self.memory.links.version::<R>(peer, limit) {
-                    Some(version) => {
-                        self.memory.links.send(self.ctx, peer, version, request, ());
-                        (self.memory.under_way, self.memory.tries) = (true, self.memory.tries + 1);
-                    }
-                    None => return failed(format!("The node does not support {}", R::KEY.name())),
-                }
-            }
-            return Err(Stop::Waits);
+        let to = match to {
+            To::Controller if self.memory.seeks_controller => match self.metadata(call, Some(&[]))?.controller_id {
+                ..0 => To::Any,
+                id => To::Broker(id),
+            },
+            to => to,
         };
-        let response = match answer {
-            Answer::Frame { version, frame } => {
+        if self.next == self.memory.answers.len()
+            && let Some(peer) = self.ready(call, to)
+            && let Err(why) = self.send(peer, limit, request)
+        {
+            self.memory.give_up(ErrorCode::UnsupportedVersion, &why);
+        }
+        let response = match self.memory.answers.get(self.next) {
+            None => return Err(Stop::Waits),
+            Some(Answer::Frame { version, frame }) => {
                 frame::parse_response::<R>(*version, frame).map(|(_, response)| response)
             }
-            Answer::Nothing(why) => return failed(why.clone()),
+            Some(Answer::Nothing(refusal)) => {
+                self.next += 1;
+                return Err(Stop::Failed(refusal.clone()));
+            }
         };
         let Ok(response) = response else { return failed("The answer cannot be read") };
         self.accept(error(&response))?;
@@ -223,25 +268,54 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(metadata)
     }
 
+    /// Marks the work so far as done, so that a restart does not repeat a change such as `--shift-by`.
+    pub fn checkpoint(&mut self) {
+        if self.next > self.memory.kept {
+            (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
+        }
+    }
+
+    /// Learns the address of a broker that the last metadata may not have listed.
+    pub fn add_broker(&mut self, id: i32, host: &str, port: i32) {
+        self.memory.links.add_broker(id, Endpoint { host: host.into(), port: port as u16 });
+    }
+
+    fn send<R: Request>(&mut self, peer: i32, limit: i16, request: impl FnOnce(i16) -> R) -> Result<(), String> {
+        let name = R::KEY.name();
+        let version = self.memory.links.version::<R>(peer, limit).ok_or(format!("The node does not support {name}"))?;
+        let request = request(version);
+        frame::try_request_parts(version, 0, "", &request)
+            .map_err(|why| format!("Cannot send {name} to the node: {why}"))?;
+        self.memory.links.send(self.ctx, peer, version, &request, ());
+        self.memory.under_way = true;
+        Ok(())
+    }
+
     /// Somebody to whom the open question can be sent now.
     fn ready(&mut self, call: &str, to: To) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
             return None;
         }
-        if now_ms >= self.memory.began_ms + API_TIMEOUT_MS {
-            let why = format!("Timed out waiting for a node assignment. Call: {call}");
-            self.memory.answers.push(Answer::Nothing(why));
+        if now_ms >= self.memory.began_ms + self.memory.api_timeout_ms {
+            let cause = self.memory.trouble().map(|cause| format!(" ({cause})")).unwrap_or_default();
+            self.memory
+                .give_up(ErrorCode::None, &format!("Timed out waiting for a node assignment. Call: {call}{cause}"));
             return None;
         }
         match to {
-            To::Any => self.memory.links.any_ready(self.ctx),
+            To::Any | To::Controller => self.memory.links.any_ready(self.ctx),
+            To::Broker(id) if id >= 0 && !self.memory.links.knows(id) => {
+                self.memory
+                    .give_up(ErrorCode::None, &format!("Broker {id} is not among the live brokers. Call: {call}"));
+                None
+            }
             To::Broker(id) => self.memory.links.ready(self.ctx, id).then_some(id),
         }
     }
 
     /// Whether the newest answer stands. Where somebody else leads by now, or a transaction is still ending, all is asked again
-    /// from the beginning.
+    /// from the last checkpoint.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,
@@ -259,10 +333,16 @@ impl<'a, 'b> Cluster<'a, 'b> {
                 | NotController
                 | ConcurrentTransactions
         );
-        if !moves || self.next < self.memory.answers.len() || self.memory.tries >= TRIES {
+        if !moves || self.next < self.memory.answers.len() || self.next <= self.memory.kept {
             return Ok(());
         }
-        self.memory.answers.clear();
+        let now_ms = self.ctx.ms();
+        if now_ms >= *self.memory.restarted_ms.get_or_insert(now_ms) + self.memory.api_timeout_ms {
+            return Ok(());
+        }
+        // It changes the sequence of requests, which the kept responses must still match.
+        self.memory.seeks_controller |= code == NotController.code() && self.memory.kept == 0;
+        self.memory.answers.truncate(self.memory.kept);
         self.memory.again(self.ctx.ms());
         Err(Stop::Waits)
     }

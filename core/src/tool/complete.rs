@@ -1,6 +1,10 @@
 //! What the word that is being typed may become.
 
-use super::{TOOLS, find, flags::COMMON, input::split};
+use super::{
+    TOOLS, find,
+    flags::{Kind, known},
+    input::split,
+};
 
 /// Words that begin as the last one of `line` does. `names` knows what there is of a kind: "topic", "group".
 pub fn complete(line: &str, names: impl Fn(&str) -> Vec<String>) -> Vec<String> {
@@ -10,14 +14,14 @@ pub fn complete(line: &str, names: impl Fn(&str) -> Vec<String>) -> Vec<String> 
         let tools = TOOLS.iter().map(|tool| tool.name.to_owned()).filter(|name| name.starts_with(&begun));
         return if words.is_empty() && !begun.is_empty() { tools.collect() } else { Vec::new() };
     };
-    let flags = || tool.flags.split(' ').chain(COMMON.split(' ')).filter(|flag| !flag.ends_with('!'));
+    let flags = || known(tool.flags).filter(|(_, kind)| *kind != Kind::Unsupported);
     let takes_value = |word: &String| {
         let name = word.strip_prefix("--")?;
-        flags().find(|flag| flag.strip_suffix('=') == Some(name)).map(|flag| flag.trim_end_matches('='))
+        flags().find(|(flag, kind)| *flag == name && matches!(kind, Kind::Value | Kind::Values)).map(|(flag, _)| flag)
     };
     let all = match words.last().and_then(takes_value) {
         Some(flag) => names(flag),
-        None => flags().map(|flag| format!("--{}", flag.trim_end_matches('='))).collect(),
+        None => flags().map(|(flag, _)| format!("--{flag}")).collect(),
     };
     all.into_iter().filter(|word| word.starts_with(&begun)).collect()
 }

@@ -6,19 +6,26 @@ use super::{
     Run, Spec,
     cluster::{Cluster, Stop, To, check, failed},
     flags::Flags,
+    streams::Out,
     topics::first,
     words::exception,
 };
-use crate::wire::{
-    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult as Config},
-    error::ErrorCode,
-    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+use crate::{
+    printable::printable,
+    wire::{
+        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult as Config},
+        error::ErrorCode,
+        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+    },
 };
 
 pub(super) const CONFIGS: Spec = Spec {
     name: "kafka-configs",
-    flags: "describe alter topic= broker= broker-defaults group= entity-type= entity-name= entity-default add-config= \
-            delete-config= all",
+    about: "Describe or alter the configuration of topics, brokers and groups",
+    usage: "(--describe [--all] | --alter --add-config KEY=VALUE,... | --alter --delete-config KEY,...) ENTITY",
+    flags: "describe alter topic= broker= broker-defaults group= entity-type= entity-name= entity-default add-config* \
+            add-config-file= delete-config* all bootstrap-controller! broker-logger! client! client-defaults! \
+            client-metrics! ip! ip-defaults! user! user-defaults!",
     run: Run::Asks(run),
     refused: |refusal, args| match refusal.code {
         ErrorCode::None => refusal.text.clone(),
@@ -31,7 +38,15 @@ pub(super) const CONFIGS: Spec = Spec {
 
 /// Whose settings: the word of `--entity-type`, the one in sentences, and the number in requests.
 type Kind = (&'static str, &'static str, i8);
-const KINDS: [Kind; 3] = [("topics", "topic", 2), ("brokers", "broker", 4), ("groups", "group", 32)];
+const KINDS: [Kind; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
+const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];
+
+pub(super) const TOPIC: i8 = 2;
+pub(super) const BROKER: i8 = 4;
+
+/// Operations of IncrementalAlterConfigs.
+const SET: i8 = 0;
+pub(super) const DELETE: i8 = 1;
 
 /// Where a value comes from, as DescribeConfigs counts (`ConfigEntry.ConfigSource`).
 const SOURCES: [&str; 10] = [
@@ -53,9 +68,24 @@ struct Entity {
     name: Option<String>,
 }
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action = flags.one_action(&["describe", "alter"], ", ")?;
+    flags.exclude("describe", &["add-config", "add-config-file", "delete-config"])?;
+    flags.exclude("alter", &["all"])?;
     let entity = entity(flags)?;
+    let (kind, word, _) = entity.kind;
+    match entity.name.as_deref() {
+        Some("") if word != "broker" && flags.has("entity-default") => {
+            return failed(format!("--entity-default must not be specified with --{action} of {kind}"));
+        }
+        Some("") if !flags.has("entity-default") && !flags.has("broker-defaults") => {
+            return failed("The entity name must not be empty");
+        }
+        Some(name) if word == "broker" && !name.is_empty() && !name.parse::<i32>().is_ok_and(|id| id >= 0) => {
+            return failed(format!("The entity name for brokers must be a valid integer broker id, but it is: {name}"));
+        }
+        _ => {}
+    }
     match action {
         "alter" => alter(flags, &entity, cluster, out),
         _ => describe(flags, &entity, cluster, out),
@@ -63,6 +93,10 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
 }
 
 fn entity(flags: &Flags) -> Result<Entity, Stop> {
+    let shorthands = ["topic", "broker", "group", "broker-defaults"];
+    flags.at_most_one(&shorthands)?;
+    flags.at_most_one(&["entity-name", "entity-default"])?;
+    shorthands.iter().try_for_each(|flag| flags.exclude(flag, &["entity-type", "entity-name", "entity-default"]))?;
     for kind in KINDS {
         if let Some(name) = flags.value(kind.1) {
             return Ok(Entity { kind, name: Some(name.into()) });
@@ -72,6 +106,11 @@ fn entity(flags: &Flags) -> Result<Entity, Stop> {
         return Ok(Entity { kind: KINDS[1], name: Some(String::new()) });
     }
     let Some(kind) = flags.value("entity-type") else { return failed("At least one entity type must be specified") };
+    if UNSUPPORTED_KINDS.contains(&kind) {
+        return failed(format!(
+            "This lab's tool does not have the entity type {kind}, only topics, brokers and groups"
+        ));
+    }
     let Some(kind) = KINDS.into_iter().find(|known| known.0 == kind) else {
         return failed(format!(
             "Invalid entity type {kind}, the entity type must be one of topics, clients, users, brokers, ips, \
@@ -82,8 +121,9 @@ fn entity(flags: &Flags) -> Result<Entity, Stop> {
     Ok(Entity { kind, name: name.or_else(|| flags.has("entity-default").then(String::new)) })
 }
 
-fn alter(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    if !flags.has("add-config") && !flags.has("delete-config") {
+fn alter(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    flags.at_most_one(&["add-config", "add-config-file"])?;
+    if !["add-config", "add-config-file", "delete-config"].iter().any(|flag| flags.has(flag)) {
         return failed(
             "At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter",
         );
@@ -91,34 +131,53 @@ fn alter(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mu
     let Some(name) = &entity.name else {
         return failed("An entity name must be specified with --alter of topics, brokers and groups");
     };
-    let mut configs = Vec::new();
+    let mut added = flags.properties(&["add-config-file"]);
     for pair in flags.values("add-config").flat_map(pairs) {
         let Some((key, value)) = pair.split_once('=') else {
             return failed(
                 "requirement failed: Invalid entity config: all configs to be added must be in the format \"key=val\".",
             );
         };
-        let value = value.trim_matches(['[', ']']).to_owned();
-        configs.push(AlterableConfig { name: key.trim().into(), config_operation: 0, value: Some(value) });
+        let value = value.trim();
+        added.retain(|(earlier, _)| *earlier != key.trim());
+        added.push((key.trim(), value.strip_prefix('[').and_then(|list| list.strip_suffix(']')).unwrap_or(value)));
     }
-    for key in flags.values("delete-config").flat_map(|keys| keys.split(',')) {
-        configs.push(AlterableConfig { name: key.trim().into(), config_operation: 1, value: None });
-    }
+    let config = |key: &str, config_operation, value: Option<&str>| AlterableConfig {
+        name: key.trim().into(),
+        config_operation,
+        value: value.map(str::to_owned),
+    };
+    let mut configs: Vec<_> = added.into_iter().map(|(key, value)| config(key, SET, Some(value))).collect();
+    configs.extend(flags.values("delete-config").flat_map(|keys| keys.split(',')).map(|key| config(key, DELETE, None)));
     let (_, word, resource_type) = entity.kind;
-    let resources = vec![AlterConfigsResource { resource_type, resource_name: name.clone(), configs }];
-    let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
-    // A broker's own settings are for itself to look at.
-    let to = name.parse().ok().filter(|_| word == "broker").map_or(To::Any, To::Broker);
-    if to != To::Any {
+    if recipient(resource_type, name) != To::Any {
         cluster.metadata("listNodes", Some(&[]))?;
     }
-    let answer = cluster.ask("incrementalAlterConfigs", to, &request, |a| first(&a.responses, |r| r.error_code))?;
-    answer.responses.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))?;
+    change(resource_type, name, configs, cluster)?;
     match name.as_str() {
         "" => writeln!(out, "Completed updating default config for brokers in the cluster.")?,
-        name => writeln!(out, "Completed updating config for {word} {name}.")?,
+        name => writeln!(out, "Completed updating config for {word} {}.", printable(name))?,
     }
     Ok(())
+}
+
+/// Alters the configuration of one resource. For a broker, the caller has fetched metadata.
+pub(super) fn change(
+    resource_type: i8,
+    name: &str,
+    configs: Vec<AlterableConfig>,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<(), Stop> {
+    let resources = vec![AlterConfigsResource { resource_type, resource_name: name.into(), configs }];
+    let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
+    let to = recipient(resource_type, name);
+    let answer = cluster.ask("incrementalAlterConfigs", to, &request, |a| first(&a.responses, |r| r.error_code))?;
+    answer.responses.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))
+}
+
+/// Requests about one broker's configuration go to that broker.
+fn recipient(resource_type: i8, name: &str) -> To {
+    name.parse().ok().filter(|_| resource_type == BROKER).map_or(To::Any, To::Broker)
 }
 
 /// At commas, but for those within `[a,b]`.
@@ -134,32 +193,33 @@ fn pairs(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (_, word, resource_type) = entity.kind;
     let metadata = cluster.metadata("listTopics", None)?;
     let topics = || metadata.topics.iter().filter_map(|topic| topic.name.clone());
     let names: Vec<String> = match &entity.name {
         Some(name) if word == "topic" && !topics().any(|topic| topic == *name) => {
-            writeln!(out, "The {word} '{name}' doesn't exist and doesn't have dynamic config.")?;
+            writeln!(out, "The {word} '{}' doesn't exist and doesn't have dynamic config.", printable(name))?;
             return Ok(());
         }
         Some(name) => vec![name.clone()],
         None if word == "topic" => topics().collect(),
+        None if word == "group" => super::groups::all(cluster)?.into_iter().map(|group| group.group_id).collect(),
         None => metadata.brokers.iter().map(|broker| broker.node_id.to_string()).chain([String::new()]).collect(),
     };
     for name in names {
         let resources =
             vec![DescribeConfigsResource { resource_type, resource_name: name.clone(), configuration_keys: None }];
         let request = DescribeConfigsRequest { resources, include_synonyms: true, include_documentation: false };
-        let to = name.parse().ok().filter(|_| word == "broker").map_or(To::Any, To::Broker);
+        let to = recipient(resource_type, &name);
         let answer = cluster.ask("describeConfigs", to, &request, |a| first(&a.results, |r| r.error_code))?;
+        answer.results.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))?;
         let which = if flags.has("all") { "All" } else { "Dynamic" };
         match name.as_str() {
             "" => writeln!(out, "Default configs for brokers in the cluster are:")?,
-            name => writeln!(out, "{which} configs for {word} {name} are:")?,
+            name => writeln!(out, "{which} configs for {word} {} are:", printable(name))?,
         }
         for result in answer.results {
-            check(result.error_code, result.error_message.as_deref())?;
             let mut configs = result.configs;
             configs.sort_by(|a, b| a.name.cmp(&b.name));
             let is_own = |config: &&Config| match (word, name.as_str()) {
@@ -176,7 +236,7 @@ fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: 
     Ok(())
 }
 
-fn print(config: &Config, out: &mut String) -> Result<(), Stop> {
+fn print(config: &Config, out: &mut Out) -> Result<(), Stop> {
     let value = |value: &Option<String>| value.clone().unwrap_or_else(|| "null".into());
     let synonym = |synonym: &crate::wire::describe_configs::DescribeConfigsSynonym| {
         let source = SOURCES.get(synonym.source as usize).unwrap_or(&SOURCES[0]);
@@ -184,6 +244,8 @@ fn print(config: &Config, out: &mut String) -> Result<(), Stop> {
     };
     let synonyms: Vec<String> = config.synonyms.iter().map(synonym).collect();
     let (name, is_sensitive) = (&config.name, config.is_sensitive);
-    writeln!(out, "  {name}={} sensitive={is_sensitive} synonyms={{{}}}", value(&config.value), synonyms.join(", "))?;
+    let line =
+        format!("  {name}={} sensitive={is_sensitive} synonyms={{{}}}", value(&config.value), synonyms.join(", "));
+    writeln!(out, "{}", printable(&line))?;
     Ok(())
 }

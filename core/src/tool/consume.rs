@@ -1,203 +1,225 @@
 //! `kafka-console-consumer`: prints records as they come (`org.apache.kafka.tools.consumer.ConsoleConsumer`).
+//!
+//! The consumer commits offsets only while it is polled or closed. Neither happens while a record is on its way to standard
+//! output, so a committed offset never passes a record that was not written.
 
-use std::fmt::Write;
+mod format;
+mod options;
 
-use super::{
-    INTERRUPT, Run, Spec,
-    cluster::{Stop, failed, misused},
-    flags::Flags,
-};
+use self::format::Format;
+use super::{INTERRUPT, Run, Spec, cluster::Stop, flags::Flags, streams::Out};
 use crate::{
-    client::{AdminConfig, Consumer, ConsumerConfig, FetchedRecord},
+    client::{AdminConfig, Consumer, FetchedRecord},
     command::{Command, OffsetReset},
-    id::TopicPartition,
-    seam::{Ctx, Input, Machine},
+    printable::printable,
+    seam::{Ctx, Input, Machine, Output, Time},
 };
 
 pub(super) const CONSOLE_CONSUMER: Spec = Spec {
     name: "kafka-console-consumer",
-    flags: "topic= from-beginning max-messages= timeout-ms= group= partition= offset= formatter-property= property= \
-            command-property= consumer-property= include! isolation-level! formatter! formatter-config! consumer.config! \
-            skip-message-on-error! enable-systest-events! key-deserializer! value-deserializer!",
+    about: "Read records from a topic and write them to standard output",
+    usage: "--topic TOPIC [--from-beginning] [--group GROUP | --partition N [--offset OFFSET]] [OPTIONS]",
+    flags: "topic= from-beginning max-messages= timeout-ms= group= partition= offset= isolation-level= formatter= \
+            formatter-property* formatter-config= key-deserializer= value-deserializer= skip-message-on-error \
+            command-property* property* consumer-property* consumer.config= include! enable-systest-events!",
     run: Run::Consumes,
     refused: |refusal, _| refusal.text.clone(),
 };
 
-/// What is asked for at a time when only so many records are wanted: what was given counts as read.
-const ONE_BY_ONE: usize = 1;
+/// Deprecated flags and their replacements (KIP-1147).
+const DEPRECATED: [(&str, &str); 3] = [
+    ("consumer.config", "command-config"),
+    ("consumer-property", "command-property"),
+    ("property", "formatter-property"),
+];
+
+/// How long closing waits for the group coordinator (`ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`).
+const CLOSE_TIMEOUT_MS: u64 = 30_000;
 
 #[derive(Clone)]
 pub(super) struct ConsoleConsumer {
     consumer: Consumer,
+    topic: String,
     format: Format,
+    skips_errors: bool,
     /// Records that are still wanted.
     left: Option<u64>,
     /// It ends when for so long nothing came.
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
-    closing: bool,
+    /// The driver confirms each write to standard output. The page's console takes output immediately.
+    is_piped: bool,
+    /// Records whose write is not confirmed yet.
+    unwritten: Option<u64>,
+    /// It closes as soon as everything is written.
+    stopping: bool,
+    close_by_ms: Option<u64>,
 }
 
 impl ConsoleConsumer {
     /// `client`: how it speaks to the cluster, and where that is.
-    pub fn start(flags: &Flags, client: &AdminConfig, ctx: &mut Ctx<'_>, out: &mut String) -> Result<Self, Stop> {
-        let config = config(flags, client)?;
-        if flags.has("property") {
-            out.push_str(
-                "Option --property is deprecated and will be removed in a future version. Use --formatter-property instead.\n",
-            );
+    pub fn start(
+        flags: &Flags,
+        client: &AdminConfig,
+        is_piped: bool,
+        ctx: &mut Ctx<'_>,
+        out: &mut Out,
+    ) -> Result<Self, Stop> {
+        let mut config = options::config(flags, client, out)?;
+        let (format, offset) = (Format::read(flags)?, options::offset(flags)?);
+        let (left, timeout_ms) = (options::limit(flags, "max-messages")?, options::limit(flags, "timeout-ms")?);
+        for (old, new) in DEPRECATED.into_iter().filter(|(old, _)| flags.has(old)) {
+            out.warn(&format!(
+                "Option --{old} is deprecated and will be removed in a future version. Use --{new} instead."
+            ));
+        }
+        if is_piped {
+            // Nothing is fetched while records wait, so memory holds at most one response per broker.
+            config.max_buffered_records = 1;
+        } else if left.is_some() {
+            // The page shows every polled record as read.
+            config.max_poll_records = 1;
+        }
+        let start = config.partitions.first().cloned().zip(offset);
+        let mut consumer = Consumer::start(config, ctx);
+        if let Some((partition, offset)) = start {
+            consumer.seek(ctx, &partition, offset).expect("the partition is assigned from the start");
         }
         Ok(Self {
-            consumer: Consumer::start(config, ctx),
-            format: Format::read(flags),
-            left: flags.number("max-messages")?,
-            timeout_ms: flags.number("timeout-ms")?,
+            consumer,
+            topic: flags.value("topic").unwrap_or_default().into(),
+            format,
+            skips_errors: flags.has("skip-message-on-error"),
+            left,
+            timeout_ms,
             last_ms: ctx.ms(),
             read: 0,
-            closing: false,
+            is_piped,
+            unwritten: None,
+            stopping: false,
+            close_by_ms: None,
         })
     }
 
     /// Whether it is done. It has asked to end then.
-    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut String) -> bool {
-        let interrupted = matches!(&input, Input::Command(Command::Type(line)) if line == INTERRUPT);
-        self.consumer.handle(ctx, if interrupted { Input::Shutdown } else { input });
-        self.closing |= interrupted;
-        while !self.closing && self.left != Some(0) {
+    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
+        match input {
+            Input::Shutdown => self.stopping = true,
+            Input::Command(Command::Type(line)) if line == INTERRUPT => self.stopping = true,
+            input => self.consumer.handle(ctx, input),
+        }
+        while !self.stopping && self.unwritten.is_none() && self.left != Some(0) {
             let records = self.consumer.poll(ctx);
+            self.print(ctx, &records, out);
+            self.check(out);
             if records.is_empty() {
                 break;
             }
-            self.last_ms = ctx.ms();
-            self.read += records.len() as u64;
-            self.left = self.left.map(|left| left.saturating_sub(records.len() as u64));
-            records.iter().for_each(|record| self.format.print(record, out));
         }
-        let timed_out = self.timeout_ms.is_some_and(|timeout_ms| ctx.ms() >= self.last_ms + timeout_ms);
-        if !self.closing && (self.left == Some(0) || timed_out) {
-            self.closing = true;
+        if self.idle_until_ms().is_some_and(|at_ms| ctx.ms() >= at_ms) {
+            self.stopping = true;
+            if let Some(cause) = self.trouble().filter(|_| self.read == 0) {
+                out.error(&format!("ERROR No record was read within --timeout-ms: {}", printable(&cause)));
+            }
+        }
+        if (self.stopping || self.left == Some(0)) && self.unwritten.is_none() && self.close_by_ms.is_none() {
+            (self.stopping, self.close_by_ms) = (true, Some(ctx.ms() + CLOSE_TIMEOUT_MS));
             self.consumer.handle(ctx, Input::Shutdown);
         }
-        let done = self.closing && self.consumer.is_closed();
-        if done {
-            let _ = writeln!(out, "Processed a total of {} messages", self.read);
+        let Some(close_by_ms) = self.close_by_ms else { return false };
+        if !self.consumer.is_closed() {
+            if ctx.ms() < close_by_ms {
+                return false;
+            }
+            self.abandon(out);
+            ctx.out.push(Output::Exit);
         }
-        done
+        out.warn(&format!("Processed a total of {} messages", self.read));
+        true
+    }
+
+    /// Reports that it ends without a response from the coordinator.
+    pub fn abandon(&self, out: &mut Out) {
+        out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
+    }
+
+    /// Takes the result of the write to standard output. After a failure, no further offset is committed.
+    pub fn written(&mut self, now_ms: u64, succeeded: bool) {
+        let records = self.unwritten.take().unwrap_or_default();
+        self.last_ms = now_ms;
+        if succeeded {
+            self.read += records;
+        } else {
+            self.consumer.disable_auto_commit();
+            self.stopping = true;
+        }
+    }
+
+    pub fn trouble(&self) -> Option<String> {
+        self.consumer.retry_cause()
     }
 
     pub fn deadline_ms(&self) -> Option<u64> {
-        let timeout = self.timeout_ms.filter(|_| !self.closing).map(|timeout_ms| self.last_ms + timeout_ms);
-        self.consumer.deadline().map(crate::seam::Time::as_ms).into_iter().chain(timeout).min()
+        let consumer = self.consumer.deadline().map(Time::as_ms);
+        consumer.into_iter().chain(self.idle_until_ms()).chain(self.close_by_ms).min()
     }
-}
 
-fn config(flags: &Flags, client: &AdminConfig) -> Result<ConsumerConfig, Stop> {
-    let Some(topic) = flags.value("topic") else {
-        return misused("Exactly one of the following arguments is required: [topic], [include]");
-    };
-    let mut config = ConsumerConfig {
-        id: client.id,
-        name: "console-consumer".into(),
-        bootstrap: client.bootstrap.clone(),
-        seed: client.seed,
-        ..ConsumerConfig::default()
-    };
-    if flags.has("from-beginning") {
-        config.auto_offset_reset = OffsetReset::Earliest;
+    /// When `--timeout-ms` expires. Waiting for a slow reader does not count.
+    fn idle_until_ms(&self) -> Option<u64> {
+        let timeout_ms = self.timeout_ms.filter(|_| !self.stopping && self.unwritten.is_none())?;
+        Some(self.last_ms + timeout_ms.min(u64::from(u32::MAX) * 1000))
     }
-    if flags.has("max-messages") {
-        config.max_poll_records = ONE_BY_ONE;
-    }
-    for (name, value) in flags.pairs("command-property").chain(flags.pairs("consumer-property")) {
-        config.set(name, value).or_else(failed)?;
-    }
-    match (flags.number("partition")?, flags.value("offset")) {
-        (None, Some(_)) => return misused("The partition is required when offset is specified."),
-        (None, None) => {
-            config.topics = vec![topic.into()];
-            match flags.value("group") {
-                Some(group) => config.group_id = Some(group.into()),
-                // A group of its own that is not to be found again.
-                None if config.group_id.is_none() => {
-                    config.group_id = Some(format!("console-consumer-{}", client.seed % 100_000));
-                    config.enable_auto_commit = false;
-                }
-                None => {}
+
+    fn print(&mut self, ctx: &mut Ctx<'_>, records: &[FetchedRecord], out: &mut Out) {
+        let (mut printed, mut bytes) = (0, 0);
+        for record in records {
+            if self.left == Some(0) {
+                break;
             }
-        }
-        (Some(partition), offset) => {
-            config.partitions = vec![TopicPartition::new(topic, partition)];
-            config.auto_offset_reset = match offset {
-                None if flags.has("from-beginning") => OffsetReset::Earliest,
-                None | Some("latest") => OffsetReset::Latest,
-                Some("earliest") => OffsetReset::Earliest,
-                Some(text) => match text.parse() {
-                    Ok(offset) if offset >= 0 => OffsetReset::Offset(offset),
-                    _ => {
-                        return misused(format!(
-                            "The provided offset value '{text}' is incorrect. Valid values are 'earliest', 'latest', or a \
-                             non-negative long."
-                        ));
+            match self.format.line(record) {
+                Ok(line) => {
+                    out.raw(&line);
+                    bytes += line.len();
+                }
+                Err(why) => {
+                    let what = format!("ERROR Cannot format {} at offset {}: {why}", record.partition, record.offset);
+                    if !self.skips_errors {
+                        out.error(&what);
+                        self.stopping = true;
+                        break;
                     }
-                },
-            };
+                    out.warn(&format!("{what}. Skipping it."));
+                }
+            }
+            printed += 1;
+            self.left = self.left.map(|left| left - 1);
+            self.last_ms = ctx.ms();
         }
-    }
-    Ok(config)
-}
-
-/// What is printed of each record (`DefaultMessageFormatter`).
-#[derive(Clone)]
-struct Format {
-    timestamp: bool,
-    partition: bool,
-    offset: bool,
-    headers: bool,
-    key: bool,
-    value: bool,
-    separator: String,
-}
-
-impl Format {
-    fn read(flags: &Flags) -> Self {
-        let property = |name: &str| {
-            let all = flags.pairs("property").chain(flags.pairs("formatter-property"));
-            all.filter(|(key, _)| *key == name).map(|(_, value)| value).last()
-        };
-        let is = |name| property(name) == Some("true");
-        Self {
-            timestamp: is("print.timestamp"),
-            partition: is("print.partition"),
-            offset: is("print.offset"),
-            headers: is("print.headers"),
-            key: is("print.key"),
-            value: property("print.value") != Some("false"),
-            separator: property("key.separator").unwrap_or("\t").into(),
+        // Rewinds to the first unprinted record of each partition, so that the final commit excludes it.
+        for run in records[printed..].chunk_by(|a, b| a.partition == b.partition).rev() {
+            let _ = self.consumer.seek(ctx, &run[0].partition, OffsetReset::Offset(run[0].offset));
+        }
+        if self.is_piped && bytes > 0 {
+            self.unwritten = Some(printed as u64);
+        } else {
+            self.read += printed as u64;
         }
     }
 
-    fn print(&self, record: &FetchedRecord, out: &mut String) {
-        let text = |bytes: &Option<bytes::Bytes>| match bytes {
-            Some(bytes) => String::from_utf8_lossy(bytes).into_owned(),
-            None => "null".into(),
+    /// Stops at an error that retrying cannot fix.
+    fn check(&mut self, out: &mut Out) {
+        let topic_error = || {
+            let error = self.consumer.topic_error(&self.topic).filter(|error| !error.is_retriable())?;
+            Some(format!("topic '{}': {} ({})", self.topic, error.name(), error.message()))
         };
-        let headers = || match &record.headers[..] {
-            [] => "NO_HEADERS".into(),
-            all => all.iter().map(|(key, value)| format!("{key}:{}", text(value))).collect::<Vec<_>>().join(","),
-        };
-        let parts = [
-            self.timestamp.then(|| format!("CreateTime:{}", record.timestamp)),
-            self.partition.then(|| format!("Partition:{}", record.partition.partition)),
-            self.offset.then(|| format!("Offset:{}", record.offset)),
-            self.headers.then(headers),
-            self.key.then(|| text(&record.key)),
-            self.value.then(|| text(&record.value)),
-        ];
-        let parts: Vec<String> = parts.into_iter().flatten().collect();
-        if !parts.is_empty() {
-            *out += &parts.join(&self.separator);
-            out.push('\n');
+        let fatal = self.consumer.fatal_error().map(str::to_owned);
+        let closes_itself = fatal.is_some();
+        let Some(why) = fatal.or_else(|| self.consumer.unreadable()).or_else(topic_error) else { return };
+        if closes_itself {
+            self.consumer.disable_auto_commit();
         }
+        out.error(&format!("ERROR {}", printable(&why)));
+        self.stopping = true;
     }
 }

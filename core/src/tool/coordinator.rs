@@ -1,9 +1,6 @@
 //! Who looks after a group or a transactional id.
 
-use super::{
-    cluster::{Cluster, Stop, To, check},
-    topics::first,
-};
+use super::cluster::{Cluster, Stop, To, check};
 use crate::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP, TRANSACTION};
 
 pub(super) fn coordinator_of_group(group: &str, cluster: &mut Cluster<'_, '_>) -> Result<Coordinator, Stop> {
@@ -16,10 +13,12 @@ pub(super) fn coordinator_of_transactions(id: &str, cluster: &mut Cluster<'_, '_
 
 fn find(key_type: i8, key: &str, cluster: &mut Cluster<'_, '_>) -> Result<Coordinator, Stop> {
     cluster.metadata("listNodes", Some(&[]))?;
-    let request = FindCoordinatorRequest { key_type, coordinator_keys: vec![key.to_owned()], ..Default::default() };
-    let answer =
-        cluster.ask("findCoordinator", To::Any, &request, |answer| first(&answer.coordinators, |c| c.error_code))?;
-    let coordinator = answer.coordinators.into_iter().next().unwrap_or_default();
+    let request = |version| FindCoordinatorRequest::for_key(version, key_type, key);
+    let answer = cluster.ask_with(i16::MAX, "findCoordinator", To::Any, request, |answer| {
+        answer.clone().into_coordinator().error_code
+    })?;
+    let coordinator = answer.into_coordinator();
     check(coordinator.error_code, coordinator.error_message.as_deref())?;
+    cluster.add_broker(coordinator.node_id, &coordinator.host, coordinator.port);
     Ok(coordinator)
 }

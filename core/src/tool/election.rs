@@ -3,27 +3,48 @@
 
 use std::fmt::Write;
 
+use serde::Deserialize;
+
 use super::{
     Run, Spec,
     cluster::{Cluster, Refusal, Stop, To, check, failed},
     flags::Flags,
-    json,
+    json::Entry,
+    streams::Out,
+    topics::first,
     words::exception,
 };
 use crate::{
     command::admin::elect,
     id::TopicPartition,
+    printable::printable,
     wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode},
 };
 
 pub(super) const LEADER_ELECTION: Spec = Spec {
     name: "kafka-leader-election",
-    flags: "election-type= topic= partition= all-topic-partitions path-to-json-file= admin.config!",
+    about: "Elect preferred or unclean leaders",
+    usage: "--election-type TYPE (--topic TOPIC --partition N | --all-topic-partitions | --path-to-json-file FILE)",
+    flags: "election-type= topic= partition= all-topic-partitions path-to-json-file= admin.config=",
     run: Run::Asks(run),
     refused: |refusal, _| refusal.text.clone(),
 };
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+#[derive(Deserialize)]
+struct Election {
+    topic: String,
+    partition: i32,
+}
+
+impl Entry for Election {
+    const DUPLICATE: &'static str = "Replica election data contains duplicate partitions";
+
+    fn partition(&self) -> TopicPartition {
+        TopicPartition::new(&self.topic, self.partition)
+    }
+}
+
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (name, election_type) = match flags.value("election-type").map(str::to_uppercase).as_deref() {
         Some("PREFERRED") => ("PREFERRED", 0),
         Some("UNCLEAN") => ("UNCLEAN", 1),
@@ -38,27 +59,37 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
         let scopes = scopes.join(", ");
         return failed(format!("One and only one of the following options is required: {scopes}"));
     }
+    if flags.has("partition") && !flags.has("topic") {
+        return failed("Option partition is only allowed if topic is used");
+    }
     let request = match (flags.value("topic"), flags.value("path-to-json-file")) {
         (Some(topic), _) => match flags.number("partition")? {
             Some(partition) => elect([TopicPartition::new(topic, partition)]),
             None => return failed("Missing required option(s): partition"),
         },
-        (_, Some(text)) => elect(json::partitions(text)?.into_iter().map(|(partition, _)| partition)),
+        (_, Some(_)) => elect(flags.json.partitions::<Election>()?.iter().map(Entry::partition)),
         _ => ElectLeadersRequest { topic_partitions: None, ..elect([]) },
     };
     let request = ElectLeadersRequest { election_type, ..request };
-    let answer = cluster.ask("electLeaders", To::Any, &request, |answer| answer.error_code)?;
+    let answer = cluster.ask("electLeaders", To::Controller, &request, |answer| match answer.error_code {
+        // With ZooKeeper, a broker that is not the controller reports that for each partition.
+        0 => {
+            let code = first(&answer.replica_election_results, |t| first(&t.partition_result, |p| p.error_code));
+            if code == ErrorCode::NotController.code() { code } else { 0 }
+        }
+        code => code,
+    })?;
     check(answer.error_code, None)?;
     let (mut elected, mut valid, mut refused) = (Vec::new(), Vec::new(), 0);
     for topic in answer.replica_election_results {
         for result in topic.partition_result {
-            let partition = format!("{}-{}", topic.topic, result.partition_id);
+            let partition = format!("{}-{}", printable(&topic.topic), result.partition_id);
             match ErrorCode::from_code(result.error_code) {
                 ErrorCode::None => elected.push(partition),
                 ErrorCode::ElectionNotNeeded => valid.push(partition),
                 _ => {
                     let why = exception(&Refusal::new(result.error_code, result.error_message.as_deref()));
-                    writeln!(out, "Error completing leader election ({name}) for partition: {partition}: {why}")?;
+                    out.error(&format!("Error completing leader election ({name}) for partition: {partition}: {why}"));
                     refused += 1;
                 }
             }

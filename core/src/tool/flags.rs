@@ -1,49 +1,113 @@
-//! What stands behind the name of a tool, read as Kafka's parser does (`joptsimple`): `--topic orders`, `--topic=orders`, and
-//! a flag's beginning where it is clear.
+//! The flag parser of all tools. It follows Kafka's (`joptsimple`): `--topic orders`, `--topic=orders`, `-topic orders`, and
+//! any unambiguous abbreviation.
 
 use std::str::FromStr;
 
-use super::cluster::{Stop, failed, misused};
+use super::{
+    cluster::{Stop, failed, misused},
+    host::Host,
+    json,
+};
 
 /// Flags of every tool.
-pub(super) const COMMON: &str = "bootstrap-server= command-config= help version";
+const COMMON: &str = "bootstrap-server= command-config= help version";
 
-/// The flags of a line. A list of those there are is one text, `"list topic= ..."`, where `=` marks those with a value and `!`
-/// those that only Kafka's own tool has.
+/// Flags whose value names a properties file.
+const PROPERTY_FILES: [&str; 7] = [
+    "command-config",
+    "producer.config",
+    "consumer.config",
+    "admin.config",
+    "reader-config",
+    "formatter-config",
+    "add-config-file",
+];
+
+/// Flags whose value names a JSON file, or is the JSON itself.
+const JSON_FILES: [&str; 3] = ["offset-json-file", "reassignment-json-file", "path-to-json-file"];
+
+/// How a flag is used. In a tool's list of flags, a mark after the name selects it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// No mark.
+    Switch,
+    /// `=`: takes a value, once.
+    Value,
+    /// `*`: takes a value, and may be repeated.
+    Values,
+    /// `?`: may take a value.
+    Optional,
+    /// `!`: only Apache Kafka's tool has it.
+    Unsupported,
+}
+
+/// The flags in a tool's list, such as `"list topic= config*"`, and the common ones.
+pub(super) fn known(list: &'static str) -> impl Iterator<Item = (&'static str, Kind)> {
+    list.split_whitespace().chain(COMMON.split(' ')).map(|flag| {
+        let marks = [('=', Kind::Value), ('*', Kind::Values), ('?', Kind::Optional), ('!', Kind::Unsupported)];
+        marks
+            .into_iter()
+            .find_map(|(mark, kind)| Some((flag.strip_suffix(mark)?, kind)))
+            .unwrap_or((flag, Kind::Switch))
+    })
+}
+
+/// The parsed arguments of a command, with the content of the files that they name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flags {
     given: Vec<(&'static str, String)>,
-    /// What is no flag.
+    /// Arguments that are not flags: a subcommand.
     pub words: Vec<String>,
+    /// Entries of properties files: flag, key and value.
+    entries: Vec<(&'static str, String, String)>,
+    /// No tool takes more than one JSON document.
+    pub json: json::Document,
 }
 
 impl Flags {
-    /// Reads what stands behind a tool's name. The error is Kafka's sentence.
-    pub fn read(known: &'static str, words: &[String]) -> Result<Self, String> {
+    /// Parses the arguments that follow a tool's name.
+    pub fn read(list: &'static str, words: &[String]) -> Result<Self, String> {
         let mut flags = Self::default();
-        let mut words = words.iter();
+        let mut words = words.iter().peekable();
         while let Some(word) = words.next() {
-            let Some(name) = word.strip_prefix("--").filter(|name| !name.is_empty()) else {
+            if word == "--" {
+                flags.words.extend(words.by_ref().cloned());
+                break;
+            }
+            let Some(name) = word.strip_prefix("--").or(word.strip_prefix('-')).filter(|name| !name.is_empty()) else {
                 flags.words.push(word.clone());
                 continue;
             };
             let (name, value) = name.split_once('=').map_or((name, None), |(name, value)| (name, Some(value)));
-            let Some(flag) = find(known, name) else { return Err(format!("{name} is not a recognized option")) };
-            if let Some(flag) = flag.strip_suffix('!') {
-                return Err(format!("--{flag} is an option of Kafka's that this lab's tool does not have"));
-            }
-            let value = match (flag.strip_suffix('='), value) {
-                (None, None) => String::new(),
-                (None, Some(_)) => return Err(format!("Option {name} does not take an argument")),
-                (Some(_), Some(value)) => value.into(),
-                (Some(flag), None) => match words.next() {
-                    Some(value) => value.clone(),
-                    None => return Err(format!("Option {flag} requires an argument")),
-                },
+            let (flag, kind) = find(list, name).ok_or_else(|| format!("{name} is not a recognized option"))?;
+            let value = match (kind, value) {
+                (Kind::Unsupported, _) => {
+                    return Err(format!("--{flag} is an option of Kafka's that this lab's tool does not have"));
+                }
+                (Kind::Switch, None) => "",
+                (Kind::Switch, Some(_)) => return Err(format!("Option {flag} does not take an argument")),
+                (_, Some(value)) => value,
+                (Kind::Optional, None) => words.next_if(|word| !word.starts_with('-')).map_or("", String::as_str),
+                (_, None) => words.next().ok_or_else(|| format!("Option {flag} requires an argument"))?.as_str(),
             };
-            flags.given.push((flag.trim_end_matches('='), value));
+            if kind != Kind::Values && flags.value(flag).is_some_and(|earlier| earlier != value) {
+                return Err(format!("Found multiple arguments for option {flag}, but it takes only one"));
+            }
+            flags.given.push((flag, value.into()));
         }
         Ok(flags)
+    }
+
+    /// Reads the files that the flags name.
+    pub fn load_files(&mut self, host: &dyn Host) -> Result<(), String> {
+        for (flag, value) in &self.given {
+            if PROPERTY_FILES.contains(flag) {
+                self.entries.extend(host.properties(value)?.into_iter().map(|(key, value)| (*flag, key, value)));
+            } else if JSON_FILES.contains(flag) {
+                self.json = json::Document::load(value, host)?;
+            }
+        }
+        Ok(())
     }
 
     pub fn has(&self, name: &str) -> bool {
@@ -83,22 +147,89 @@ impl Flags {
         if self.has(name) { Ok(()) } else { misused(format!("Missing required argument \"[{name}]\"")) }
     }
 
-    /// Two flags that do not go together.
-    pub fn not_together(&self, flag: &str, other: &str) -> Result<(), Stop> {
-        misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
+    /// Rejects `flag` together with any of `others`.
+    pub fn exclude(&self, flag: &str, others: &[&str]) -> Result<(), Stop> {
+        match others.iter().find(|other| **other != flag && self.has(flag) && self.has(other)) {
+            Some(other) => conflict(flag, other),
+            None => Ok(()),
+        }
     }
 
-    /// `a=b` pairs of a flag that may stand more than once.
-    pub fn pairs(&self, name: &str) -> impl Iterator<Item = (&str, &str)> {
-        self.values(name).filter_map(|pair| pair.split_once('='))
+    /// Rejects more than one of `flags`.
+    pub fn at_most_one(&self, flags: &[&str]) -> Result<(), Stop> {
+        flags.iter().try_for_each(|flag| self.exclude(flag, flags))
+    }
+
+    /// Rejects every flag that `action` would ignore. `used` lists the others, separated by spaces.
+    pub fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
+        let is_used = |flag: &str| flag == action || known(used).any(|(name, _)| name == flag);
+        match self.given.iter().find(|(flag, _)| !is_used(flag)) {
+            Some((flag, _)) => conflict(flag, action),
+            None => Ok(()),
+        }
+    }
+
+    /// The properties of these flags: a file's entries, or `KEY=VALUE` arguments, where a missing `=` means an empty value.
+    /// The last value of a key wins, in the order of `names` (`CommandLineUtils.parseKeyValueArgs`).
+    pub fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
+        let mut all: Vec<(&str, &str)> = Vec::new();
+        for name in names {
+            let entries = self.entries.iter().filter(|entry| entry.0 == *name).map(|e| (e.1.as_str(), e.2.as_str()));
+            let arguments = self.values(name).filter(|_| !PROPERTY_FILES.contains(name));
+            for (key, value) in entries.chain(arguments.map(|pair| pair.split_once('=').unwrap_or((pair, "")))) {
+                all.retain(|(earlier, _)| *earlier != key.trim());
+                all.push((key.trim(), value));
+            }
+        }
+        all
     }
 }
 
-/// The flag called so, or the only one that begins so.
-fn find(known: &'static str, name: &str) -> Option<&'static str> {
-    let flags = || known.split(' ').chain(COMMON.split(' '));
-    flags().find(|flag| flag.trim_end_matches(['=', '!']) == name).or_else(|| {
-        let mut begin = flags().filter(|flag| flag.starts_with(name));
-        begin.next().filter(|_| begin.next().is_none())
+fn conflict(flag: &str, other: &str) -> Result<(), Stop> {
+    misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
+}
+
+/// The flag of this name, or the only one that it abbreviates. Unsupported flags make no abbreviation ambiguous.
+fn find(list: &'static str, name: &str) -> Option<(&'static str, Kind)> {
+    let candidates = || known(list).filter(|(flag, _)| !name.is_empty() && flag.starts_with(name));
+    let mut supported = candidates().filter(|(_, kind)| *kind != Kind::Unsupported);
+    candidates().find(|(flag, _)| *flag == name).or_else(|| match (supported.next(), supported.next()) {
+        (Some(only), None) => Some(only),
+        (None, _) => candidates().next(),
+        _ => None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Flags;
+
+    fn read(words: &[&str]) -> Result<Flags, String> {
+        let words: Vec<String> = words.iter().map(ToString::to_string).collect();
+        Flags::read("list topic= topic-id= config* state? bootstrap-controller!", &words)
+    }
+
+    #[test]
+    fn every_spelling_of_a_flag_gives_its_value() {
+        for words in [&["--bootstrap-server", "h:1"][..], &["--bootstrap-server=h:1"], &["-boot", "h:1"], &["--b=h:1"]]
+        {
+            assert_eq!(read(words).unwrap().value("bootstrap-server"), Some("h:1"), "{words:?}");
+        }
+        let flags = read(&["--topic", "--list", "--state", "--config", "a=1", "--config=a=b=2", "--", "--x"]).unwrap();
+        assert_eq!((flags.value("topic"), flags.value("state"), flags.has("list")), (Some("--list"), Some(""), false));
+        assert_eq!(flags.properties(&["config"]), [("a", "b=2")]);
+        assert_eq!(flags.words, ["--x"]);
+    }
+
+    #[test]
+    fn unclear_flags_are_rejected() {
+        for (words, error) in [
+            (&["--top", "a"][..], "top is not a recognized option"),
+            (&["--topic", "a", "--topic=b"], "Found multiple arguments for option topic"),
+            (&["--list=false"], "Option list does not take an argument"),
+            (&["--bootstrap-c", "h:1"], "--bootstrap-controller is an option of Kafka's"),
+        ] {
+            assert!(read(words).unwrap_err().starts_with(error), "{words:?}");
+        }
+    }
 }

@@ -1,10 +1,11 @@
 //! `kafka-consumer-groups`: who reads what, how far behind, and from where on
 //! (`org.apache.kafka.tools.consumer.group.ConsumerGroupCommand`).
 
+mod date;
 mod describe;
 mod reset;
 
-use std::fmt::Write;
+use std::{collections::BTreeSet, fmt::Write};
 
 use bytes::Bytes;
 
@@ -14,11 +15,14 @@ use super::{
     coordinator::coordinator_of_group,
     flags::Flags,
     offsets::{LATEST, offset},
+    streams::MAX_WIDTH,
+    streams::Out,
     topics::first,
     words::exception,
 };
 use crate::{
     id::TopicPartition,
+    printable::printable,
     wire::{
         consumer_protocol::{self, ConsumerProtocolAssignment},
         delete_groups::DeleteGroupsRequest,
@@ -26,15 +30,17 @@ use crate::{
         error::ErrorCode,
         list_groups::{ListGroupsRequest, ListedGroup},
         offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
-        offset_fetch::{OffsetFetchRequest, OffsetFetchRequestGroup},
+        offset_fetch::OffsetFetchRequest,
     },
 };
 
 pub(super) const CONSUMER_GROUPS: Spec = Spec {
     name: "kafka-consumer-groups",
-    flags: "list describe delete reset-offsets delete-offsets group= all-groups members offsets state verbose topic= all-topics \
-            to-earliest to-latest to-current to-offset= shift-by= to-datetime= execute dry-run type by-duration! from-file! export! \
-            validate-regex! timeout!",
+    about: "List, describe or delete consumer groups, or reset their offsets",
+    usage: "(--list | --describe | --delete | --reset-offsets | --delete-offsets) [--group GROUP] [OPTIONS]",
+    flags: "list describe delete reset-offsets delete-offsets group* all-groups members offsets state? type? verbose topic* \
+            all-topics to-earliest to-latest to-current to-offset= shift-by= to-datetime= by-duration= execute dry-run \
+            from-file! export! validate-regex! timeout!",
     run: Run::Asks(run),
     refused: |refusal, _| match refusal.code {
         ErrorCode::None => format!("\nError: {}", refusal.text),
@@ -42,16 +48,42 @@ pub(super) const CONSUMER_GROUPS: Spec = Spec {
     },
 };
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+const STATES: [&str; 7] =
+    ["PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty", "Assigning", "Reconciling"];
+const TYPES: [&str; 2] = ["Classic", "Consumer"];
+
+/// A committed offset and its leader epoch.
+type Committed = (i64, i32);
+
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action =
         flags.one_action(&["list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"], ", ")?;
-    if action == "list" {
-        return list(flags, cluster, out);
-    }
-    let groups = match flags.has("all-groups") {
-        true => all(cluster)?.into_iter().map(|group| group.group_id).collect(),
-        false => flags.values("group").map(str::to_owned).collect::<Vec<_>>(),
+    // `--all-groups`, `--all-topics` and `--execute` also pass where they describe what happens anyway.
+    let used = match action {
+        "list" => "state type all-groups",
+        "describe" => "group all-groups all-topics members offsets state verbose",
+        "delete" => "group all-groups all-topics execute",
+        "reset-offsets" => reset::FLAGS,
+        _ => "group topic execute",
     };
+    flags.only(action, used)?;
+    flags.at_most_one(&["group", "all-groups"])?;
+    match action {
+        "list" => return list(flags, cluster, out),
+        "describe" if flags.value("state").is_some_and(|state| !state.is_empty()) => {
+            return misused("Option [describe] does not take a value for [state]");
+        }
+        "describe" => flags.at_most_one(&["members", "offsets", "state"])?,
+        "delete-offsets" if !flags.has("group") || !flags.has("topic") => {
+            return misused("Option [delete-offsets] takes the following options: [group], [topic]");
+        }
+        _ => {}
+    }
+    let groups: BTreeSet<String> = match flags.has("all-groups") {
+        true => consumer_groups(cluster)?.into_iter().map(|group| group.group_id).collect(),
+        false => flags.values("group").map(str::to_owned).collect(),
+    };
+    let groups = Vec::from_iter(groups);
     if groups.is_empty() && !flags.has("all-groups") {
         return misused(format!("Option [{action}] takes one of these options: [all-groups], [group]"));
     }
@@ -64,7 +96,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
 }
 
 /// Each broker knows those that it coordinates.
-fn all(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
+pub(super) fn all(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
     let mut groups = Vec::new();
     for broker in cluster.metadata("listGroups", Some(&[]))?.brokers {
         let request = ListGroupsRequest { states_filter: Vec::new(), types_filter: Vec::new() };
@@ -76,20 +108,48 @@ fn all(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
     Ok(groups)
 }
 
-fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    let groups = all(cluster)?;
-    let column = if flags.has("state") { "STATE" } else { "TYPE" };
+/// Leaves out share and streams groups, and classic groups of other protocols such as Connect's
+/// (`ListGroupsOptions.forConsumerGroups`).
+fn consumer_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
+    let mut groups = all(cluster)?;
+    for group in &mut groups {
+        // Brokers that report no type have only classic groups.
+        group.group_type = capital(if group.group_type.is_empty() { TYPES[0] } else { &group.group_type });
+    }
+    groups.retain(|g| matches!(g.protocol_type.as_str(), "" | "consumer") && TYPES.contains(&g.group_type.as_str()));
+    Ok(groups)
+}
+
+fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let (states, types) = (selected(flags, "state", &STATES)?, selected(flags, "type", &TYPES)?);
+    let is_in = |selected: &[&str], value: &str| selected.is_empty() || selected.contains(&value);
+    let mut groups = consumer_groups(cluster)?;
+    groups.retain(|group| is_in(&states, &group.group_state) && is_in(&types, &group.group_type));
     if !flags.has("state") && !flags.has("type") {
-        groups.iter().try_for_each(|group| writeln!(out, "{}", group.group_id))?;
+        groups.iter().try_for_each(|group| writeln!(out, "{}", printable(&group.group_id)))?;
         return Ok(());
     }
-    let width = groups.iter().map(|group| group.group_id.len()).max().unwrap_or_default().max(15) + 10;
-    writeln!(out, "{:width$} {:20}", "GROUP", column)?;
-    for group in groups {
-        let what = if column == "STATE" { group.group_state } else { capital(&group.group_type) };
-        writeln!(out, "{:width$} {what:20}", group.group_id)?;
+    let width =
+        groups.iter().map(|group| printable(&group.group_id).len()).max().unwrap_or_default().clamp(15, MAX_WIDTH) + 10;
+    let rows = groups.iter().map(|group| [&group.group_id, &group.group_type, &group.group_state].map(String::as_str));
+    for [id, kind, state] in [["GROUP", "TYPE", "STATE"]].into_iter().chain(rows) {
+        write!(out, "{:width$}", printable(id))?;
+        for (_, cell) in [("type", kind), ("state", state)].into_iter().filter(|(flag, _)| flags.has(flag)) {
+            write!(out, " {:20}", printable(cell))?;
+        }
+        out.push_str("\n");
     }
     Ok(())
+}
+
+/// The values that `--state` or `--type` lists, in any case.
+fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'static str>, Stop> {
+    let list = flags.value(flag).unwrap_or_default();
+    let find = |word: &str| valid.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));
+    match list.split(',').filter(|word| !word.is_empty()).map(find).collect() {
+        Some(selected) => Ok(selected),
+        None => misused(format!("Invalid {flag} list '{list}'. Valid {flag}s are: {}", valid.join(", "))),
+    }
 }
 
 /// `Classic`, as people read it.
@@ -115,17 +175,24 @@ fn assignment(bytes: &Bytes) -> Vec<TopicPartition> {
     topics.flat_map(|t| t.partitions.into_iter().map(move |p| TopicPartition::new(&t.topic, p))).collect()
 }
 
-fn committed(group: &str, coordinator: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, i64)>, Stop> {
-    let of = OffsetFetchRequestGroup { group_id: group.into(), topics: None, ..Default::default() };
-    let request = OffsetFetchRequest { groups: vec![of], topics: Some(Vec::new()), ..Default::default() };
+fn committed(
+    group: &str,
+    coordinator: i32,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<Vec<(TopicPartition, Committed)>, Stop> {
+    let request = |version| OffsetFetchRequest::for_group(version, group);
     // Version 10 says ids of topics, where people want names.
-    let answer = cluster.ask_up_to(9, "listConsumerGroupOffsets", To::Broker(coordinator), &request, |answer| {
-        first(&answer.groups, |group| group.error_code)
+    let answer = cluster.ask_with(9, "listConsumerGroupOffsets", To::Broker(coordinator), request, |answer| {
+        answer.groups.first().map_or(answer.error_code, |group| group.error_code)
     })?;
+    let answer = answer.into_group();
+    check(answer.error_code, None)?;
     let mut offsets = Vec::new();
-    for topic in answer.groups.into_iter().flat_map(|group| group.topics) {
-        let partitions = topic.partitions.iter().filter(|p| p.committed_offset >= 0);
-        offsets.extend(partitions.map(|p| (TopicPartition::new(&topic.name, p.partition_index), p.committed_offset)));
+    for topic in answer.topics {
+        for p in topic.partitions.iter().filter(|p| p.committed_offset >= 0) {
+            let partition = TopicPartition::new(&topic.name, p.partition_index);
+            offsets.push((partition, (p.committed_offset, p.committed_leader_epoch)));
+        }
     }
     offsets.sort();
     Ok(offsets)
@@ -149,7 +216,7 @@ fn ends(partitions: &[&TopicPartition], cluster: &mut Cluster<'_, '_>) -> Result
     Ok(ends)
 }
 
-fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
         let coordinator = coordinator_of_group(group, cluster)?.node_id;
@@ -157,6 +224,8 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut String) ->
         let answer = cluster.ask("deleteConsumerGroups", To::Broker(coordinator), &request, |answer| {
             first(&answer.results, |result| result.error_code)
         })?;
+        cluster.checkpoint();
+        let group = printable(group);
         match check(first(&answer.results, |result| result.error_code), None) {
             Err(Stop::Failed(why)) => {
                 write!(failed, "\n* Group '{group}' could not be deleted due to: {}", exception(&why))?;
@@ -168,14 +237,14 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut String) ->
         writeln!(out, "Deletion of requested consumer groups ({}) was successful.", deleted.join(", "))?;
         return Ok(());
     }
-    writeln!(out, "\nError: Deletion of some consumer groups failed:{failed}")?;
+    out.error(&format!("\nError: Deletion of some consumer groups failed:{failed}"));
     if !deleted.is_empty() {
         writeln!(out, "\nThese consumer groups were deleted successfully: {}", deleted.join(", "))?;
     }
     Ok(())
 }
 
-fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let partitions = reset::wanted(flags, &[], cluster)?;
     let coordinator = coordinator_of_group(group, cluster)?.node_id;
     let topic = |partition: &TopicPartition| OffsetDeleteRequestTopic {
@@ -186,10 +255,11 @@ fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out
     let answer =
         cluster.ask("deleteConsumerGroupOffsets", To::Broker(coordinator), &request, |answer| answer.error_code)?;
     check(answer.error_code, None)?;
+    cluster.checkpoint();
     let results: Vec<_> = answer.topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (&t.name, p))).collect();
     match results.iter().all(|(_, p)| p.error_code == 0) {
-        true => writeln!(out, "Request succeeded for deleting offsets from group {group}.")?,
-        false => writeln!(out, "\nError: Encountered some partition-level error, see the follow-up details.")?,
+        true => writeln!(out, "Request succeeded for deleting offsets from group {}.", printable(group))?,
+        false => out.error("\nError: Encountered some partition-level error, see the follow-up details."),
     }
     writeln!(out, "\n{:15} {:10} {:15}", "TOPIC", "PARTITION", "STATUS")?;
     for (topic, partition) in results {
@@ -197,7 +267,7 @@ fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out
             0 => "Successful".into(),
             code => format!("Error: {}", exception(&Refusal::new(code, None))),
         };
-        writeln!(out, "{topic:15} {:<10} {status:15}", partition.partition_index)?;
+        writeln!(out, "{:15} {:<10} {status:15}", printable(topic), partition.partition_index)?;
     }
     Ok(())
 }

@@ -1,19 +1,110 @@
-//! What Kafka's tools read from files of JSON. Where there are no files, the text itself stands in place of the name.
+//! The JSON documents that list partitions: `{"version": 1, "partitions": [{"topic": "orders", "partition": 0, ...}]}`. Types
+//! are strict and unknown fields are ignored, as in Kafka (`org.apache.kafka.server.util.json.DecodeJson`).
 
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use super::cluster::{Stop, failed};
+use super::{
+    cluster::{Stop, failed},
+    host::Host,
+};
 use crate::id::TopicPartition;
 
-/// `{"partitions": [{"topic": "orders", "partition": 0, ...}]}`: each partition, and all that is said of it.
-pub(super) fn partitions(text: &str) -> Result<Vec<(TopicPartition, Value)>, Stop> {
-    let Ok(json) = serde_json::from_str::<Value>(text) else {
-        return failed(format!("There is no file {text}: write its JSON here, in single quotes"));
+/// JSON text, from a file or from the command line.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Document {
+    /// Its name in messages.
+    origin: String,
+    text: String,
+}
+
+/// An element of `partitions`.
+pub(super) trait Entry: DeserializeOwned {
+    /// Kafka's message for a partition that is listed twice.
+    const DUPLICATE: &'static str;
+
+    fn partition(&self) -> TopicPartition;
+}
+
+#[derive(Deserialize)]
+struct Partitions<T> {
+    version: Option<i32>,
+    partitions: Vec<T>,
+}
+
+impl Document {
+    /// `argument` is the JSON itself if it opens an object, and otherwise the name of a file.
+    pub fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
+        let inline = argument.trim_start_matches('\u{feff}');
+        if inline.trim_start().starts_with('{') {
+            return Ok(Self { origin: "the argument".into(), text: inline.into() });
+        }
+        let text = decode(&host.read(argument)?).map_err(|why| format!("Invalid JSON in {argument}: {why}"))?;
+        Ok(Self { origin: argument.into(), text: text.trim_start_matches('\u{feff}').into() })
+    }
+
+    /// The listed partitions, each at most once.
+    pub fn partitions<T: Entry>(&self) -> Result<Vec<T>, Stop> {
+        let parsed: Partitions<T> = match self.parse() {
+            Ok(parsed) => parsed,
+            Err(why) => return failed(format!("Invalid JSON in {}: {why}", self.origin)),
+        };
+        if let Some(version) = parsed.version.filter(|version| *version != 1) {
+            return failed(format!("Not supported version field value {version}"));
+        }
+        let mut seen = BTreeSet::new();
+        match parsed.partitions.iter().map(T::partition).find(|partition| !seen.insert(partition.clone())) {
+            Some(partition) => failed(format!("{}: {partition}", T::DUPLICATE)),
+            None => Ok(parsed.partitions),
+        }
+    }
+
+    fn parse<T: Entry>(&self) -> Result<Partitions<T>, String> {
+        // Serde would also take an array for a struct.
+        let value: Value = serde_json::from_str(&self.text).map_err(|error| self.explain(&error))?;
+        if !value.is_object() {
+            return Err("expected an object with a `partitions` array".into());
+        }
+        if let Some(index) = value["partitions"].as_array().and_then(|all| all.iter().position(|one| !one.is_object()))
+        {
+            return Err(format!("element {} of `partitions` is not an object", index + 1));
+        }
+        serde_json::from_str(&self.text).map_err(|error| self.explain(&error))
+    }
+
+    /// The parser's message with JSON's names for types and, for a syntax error, the text at that position.
+    fn explain(&self, error: &serde_json::Error) -> String {
+        let message = error.to_string().replace("expected i32", "expected a 32-bit integer");
+        let message = message.replace("expected i64", "expected a 64-bit integer").replace("a sequence", "an array");
+        let line = self.text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or_default();
+        let rest = line.as_bytes().get(error.column().saturating_sub(1)..).unwrap_or_default();
+        let found: String = String::from_utf8_lossy(rest).trim_end().chars().take(20).collect();
+        match found.chars().next().filter(|_| error.is_syntax()) {
+            None => message,
+            Some('/' | '#') => format!("{message}: JSON has no comments"),
+            Some(first) if !first.is_ascii() => format!("{message}, found the character U+{:04X}", u32::from(first)),
+            Some(_) => format!("{message}, found `{found}`"),
+        }
+    }
+}
+
+/// A JSON string, for output.
+pub(super) fn quoted(text: &str) -> String {
+    Value::from(text).to_string()
+}
+
+/// UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes.
+fn decode(bytes: &[u8]) -> Result<String, String> {
+    let unit: fn([u8; 2]) -> u16 = match bytes {
+        [0xff, 0xfe, ..] => u16::from_le_bytes,
+        [0xfe, 0xff, ..] => u16::from_be_bytes,
+        _ => {
+            let text = std::str::from_utf8(bytes);
+            return text.map(str::to_owned).map_err(|error| format!("byte {} is not UTF-8", error.valid_up_to() + 1));
+        }
     };
-    let read = |one: &Value| {
-        let partition = TopicPartition::new(one["topic"].as_str()?, one["partition"].as_i64()? as i32);
-        Some((partition, one.clone()))
-    };
-    let all = json["partitions"].as_array().and_then(|all| all.iter().map(read).collect());
-    all.map_or_else(|| failed("The input string is not a valid JSON"), Ok)
+    let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
+    String::from_utf16(&units).map_err(|_| "the file has a UTF-16 byte order mark but is not UTF-16".into())
 }

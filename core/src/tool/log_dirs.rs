@@ -4,8 +4,10 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, failed},
+    cluster::{Cluster, Refusal, Stop, To, check, failed},
     flags::Flags,
+    json::quoted,
+    streams::Out,
     topics::ids,
     words::exception,
 };
@@ -13,17 +15,24 @@ use crate::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResu
 
 pub(super) const LOG_DIRS: Spec = Spec {
     name: "kafka-log-dirs",
+    about: "Print the log directories of brokers and the sizes of their partitions",
+    usage: "--describe [--broker-list 1,2] [--topic-list TOPIC,...]",
     flags: "describe topic-list= broker-list=",
     run: Run::Asks(run),
     refused: |refusal, _| refusal.text.clone(),
 };
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     flags.require("describe")?;
     let mut brokers: Vec<i32> = cluster.metadata("listNodes", Some(&[]))?.brokers.iter().map(|b| b.node_id).collect();
     brokers.sort_unstable();
-    if let Some(list) = flags.value("broker-list") {
-        let wanted: Vec<i32> = list.split(',').filter_map(|id| id.trim().parse().ok()).collect();
+    if let Some(list) = flags.value("broker-list").filter(|list| !list.is_empty()) {
+        let listed = list.split(',').map(str::trim).filter(|id| !id.is_empty());
+        let Ok(mut wanted) = listed.map(str::parse).collect::<Result<Vec<i32>, _>>() else {
+            return failed(format!("--broker-list expects a comma separated list of broker ids, but received: {list}"));
+        };
+        wanted.sort_unstable();
+        wanted.dedup();
         let unknown: Vec<i32> = wanted.iter().copied().filter(|id| !brokers.contains(id)).collect();
         if !unknown.is_empty() {
             return failed(format!(
@@ -47,24 +56,29 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
 
 pub(super) fn dirs(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<DescribeLogDirsResult>, Stop> {
     let request = DescribeLogDirsRequest { topics: None };
-    Ok(cluster.ask("describeLogDirs", To::Broker(broker), &request, |answer| answer.error_code)?.results)
+    let answer = cluster.ask("describeLogDirs", To::Broker(broker), &request, |answer| answer.error_code)?;
+    check(answer.error_code, None)?;
+    Ok(answer.results)
 }
 
 fn print(flags: &Flags, dir: &DescribeLogDirsResult) -> String {
-    let is_wanted =
-        |topic: &str| flags.value("topic-list").is_none_or(|list| list.split(',').any(|wanted| wanted == topic));
+    let list = flags.value("topic-list").unwrap_or_default();
+    let is_wanted = |topic: &str| list.is_empty() || list.split(',').any(|wanted| wanted.trim() == topic);
     let mut partitions = Vec::new();
     for topic in dir.topics.iter().filter(|topic| is_wanted(&topic.name)) {
         for p in &topic.partitions {
             partitions.push(format!(
-                "{{\"partition\":\"{}-{}\",\"size\":{},\"offsetLag\":{},\"isFuture\":{}}}",
-                topic.name, p.partition_index, p.partition_size, p.offset_lag, p.is_future_key
+                "{{\"partition\":{},\"size\":{},\"offsetLag\":{},\"isFuture\":{}}}",
+                quoted(&format!("{}-{}", topic.name, p.partition_index)),
+                p.partition_size,
+                p.offset_lag,
+                p.is_future_key
             ));
         }
     }
     let error = match dir.error_code {
         0 => "null".into(),
-        code => format!("\"{}\"", exception(&Refusal::new(code, None))),
+        code => quoted(&exception(&Refusal::new(code, None))),
     };
-    format!("{{\"partitions\":[{}],\"error\":{error},\"logDir\":\"{}\"}}", partitions.join(","), dir.log_dir)
+    format!("{{\"partitions\":[{}],\"error\":{error},\"logDir\":{}}}", partitions.join(","), quoted(&dir.log_dir))
 }

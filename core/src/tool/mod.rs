@@ -2,13 +2,20 @@
 //!
 //! A tool is a client like the others and runs wherever they do: in a simulated world for as long as its command takes, or
 //! over sockets. `cluster` is how its questions are asked, `topics` and its neighbours are one tool each.
+//!
+//! In the page's console ([`Tool::start`]) a tool takes typed lines and prints to a screen. As a program
+//! ([`Tool::start_program`]) it has files, byte streams with back-pressure, and an exit status.
 
 mod cluster;
 mod complete;
 mod coordinator;
 mod flags;
+mod help;
+mod host;
 mod input;
 mod pattern;
+mod properties;
+mod streams;
 mod words;
 
 mod topics;
@@ -30,18 +37,23 @@ mod transactions;
 mod versions;
 
 pub use complete::complete;
+pub use help::catalog;
+pub use host::Host;
 use serde::{Deserialize, Serialize};
+pub use streams::Stream;
 
 use self::{
-    cluster::{Answers, Cluster, Refusal, Stop, failed, misused},
+    cluster::{AdminSettings, Answers, Cluster, Refusal, Stop, failed, misused},
     consume::ConsoleConsumer,
     flags::Flags,
+    host::Console,
     produce::ConsoleProducer,
+    streams::Out,
 };
 use crate::{
     client::AdminConfig,
     command::Command,
-    id::Endpoint,
+    printable::printable,
     seam::{Ctx, Input, Machine, Output, Time},
 };
 
@@ -62,17 +74,23 @@ const TOOLS: [&Spec; 13] = [
     &versions::BROKER_API_VERSIONS,
 ];
 
+/// The tools that take a word besides their flags.
+const WITH_SUBCOMMANDS: [&str; 2] = [quorum::METADATA_QUORUM.name, transactions::TRANSACTIONS.name];
+
 /// What Ctrl+C types, which ends a tool.
 pub const INTERRUPT: &str = "\u{3}";
 /// What Ctrl+D types: nothing more comes.
 pub const END_OF_INPUT: &str = "\u{4}";
 
-/// More of what a tool has printed is not kept, but for its end.
+/// The console's screen keeps at most this much, dropping the oldest lines.
 const KEPT_BYTES: usize = 64 << 10;
 
 struct Spec {
     name: &'static str,
-    /// See [`Flags`].
+    about: &'static str,
+    /// The arguments, as `--help` summarizes them.
+    usage: &'static str,
+    /// See [`flags::Kind`].
     flags: &'static str,
     run: Run,
     /// How it tells that something was refused; it is given all that stood behind its name.
@@ -81,7 +99,7 @@ struct Spec {
 
 enum Run {
     /// Asks, prints and ends.
-    Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut String) -> Result<(), Stop>),
+    Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut Out) -> Result<(), Stop>),
     Produces,
     Consumes,
 }
@@ -102,7 +120,9 @@ pub struct Tool {
     args: String,
     flags: Flags,
     work: Work,
-    said: String,
+    out: Out,
+    /// The console's screen, which shows both streams. `None`: a driver takes the output.
+    screen: Option<String>,
 }
 
 #[derive(Clone)]
@@ -128,89 +148,194 @@ fn find(word: &str) -> Option<&'static Spec> {
 /// Whether a line asks and changes nothing.
 pub fn only_looks(line: &str) -> bool {
     const WORK: [&str; 3] = ["kafka-console-producer", "kafka-leader-election", "kafka-delete-records"];
-    const FLAGS: [&str; 8] = [
-        "--alter",
-        "--create",
-        "--delete",
-        "--delete-offsets",
-        "--execute",
-        "--cancel",
-        "abort",
-        "forceTerminateTransaction",
-    ];
-    let words = input::split(line);
-    let changes = |word: &String| FLAGS.contains(&word.as_str()) || WORK.contains(&word.trim_end_matches(".sh"));
-    !words.iter().any(changes)
+    const FLAGS: [&str; 6] = ["alter", "create", "delete", "delete-offsets", "execute", "cancel"];
+    const SUBCOMMANDS: [&str; 2] = ["abort", "forceTerminateTransaction"];
+    let words = input::split(input::parts(line).0);
+    let Some(spec) = words.first().and_then(|word| find(word)) else { return true };
+    let flags = Flags::read(spec.flags, &words[1..]).unwrap_or_default();
+    !(WORK.contains(&spec.name)
+        || FLAGS.iter().any(|flag| flags.has(flag))
+        || flags.words.iter().any(|word| SUBCOMMANDS.contains(&word.as_str())))
+}
+
+/// Whether `name` is a tool's name, with or without a directory and `.sh`.
+pub fn is_tool_name(name: &str) -> bool {
+    find(name).is_some()
 }
 
 impl Tool {
+    /// Starts a line of the page's console.
+    ///
     /// # Panics
     /// When the line does not begin with a tool: see [`is_tool`].
     pub fn start(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
-        let (command, lines) = input::parts(&config.line);
-        let words = input::split(command);
-        let spec =
-            words.first().and_then(|word| find(word)).expect("whoever starts a tool has asked whether it is one");
-        let args = words[1..].join(" ");
-        let mut tool = Self { spec, args, flags: Flags::default(), work: Work::Done, said: String::new() };
-        if let Err(why) = tool.begin(&words[1..], config.client, ctx) {
-            tool.fail(why);
-            ctx.out.push(Output::Exit);
-        }
-        for line in lines {
-            tool.handle(ctx, Input::Command(Command::Type(line)));
-        }
-        tool
+        Self::start_in_console(config, false, ctx)
     }
 
-    /// What it has printed.
+    /// As [`Self::start`], on a real cluster. Another local port may belong to another cluster, so it is rejected.
+    pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
+        Self::start_in_console(config, true, ctx)
+    }
+
+    /// Starts a program from its name and arguments. `host` chooses the bootstrap servers, not `client`.
+    ///
+    /// The driver writes each chunk of [`Self::take_output`] and reports the result with [`Self::stdout_written`]. It reads
+    /// standard input only while [`Self::wants_input`]. [`Input::Shutdown`] is a signal to end cleanly.
+    ///
+    /// # Panics
+    /// When the first word is not a tool: see [`is_tool_name`].
+    pub fn start_program(words: &[String], client: AdminConfig, host: &dyn Host, ctx: &mut Ctx<'_>) -> Self {
+        Self::launch(words, client, host, None, ctx)
+    }
+
+    /// What it has printed in the console.
     pub fn said(&self) -> &str {
-        &self.said
+        self.screen.as_deref().unwrap_or_default()
     }
 
     pub fn runs(&self) -> bool {
         !matches!(self.work, Work::Done)
     }
 
-    fn begin(&mut self, words: &[String], mut client: AdminConfig, ctx: &mut Ctx<'_>) -> Result<(), Stop> {
+    /// The exit status once it has ended: 1 after any error, as with Kafka's tools.
+    pub fn status(&self) -> u8 {
+        self.out.failed.into()
+    }
+
+    /// The next chunk of a program's output.
+    pub fn take_output(&mut self) -> Option<(Stream, Vec<u8>)> {
+        // An admin tool prints everything again in each run.
+        if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
+    }
+
+    /// Takes the result of writing a chunk to standard output. A failure may also be reported between chunks.
+    pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
+        if !succeeded {
+            self.out.close_stdout();
+        }
+        if let Work::Consumes(consumer) = &mut self.work
+            && !self.out.has_stdout()
+        {
+            consumer.written(ctx.ms(), succeeded);
+            self.handle(ctx, Input::Wake);
+        }
+    }
+
+    /// Whether it can take more of standard input now.
+    pub fn wants_input(&self) -> bool {
+        matches!(&self.work, Work::Produces(producer) if producer.wants_input()) && self.out.is_empty()
+    }
+
+    /// Takes bytes of standard input. Empty: the input has ended.
+    pub fn input(&mut self, ctx: &mut Ctx<'_>, bytes: &[u8]) {
+        if let Work::Produces(producer) = &mut self.work {
+            producer.input(bytes);
+            self.handle(ctx, Input::Wake);
+        }
+    }
+
+    /// The error because of which it is retrying, if any.
+    pub fn trouble(&self) -> Option<String> {
+        match &self.work {
+            Work::Done => None,
+            Work::Asks(answers) => answers.trouble(),
+            Work::Produces(producer) => producer.trouble(),
+            Work::Consumes(consumer) => consumer.trouble(),
+        }
+    }
+
+    /// Whether it has records to flush when it is asked to end.
+    pub fn is_producer(&self) -> bool {
+        matches!(self.spec.run, Run::Produces)
+    }
+
+    /// Ends it without waiting for the cluster, and reports what may be lost.
+    pub fn abandon(&mut self) {
+        match std::mem::replace(&mut self.work, Work::Done) {
+            Work::Done | Work::Asks(_) => {}
+            Work::Produces(producer) => producer.abandon(&mut self.out),
+            Work::Consumes(consumer) => consumer.abandon(&mut self.out),
+        }
+    }
+
+    fn start_in_console(config: ToolConfig, is_live: bool, ctx: &mut Ctx<'_>) -> Self {
+        let (command, lines) = input::parts(&config.line);
+        let console = Console { cluster: &config.client.bootstrap, is_live };
+        let mut tool = Self::launch(&input::split(command), config.client.clone(), &console, Some(String::new()), ctx);
+        for line in lines {
+            tool.handle(ctx, Input::Command(Command::Type(line)));
+        }
+        tool
+    }
+
+    fn launch(
+        words: &[String],
+        client: AdminConfig,
+        host: &dyn Host,
+        screen: Option<String>,
+        ctx: &mut Ctx<'_>,
+    ) -> Self {
+        let spec = words.first().and_then(|word| find(word)).expect("the caller has checked the tool's name");
+        let args = printable(&words[1..].join(" ")).into_owned();
+        let mut tool = Self { spec, args, flags: Flags::default(), work: Work::Done, out: Out::default(), screen };
+        if let Err(why) = tool.begin(&words[1..], client, host, ctx) {
+            tool.fail(why);
+        }
+        match tool.work {
+            Work::Done => ctx.out.push(Output::Exit),
+            Work::Asks(_) => tool.ask(ctx),
+            Work::Produces(_) | Work::Consumes(_) => {}
+        }
+        tool.show();
+        tool
+    }
+
+    /// Sets the work, unless the arguments alone end the tool.
+    fn begin(
+        &mut self,
+        words: &[String],
+        mut client: AdminConfig,
+        host: &dyn Host,
+        ctx: &mut Ctx<'_>,
+    ) -> Result<(), Stop> {
         self.flags = match Flags::read(self.spec.flags, words) {
             Ok(flags) => flags,
             // Only those two of Kafka's tools explain their options then.
             Err(why) if !matches!(self.spec.run, Run::Asks(_)) => return misused(why),
             Err(why) => {
-                self.said = why + "\n";
-                ctx.out.push(Output::Exit);
+                self.out.error(&printable(&why));
                 return Ok(());
             }
         };
-        if self.flags.has("help") {
-            return misused(self.spec.name);
+        if self.flags.has("help") || self.flags.has("version") {
+            self.out.push_str(&if self.flags.has("help") { help::help(self.spec) } else { "4.3.1\n".into() });
+            return Ok(());
         }
-        if self.flags.has("version") {
-            return failed("4.3.1");
+        // Kafka ignores a stray word, although it is usually the rest of a value that lacks quotes.
+        if let Some(word) = self.flags.words.first().filter(|_| !WITH_SUBCOMMANDS.contains(&self.spec.name)) {
+            return misused(format!("Unexpected argument '{word}'"));
         }
-        client.bootstrap = bootstrap(&self.flags, &client.bootstrap)?;
-        let said = &mut self.said;
-        match self.spec.run {
+        self.flags.load_files(host).or_else(failed)?;
+        client.bootstrap = host.bootstrap(&addresses(&self.flags)?).or_else(failed)?;
+        let (flags, out, is_piped) = (&self.flags, &mut self.out, self.screen.is_none());
+        self.work = match self.spec.run {
             Run::Asks(_) => {
-                self.work = Work::Asks(Box::new(Answers::new(&client, ctx.ms())));
-                self.ask(ctx);
+                let mut settings = AdminSettings::of(&client);
+                properties::configure(&mut settings, flags, out)?;
+                Work::Asks(Box::new(Answers::new(&client, settings, std::mem::take(out), ctx.ms())))
             }
-            Run::Produces => {
-                self.work = Work::Produces(Box::new(ConsoleProducer::start(&self.flags, &client, ctx, said)?));
-            }
-            Run::Consumes => {
-                self.work = Work::Consumes(Box::new(ConsoleConsumer::start(&self.flags, &client, ctx, said)?));
-            }
-        }
+            Run::Produces => Work::Produces(Box::new(ConsoleProducer::start(flags, &client, is_piped, ctx, out)?)),
+            Run::Consumes => Work::Consumes(Box::new(ConsoleConsumer::start(flags, &client, is_piped, ctx, out)?)),
+        };
         Ok(())
     }
 
     /// Runs it from its beginning, with what is answered by now.
     fn ask(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
-        self.said.clear();
-        match run(&self.flags, &mut Cluster::new(ctx, answers), &mut self.said) {
+        self.out = answers.warnings.clone();
+        self.screen.iter_mut().for_each(String::clear);
+        match run(&self.flags, &mut Cluster::new(ctx, answers), &mut self.out) {
             Err(Stop::Waits) => return answers.plan(ctx.ms()),
             Err(why) => self.fail(why),
             Ok(()) => self.work = Work::Done,
@@ -222,13 +347,22 @@ impl Tool {
         self.work = Work::Done;
         match why {
             Stop::Waits => {}
-            Stop::Failed(refusal) => self.said += &((self.spec.refused)(&refusal, &self.args) + "\n"),
-            Stop::Misused(why) => {
-                self.said += &(why + "\nOption\n------\n");
-                for flag in self.spec.flags.split(' ').filter(|flag| !flag.ends_with('!')) {
-                    self.said += &format!("--{}\n", flag.trim_end_matches('='));
-                }
-            }
+            Stop::Failed(refusal) => self.out.error(&(self.spec.refused)(&refusal, &self.args)),
+            Stop::Misused(why) => self.out.error(&format!("{why}\n{}", help::options(self.spec))),
+        }
+    }
+
+    /// Moves the output to the console's screen, if there is one.
+    fn show(&mut self) {
+        let Some(screen) = &mut self.screen else { return };
+        while let Some((_, chunk)) = self.out.take() {
+            screen.push_str(&String::from_utf8_lossy(&chunk));
+        }
+        // The answer of an admin tool is finite, and is shown whole.
+        if screen.len() > KEPT_BYTES && !matches!(self.spec.run, Run::Asks(_)) {
+            let half = screen.len() / 2;
+            let line = screen.bytes().skip(half).position(|byte| byte == b'\n').map_or(0, |at| half + at + 1);
+            screen.drain(..line);
         }
     }
 }
@@ -246,19 +380,15 @@ impl Machine for Tool {
                 if answers.handle(ctx, &input) {
                     self.ask(ctx);
                 }
-                return;
+                false
             }
-            Work::Produces(producer) => producer.handle(ctx, input, &mut self.said),
-            Work::Consumes(consumer) => consumer.handle(ctx, input, &mut self.said),
+            Work::Produces(producer) => producer.handle(ctx, input, &mut self.out),
+            Work::Consumes(consumer) => consumer.handle(ctx, input, &mut self.out),
         };
         if done {
             self.work = Work::Done;
         }
-        if self.said.len() > KEPT_BYTES {
-            let half = self.said.len() / 2;
-            let line = self.said.bytes().skip(half).position(|byte| byte == b'\n').map_or(0, |at| half + at + 1);
-            self.said.drain(..line);
-        }
+        self.show();
     }
 
     fn deadline(&self) -> Option<Time> {
@@ -272,16 +402,19 @@ impl Machine for Tool {
     }
 }
 
-/// Where the line says that the cluster is. Who says `localhost`, as all books do, means the one that is there.
-fn bootstrap(flags: &Flags, here: &[Endpoint]) -> Result<Vec<Endpoint>, Stop> {
-    let Some(text) = flags.value("bootstrap-server") else { return Ok(here.to_vec()) };
+/// The `HOST:PORT` addresses that the command names. As in Kafka, `--bootstrap-server` overrides `bootstrap.servers`.
+fn addresses(flags: &Flags) -> Result<Vec<&str>, Stop> {
+    let Some(list) = flags.value("bootstrap-server").or_else(|| properties::get(flags, "bootstrap.servers")) else {
+        return Ok(Vec::new());
+    };
     let mut all = Vec::new();
-    for address in text.split(',') {
-        match here.iter().find(|endpoint| endpoint.to_string() == address) {
-            Some(endpoint) => all.push(endpoint.clone()),
-            None if address.starts_with("localhost") || address.starts_with("127.0.0.1") => all.extend(here.to_vec()),
-            None => {}
-        }
+    for address in list.split(',').map(str::trim).filter(|address| !address.is_empty()) {
+        all.push(match address.split_once("://") {
+            None => address,
+            Some((protocol, address)) if protocol.eq_ignore_ascii_case("PLAINTEXT") => address,
+            Some(_) => return failed(format!("Cannot connect to {address}: the lab's tools use only PLAINTEXT")),
+        });
     }
-    if all.is_empty() { failed("No resolvable bootstrap urls given in bootstrap.servers") } else { Ok(all) }
+    // An unset shell variable must not select the default cluster.
+    if all.is_empty() { failed("The list of bootstrap servers is empty") } else { Ok(all) }
 }

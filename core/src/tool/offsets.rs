@@ -1,21 +1,31 @@
 //! `kafka-get-offsets`: where partitions begin and end (`org.apache.kafka.tools.GetOffsetShell`).
 
-use std::fmt::Write;
+use std::{fmt::Write, ops::Range};
 
 use super::{
     Run, Spec,
     cluster::{Cluster, Stop, To, check, failed},
     flags::Flags,
-    pattern,
+    pattern::topic_filter,
+    streams::Out,
     topics::first,
+    words::sentence,
 };
 use crate::{
     id::TopicPartition,
-    wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    pattern::Pattern,
+    printable::printable,
+    wire::{
+        api::ApiKey,
+        error::ErrorCode,
+        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+    },
 };
 
 pub(super) const GET_OFFSETS: Spec = Spec {
     name: "kafka-get-offsets",
+    about: "Print the earliest or latest offsets of partitions, or those at a time",
+    usage: "[--topic PATTERN [--partitions 0,1] | --topic-partitions TOPIC:0-3,...] [--time TIME]",
     flags: "topic= topic-partitions= partitions= time= exclude-internal-topics",
     run: Run::Asks(run),
     refused: |refusal, _| format!("Error occurred: {}", refusal.text),
@@ -24,20 +34,26 @@ pub(super) const GET_OFFSETS: Spec = Spec {
 pub(super) const LATEST: i64 = -1;
 pub(super) const EARLIEST: i64 = -2;
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    let time = match flags.value("time") {
-        None | Some("latest" | "-1") => LATEST,
-        Some("earliest" | "-2") => EARLIEST,
-        Some("max-timestamp" | "-3") => -3,
-        Some(text) => match text.parse() {
-            Ok(time) => time,
-            Err(_) => {
-                return failed(format!(
-                    "Malformed time argument {text}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or \
-                     earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified long format timestamp"
-                ));
-            }
-        },
+/// The special timestamps of ListOffsets, each with its name and the first version that has it.
+const TIMES: [(i64, &str, i16); 6] = [
+    (LATEST, "latest", 0),
+    (EARLIEST, "earliest", 0),
+    (-3, "max-timestamp", 7),
+    (-4, "earliest-local", 8),
+    (-5, "latest-tiered", 9),
+    (-6, "earliest-pending-upload", 11),
+];
+
+const ALL_PARTITIONS: Range<i64> = 0..i64::MAX;
+
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let text = flags.value("time").unwrap_or("latest");
+    let named = TIMES.iter().find(|(_, name, _)| *name == text).map(|(time, ..)| *time);
+    let Some(time) = named.or(text.parse().ok()).filter(|time| *time >= -(TIMES.len() as i64)) else {
+        return failed(format!(
+            "Malformed time argument {text}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or \
+             earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload, or a specified long format timestamp"
+        ));
     };
     if flags.has("topic-partitions") {
         for other in ["topic", "partitions"] {
@@ -51,45 +67,64 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
         return failed("Could not match any topic-partitions with the specified filters");
     }
     for (partition, leader) in partitions {
-        let offset = if leader < 0 { continue } else { offset(cluster, &partition, leader, time)? };
-        let TopicPartition { topic, partition } = partition;
-        let offset = if offset < 0 { String::new() } else { offset.to_string() };
-        writeln!(out, "{topic}:{partition}:{offset}")?;
+        let topic = printable(&partition.topic);
+        if leader < 0 {
+            let why = sentence(ErrorCode::LeaderNotAvailable);
+            out.error(&format!("Skip getting offsets for topic-partition {topic}-{}: {why}", partition.partition));
+        } else if let offset @ 0.. = offset(cluster, &partition, leader, time)? {
+            writeln!(out, "{topic}:{}:{offset}", partition.partition)?;
+        }
     }
     Ok(())
 }
 
 /// Those that the flags mean, each with its leader.
 fn partitions(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, i32)>, Stop> {
-    let is_in = |list: &str, index: i32| list.split(',').any(|part| is_part(part, index));
-    let wanted = |topic: &str, index: i32| match (flags.value("topic-partitions"), flags.value("topic")) {
-        (Some(list), _) => list.split(',').any(|one| {
-            let (name, part) = one.split_once(':').unwrap_or((one, ""));
-            pattern::matches(name, topic) && (part.is_empty() || is_part(part, index))
-        }),
-        (_, name) => {
-            name.is_none_or(|name| pattern::matches(name, topic))
-                && flags.value("partitions").is_none_or(|list| is_in(list, index))
-        }
-    };
+    let rules = rules(flags)?;
     let metadata = cluster.metadata("listTopics", None)?;
     let mut all = Vec::new();
     for topic in metadata.topics.iter().filter(|t| !(t.is_internal && flags.has("exclude-internal-topics"))) {
         let name = topic.name.as_deref().unwrap_or_default();
-        let wanted = topic.partitions.iter().filter(|p| wanted(name, p.partition_index));
+        let ranges: Vec<_> = rules.iter().filter(|(topics, _)| topics.matches(name)).map(|(_, range)| range).collect();
+        let wanted =
+            topic.partitions.iter().filter(|p| ranges.iter().any(|r| r.contains(&i64::from(p.partition_index))));
         all.extend(wanted.map(|p| (TopicPartition::new(name, p.partition_index), p.leader_id)));
     }
     all.sort();
     Ok(all)
 }
 
-/// `3`, or `0-3`, which is without its end.
-fn is_part(part: &str, index: i32) -> bool {
-    match part.split_once('-') {
-        None => part.parse() == Ok(index),
-        Some((from, to)) => {
-            from.parse().is_ok_and(|from: i32| from <= index) && to.parse().map_or(true, |to: i32| index < to)
+/// The selection, as topic patterns with ranges of partitions.
+fn rules(flags: &Flags) -> Result<Vec<(Pattern, Range<i64>)>, Stop> {
+    let mut rules = Vec::new();
+    if let Some(list) = flags.value("topic-partitions") {
+        for rule in list.split(',') {
+            let (topics, part) = rule.split_once(':').unwrap_or((rule, ""));
+            let Some(range) = range(part) else { return failed(format!("Invalid rule specification: {rule}")) };
+            rules.push((topic_filter(if topics.is_empty() { ".*" } else { topics })?, range));
         }
+        return Ok(rules);
+    }
+    let topics = topic_filter(flags.value("topic").unwrap_or(".*"))?;
+    let list = flags.value("partitions").unwrap_or_default();
+    for part in list.split(',').filter(|part| !part.is_empty() || list.is_empty()) {
+        let Some(range) = range(part).filter(|_| !part.starts_with('-')) else {
+            return failed(format!(
+                "--partitions expects a comma separated list of numeric partition ids, but received: {list}"
+            ));
+        };
+        rules.push((topics.clone(), range));
+    }
+    Ok(rules)
+}
+
+/// `3`, or `0-3`, which excludes its end. A missing bound is open.
+fn range(text: &str) -> Option<Range<i64>> {
+    let bound = |text: &str, open| if text.is_empty() { Some(open) } else { text.parse::<u32>().ok().map(i64::from) };
+    match text.trim().split_once('-') {
+        Some((from, to)) => Some(bound(from, ALL_PARTITIONS.start)?..bound(to, ALL_PARTITIONS.end)?),
+        None if text.is_empty() => Some(ALL_PARTITIONS),
+        None => text.trim().parse::<u32>().ok().map(|index| i64::from(index)..i64::from(index) + 1),
     }
 }
 
@@ -100,6 +135,12 @@ pub(super) fn offset(
     leader: i32,
     timestamp: i64,
 ) -> Result<i64, Stop> {
+    // An older broker would take the special value for a time.
+    if let Some((_, name, since)) = TIMES[2..].iter().find(|(time, ..)| *time == timestamp)
+        && newest_version(cluster, leader)? < *since
+    {
+        return failed(format!("The node does not support --time {name}, which needs ListOffsets version {since}"));
+    }
     let asked = ListOffsetsPartition { partition_index: partition.partition, timestamp, ..Default::default() };
     let topics = vec![ListOffsetsTopic { name: partition.topic.clone(), partitions: vec![asked] }];
     let request = ListOffsetsRequest { replica_id: -1, topics, ..Default::default() };
@@ -110,4 +151,9 @@ pub(super) fn offset(
     let (code, offset) = partition.map_or((0, -1), |p| (p.error_code, p.offset));
     check(code, None)?;
     Ok(offset)
+}
+
+fn newest_version(cluster: &mut Cluster<'_, '_>, broker: i32) -> Result<i16, Stop> {
+    let all = super::versions::api_versions(broker, cluster)?;
+    Ok(all.iter().find(|api| api.api_key == ApiKey::ListOffsets.code()).map_or(0, |api| api.max_version))
 }

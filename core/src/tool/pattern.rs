@@ -1,42 +1,28 @@
-//! The little of regular expressions that people write for names of topics: `orders.*`, `a|b`, `a,b`, `my\.topic`
-//! (Kafka: `TopicFilter.IncludeList`, in which a comma is another `|`).
+//! Regular expressions for topic names (Kafka: `TopicFilter.IncludeList`).
 
-/// Whether all of `name` is meant.
-pub(super) fn matches(pattern: &str, name: &str) -> bool {
-    pattern.split(['|', ',']).any(|pattern| rest(pattern.trim_matches(['"', '\'', ' ']).as_bytes(), name.as_bytes()))
-}
+use super::cluster::{Stop, failed};
+use crate::pattern::Pattern;
 
-fn rest(pattern: &[u8], name: &[u8]) -> bool {
-    let (sign, behind, any) = match pattern {
-        [] => return name.is_empty(),
-        [b'\\', sign, behind @ ..] => (*sign, behind, false),
-        [sign, behind @ ..] => (*sign, behind, *sign == b'.'),
-    };
-    let here = |name: &[u8]| name.first().is_some_and(|c| any || *c == sign);
-    match behind {
-        [b'*' | b'+', after @ ..] => {
-            let least = usize::from(behind[0] == b'+');
-            let most = name.iter().take_while(|c| any || **c == sign).count();
-            (least..=most).any(|taken| rest(after, &name[taken..]))
-        }
-        [b'?', after @ ..] => rest(after, name) || here(name) && rest(after, &name[1..]),
-        _ => here(name) && rest(behind, &name[1..]),
-    }
+/// Compiles a topic filter, in which a comma is another `|`, and spaces and enclosing quotes are dropped.
+pub(super) fn topic_filter(text: &str) -> Result<Pattern, Stop> {
+    let regex = text.trim().replace(',', "|").replace(' ', "");
+    let regex = regex.trim_matches(['"', '\'']);
+    Pattern::new(regex).or_else(|error| failed(format!("{regex} is an invalid regex: {error}")))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::matches;
+    use super::topic_filter;
 
     #[test]
-    fn names_as_people_mean_them() {
-        for (pattern, name) in
-            [("orders", "orders"), ("or.*", "orders"), ("a|b", "b"), ("a,b", "a"), ("my\\.t", "my.t"), ("ab?c+", "acc")]
-        {
-            assert!(matches(pattern, name), "{pattern} {name}");
+    fn a_filter_is_a_regular_expression_with_commas() {
+        let matches = |filter, name| topic_filter(filter).unwrap().matches(name);
+        for (filter, name) in [("or.*", "orders"), ("'a , b'", "b"), ("my\\.t", "my.t"), ("(a|b)-[0-9]+", "b-12")] {
+            assert!(matches(filter, name), "{filter} {name}");
         }
-        for (pattern, name) in [("orders", "orders2"), ("my\\.t", "myxt"), ("o.+", "o"), ("", "a"), ("a", "")] {
-            assert!(!matches(pattern, name), "{pattern} {name}");
+        for (filter, name) in [("orders", "orders2"), ("my\\.t", "myxt"), ("o.+", "o"), ("", "a")] {
+            assert!(!matches(filter, name), "{filter} {name}");
         }
+        assert!(topic_filter("[").is_err() && topic_filter("*").is_err());
     }
 }

@@ -1,120 +1,188 @@
-//! `kafka-console-producer`: each line that is typed becomes a record (`org.apache.kafka.tools.ConsoleProducer`).
+//! `kafka-console-producer`: each line of standard input becomes a record (`org.apache.kafka.tools.ConsoleProducer`).
 
-use std::fmt::Write;
+mod lines;
+mod reader;
 
-use bytes::Bytes;
+use std::collections::BTreeMap;
 
+use self::{
+    lines::{Line, Lines},
+    reader::Reader,
+};
 use super::{
     END_OF_INPUT, INTERRUPT, Run, Spec,
     cluster::{Refusal, Stop, failed},
     flags::Flags,
+    properties::{self, Configurable},
+    streams::Out,
     words::exception,
 };
 use crate::{
-    client::{AdminConfig, Producer, ProducerConfig, Record},
+    client::{Acks, AdminConfig, Producer, ProducerConfig, Record, SendError},
     command::Command,
+    printable::printable,
     seam::{Ctx, Input, Machine, Output, Time},
+    wire::error::ErrorCode,
 };
 
 pub(super) const CONSOLE_PRODUCER: Spec = Spec {
     name: "kafka-console-producer",
-    flags: "topic= reader-property= property= command-property= producer-property= request-required-acks= batch-size= \
-            request-timeout-ms= timeout= sync compression-codec! line-reader! reader-config! producer.config! \
-            max-block-ms! max-memory-bytes! max-partition-memory-bytes! message-send-max-retries! metadata-expiry-ms! \
-            retry-backoff-ms! socket-buffer-size!",
+    about: "Read lines from standard input and write them to a topic",
+    usage: "--topic TOPIC [--reader-property KEY=VALUE]... [--command-property KEY=VALUE]... [OPTIONS]",
+    flags: "topic= reader-property* reader-config= line-reader= command-property* request-required-acks= batch-size= \
+            request-timeout-ms= timeout= sync compression-codec? max-memory-bytes= max-partition-memory-bytes= \
+            message-send-max-retries= metadata-expiry-ms= retry-backoff-ms= property* producer-property* \
+            producer.config= max-block-ms! socket-buffer-size!",
     run: Run::Produces,
     refused: |refusal, _| refusal.text.clone(),
 };
+
+/// Deprecated flags and their replacements (KIP-1147).
+const DEPRECATED: [(&str, &str); 3] =
+    [("producer.config", "command-config"), ("producer-property", "command-property"), ("property", "reader-property")];
+
+/// Flags that stand for a property and override it (`CommandLineUtils.maybeMergeOptions`).
+const PROPERTY_FLAGS: [(&str, &str); 9] = [
+    ("request-required-acks", "acks"),
+    ("batch-size", "batch.size"),
+    ("max-partition-memory-bytes", "batch.size"),
+    ("request-timeout-ms", "request.timeout.ms"),
+    ("timeout", "linger.ms"),
+    ("max-memory-bytes", "buffer.memory"),
+    ("message-send-max-retries", "retries"),
+    ("metadata-expiry-ms", "metadata.max.age.ms"),
+    ("retry-backoff-ms", "retry.backoff.ms"),
+];
+
+/// Input waits while this many records are unacknowledged, so that none spends its `delivery.timeout.ms` in the queue.
+const MAX_UNACKNOWLEDGED: u64 = 50_000;
 
 #[derive(Clone)]
 pub(super) struct ConsoleProducer {
     producer: Producer,
     topic: String,
-    /// What stands between key and value; without it lines have no key.
-    separator: Option<String>,
-    /// How long key and value of each record were.
-    sent: Vec<(Option<usize>, usize)>,
-    closing: bool,
+    lines: Lines,
+    reader: Reader,
+    /// `--sync`: one record at a time, and the first failure ends the input.
+    is_sync: bool,
+    /// Input comes from a process's standard input, not from the page's console.
+    is_piped: bool,
+    /// The next record, for which the producer has no capacity yet.
+    held: Option<Record>,
+    /// Key and value sizes of the unacknowledged records, by handle.
+    sizes: BTreeMap<u64, Sizes>,
+    stored: u64,
+    phase: Phase,
+}
+
+type Sizes = [Option<usize>; 2];
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    Reading,
+    /// No more input comes, and the lines that were read are being sent.
+    Draining,
+    /// The producer is flushing.
+    Closing,
 }
 
 impl ConsoleProducer {
     /// `client`: how it speaks to the cluster, and where that is.
-    pub fn start(flags: &Flags, client: &AdminConfig, ctx: &mut Ctx<'_>, out: &mut String) -> Result<Self, Stop> {
+    pub fn start(
+        flags: &Flags,
+        client: &AdminConfig,
+        is_piped: bool,
+        ctx: &mut Ctx<'_>,
+        out: &mut Out,
+    ) -> Result<Self, Stop> {
         flags.require("topic")?;
-        if flags.has("property") {
-            out.push_str(
-                "Warning: --property is deprecated and will be removed in a future version. Use --reader-property instead.\n",
-            );
+        let (config, reader) = (config(flags, client, out)?, Reader::read(flags)?);
+        for (old, new) in DEPRECATED.into_iter().filter(|(old, _)| flags.has(old)) {
+            out.warn(&format!(
+                "Warning: --{old} is deprecated and will be removed in a future version. Use --{new} instead."
+            ));
         }
-        let mut config = ProducerConfig {
-            id: client.id,
-            name: "console-producer".into(),
-            bootstrap: client.bootstrap.clone(),
-            seed: client.seed,
-            // Kafka's tool waits so long for more lines, unless `--timeout` says otherwise.
-            linger_ms: 1000,
-            // `--message-send-max-retries`
-            retries: 3,
-            ..ProducerConfig::default()
-        };
-        for (flag, key) in [
-            ("request-required-acks", "acks"),
-            ("batch-size", "batch.size"),
-            ("request-timeout-ms", "request.timeout.ms"),
-            ("timeout", "linger.ms"),
-        ] {
-            flags.value(flag).map_or(Ok(()), |value| config.set(key, value)).or_else(failed)?;
+        let lines = Lines::new(config.max_request_size);
+        let mut producer = Producer::start(config, ctx);
+        if is_piped {
+            producer.confirm_writes();
         }
-        for (key, value) in flags.pairs("command-property").chain(flags.pairs("producer-property")) {
-            config.set(key, value).or_else(failed)?;
-        }
-        if flags.has("sync") {
-            config.linger_ms = 0;
-        }
-        let property = |name: &str| {
-            let all = flags.pairs("property").chain(flags.pairs("reader-property"));
-            all.filter(|(key, _)| *key == name).map(|(_, value)| value).last()
-        };
-        let separator = property("key.separator").unwrap_or("\t").to_owned();
         Ok(Self {
-            producer: Producer::start(config, ctx),
+            producer,
             topic: flags.value("topic").unwrap_or_default().into(),
-            separator: (property("parse.key") == Some("true")).then_some(separator),
-            sent: Vec::new(),
-            closing: false,
+            lines,
+            reader,
+            is_sync: flags.has("sync"),
+            is_piped,
+            held: None,
+            sizes: BTreeMap::new(),
+            stored: 0,
+            phase: Phase::Reading,
         })
     }
 
+    /// Whether every complete line so far has been handed to the producer.
+    pub fn wants_input(&self) -> bool {
+        self.phase == Phase::Reading && self.held.is_none()
+    }
+
+    /// Takes bytes of standard input, for the next [`Self::handle`]. Empty: the input has ended.
+    pub fn input(&mut self, bytes: &[u8]) {
+        if self.phase == Phase::Reading {
+            self.lines.push(bytes);
+            if bytes.is_empty() {
+                self.lines.finish();
+                self.phase = Phase::Draining;
+            }
+        }
+    }
+
     /// Whether it is done. It has asked to end then.
-    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut String) -> bool {
+    pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         match input {
-            // Who is asked twice does not wait for answers any more.
-            Input::Command(Command::Type(line)) if line == INTERRUPT && self.closing => {
+            // A second interrupt does not wait for acknowledgements.
+            Input::Command(Command::Type(line)) if line == INTERRUPT && self.phase != Phase::Reading => {
+                self.abandon(out);
                 ctx.out.push(Output::Exit);
                 return true;
             }
-            Input::Command(Command::Type(line)) if line == INTERRUPT || line == END_OF_INPUT => self.close(ctx),
-            Input::Command(Command::Type(line)) if !self.closing => self.send(ctx, &line, out),
+            Input::Command(Command::Type(line)) if line == INTERRUPT || line == END_OF_INPUT => self.input(&[]),
+            Input::Command(Command::Type(line)) => self.input(format!("{line}\n").as_bytes()),
             Input::Command(_) => {}
-            input => {
-                self.closing |= input == Input::Shutdown;
-                self.producer.handle(ctx, input);
-            }
+            Input::Shutdown => self.phase = self.phase.max(Phase::Draining),
+            input => self.producer.handle(ctx, input),
         }
-        for delivery in self.producer.take_deliveries() {
-            let Err(code) = delivery.result else { continue };
-            for handle in delivery.handles {
-                let (key, value) = self.sent.get(handle as usize).copied().unwrap_or_default();
-                let key = key.map_or("null".into(), |key| format!("{key} bytes"));
-                let why = exception(&Refusal::new(code, None));
-                let topic = &delivery.partition.topic;
-                let _ = writeln!(
-                    out,
-                    "ERROR Error when sending message to topic {topic} with key: {key}, value: {value} bytes with error:\n{why}"
-                );
-            }
+        self.report(ctx, out);
+        if (self.send_lines(ctx, out) || self.held.is_some()) && self.is_piped {
+            // Full batches leave now. If the buffer is full, the others do not linger either.
+            self.producer.handle(ctx, if self.held.is_some() { Input::Command(Command::Flush) } else { Input::Wake });
         }
-        self.closing && self.producer.waiting() == 0
+        if self.phase == Phase::Draining && self.held.is_none() {
+            if self.lines.has_partial_line() {
+                out.error(&format!("ERROR Line {} was incomplete and was not sent.", self.lines.number + 1));
+            }
+            self.close(ctx);
+        }
+        self.report(ctx, out);
+        if let Some(why) = self.producer.fatal_error().filter(|_| self.producer.waiting() > 0) {
+            out.error(&format!("ERROR Cannot write to topic '{}': {}", printable(&self.topic), printable(&why)));
+            ctx.out.push(Output::Exit);
+        } else if self.phase != Phase::Closing || self.producer.waiting() > 0 {
+            return false;
+        }
+        if out.failed && self.is_piped {
+            out.warn(&format!("Stored {} of the {} lines that were read.", self.stored, self.lines.number));
+        }
+        true
+    }
+
+    /// Reports that it ends before every record is acknowledged.
+    pub fn abandon(&self, out: &mut Out) {
+        out.error(&format!("ERROR Interrupted with {} of {} records acknowledged.", self.stored, self.lines.number));
+    }
+
+    pub fn trouble(&self) -> Option<String> {
+        self.producer.retry_cause()
     }
 
     pub fn deadline_ms(&self) -> Option<u64> {
@@ -122,33 +190,113 @@ impl ConsoleProducer {
     }
 
     fn close(&mut self, ctx: &mut Ctx<'_>) {
-        if !self.closing {
-            self.closing = true;
+        if self.phase != Phase::Closing {
+            (self.phase, self.held) = (Phase::Closing, None);
             self.producer.handle(ctx, Input::Shutdown);
         }
     }
 
-    fn send(&mut self, ctx: &mut Ctx<'_>, line: &str, out: &mut String) {
-        let (key, value) = match &self.separator {
-            None => (None, line),
-            Some(separator) => match line.split_once(separator.as_str()) {
-                Some((key, value)) => (Some(key), value),
-                None => {
-                    let number = self.sent.len() + 1;
-                    let _ = writeln!(
-                        out,
-                        "org.apache.kafka.common.KafkaException: No key separator found on line number {number}: '{line}'"
-                    );
-                    return self.close(ctx);
+    /// Hands lines to the producer until it has no capacity. Whether it took any.
+    fn send_lines(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> bool {
+        let before = self.producer.records();
+        while let Some(record) = self.held.take().or_else(|| self.next_record(ctx, out)) {
+            let waiting = self.producer.waiting();
+            let is_full = waiting >= if self.is_sync { 1 } else { MAX_UNACKNOWLEDGED };
+            match if is_full { Err(SendError::BufferFull) } else { self.producer.send(ctx, record.clone()) } {
+                Ok(handle) => {
+                    self.sizes.insert(handle, [record.key, record.value].map(|bytes| Some(bytes?.len())));
                 }
-            },
-        };
-        self.sent.push((key.map(str::len), value.len()));
-        let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
-        let record =
-            Record { topic: self.topic.clone(), key: key.map(bytes), value: Some(bytes(value)), ..Record::default() };
-        if let Err(why) = self.producer.send(ctx, record) {
-            let _ = writeln!(out, "ERROR {why}");
+                Err(SendError::BufferFull) if waiting > 0 => {
+                    self.held = Some(record);
+                    break;
+                }
+                Err(SendError::BufferFull) => self.skip(ctx, "the record is larger than buffer.memory", out),
+                Err(error) => self.skip(ctx, &error.to_string(), out),
+            }
+        }
+        self.producer.records() > before
+    }
+
+    /// A line that cannot be parsed ends the input, and the records before it are flushed.
+    fn next_record(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<Record> {
+        while self.phase != Phase::Closing {
+            let Line::Text(line) = self.lines.next()? else {
+                self.skip(ctx, &SendError::RecordTooLarge.to_string(), out);
+                continue;
+            };
+            match self.reader.record(&line, self.lines.number) {
+                Ok(record) => return Some(Record { topic: self.topic.clone(), ..record }),
+                Err(why) => {
+                    out.error(&format!("org.apache.kafka.common.KafkaException: {}", printable(&why)));
+                    self.close(ctx);
+                }
+            }
+        }
+        None
+    }
+
+    fn skip(&mut self, ctx: &mut Ctx<'_>, why: &str, out: &mut Out) {
+        out.error(&format!("ERROR Line {} was not sent: {why}", self.lines.number));
+        if self.is_sync {
+            self.close(ctx);
         }
     }
+
+    /// Counts acknowledged records and prints an error for each failed one (`ErrorLoggingCallback`).
+    fn report(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) {
+        for delivery in self.producer.take_deliveries() {
+            let sizes: Vec<Sizes> = delivery.handles.iter().filter_map(|handle| self.sizes.remove(handle)).collect();
+            let Err(code) = delivery.result else {
+                self.stored += sizes.len() as u64;
+                continue;
+            };
+            let mut why = exception(&Refusal::new(code, None));
+            if let Some(cause) = self.trouble().filter(|_| code == ErrorCode::RequestTimedOut.code()) {
+                why += &format!(" Last error: {}", printable(&cause));
+            }
+            let topic = printable(&self.topic);
+            for sizes in sizes {
+                let [key, value] = sizes.map(|size| size.map_or("null".into(), |size| format!("{size} bytes")));
+                out.error(&format!(
+                    "ERROR Error when sending message to topic {topic} with key: {key}, value: {value} with error:\n{why}"
+                ));
+            }
+            if self.is_sync {
+                self.close(ctx);
+            }
+        }
+    }
+}
+
+fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Result<ProducerConfig, Stop> {
+    let mut config = ProducerConfig {
+        id: client.id,
+        name: "console-producer".into(),
+        bootstrap: client.bootstrap.clone(),
+        seed: client.seed,
+        // Kafka's tool waits so long for more lines, unless `--timeout` says otherwise.
+        linger_ms: 1000,
+        // `--message-send-max-retries`
+        retries: 3,
+        ..ProducerConfig::default()
+    };
+    properties::configure(&mut config, flags, out)?;
+    for (flag, key) in PROPERTY_FLAGS {
+        flags.value(flag).map_or(Ok(()), |value| config.apply(key, value))?;
+    }
+    if let Some(codec) = flags.value("compression-codec") {
+        config.apply("compression.type", if codec.is_empty() { "gzip" } else { codec })?;
+    }
+    if flags.has("sync") {
+        config.linger_ms = 0;
+    }
+    // `ProducerConfig.postProcessAndValidateIdempotenceConfigs`
+    let is_required = config.enable_idempotence && properties::get(flags, "enable.idempotence").is_some();
+    if is_required && (config.acks != Acks::All || config.retries == 0) {
+        return failed("enable.idempotence=true requires acks=all and retries above 0");
+    }
+    if config.enable_idempotence && config.acks == Acks::All && config.max_in_flight_requests_per_connection > 5 {
+        return failed("The idempotent producer requires max.in.flight.requests.per.connection of at most 5");
+    }
+    Ok(config)
 }

@@ -6,17 +6,24 @@ use super::{
     Run, Spec,
     cluster::{Cluster, Stop, To, check, failed, misused},
     flags::Flags,
+    streams::Out,
     words::exception,
 };
-use crate::wire::{
-    describe_quorum::{
-        DescribeQuorumRequest, DescribeQuorumResponse, PartitionData, ReplicaState, ResponsePartitionData, TopicData,
+use crate::{
+    printable::printable,
+    wire::{
+        describe_quorum::{
+            DescribeQuorumRequest, DescribeQuorumResponse, PartitionData, ReplicaState, ResponsePartitionData,
+            TopicData,
+        },
+        error::ErrorCode,
     },
-    error::ErrorCode,
 };
 
 pub(super) const METADATA_QUORUM: Spec = Spec {
     name: "kafka-metadata-quorum",
+    about: "Describe the metadata quorum",
+    usage: "describe (--status | --replication [--human-readable])",
     flags: "status replication human-readable bootstrap-controller!",
     run: Run::Asks(run),
     refused: |refusal, _| match refusal.code {
@@ -25,7 +32,7 @@ pub(super) const METADATA_QUORUM: Spec = Spec {
     },
 };
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     match flags.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["describe"] => {}
         ["add-controller" | "remove-controller"] => {
@@ -33,7 +40,13 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
         }
         _ => return misused("usage: kafka-metadata-quorum describe (--status | --replication [--human-readable])"),
     }
-    if flags.has("status") == flags.has("replication") {
+    if flags.has("status") && flags.has("replication") {
+        return failed("Only one of --status or --replication should be specified with describe sub-command");
+    }
+    if flags.has("status") && flags.has("human-readable") {
+        return failed("The option --human-readable is only supported along with --replication");
+    }
+    if !flags.has("status") && !flags.has("replication") {
         return failed("One of --status or --replication must be specified with describe sub-command");
     }
     let partitions = vec![PartitionData { partition_index: 0 }];
@@ -58,7 +71,7 @@ fn status(
     cluster_id: &str,
     answer: &DescribeQuorumResponse,
     quorum: &ResponsePartitionData,
-    out: &mut String,
+    out: &mut Out,
 ) -> Result<(), Stop> {
     // Kafka's tool looks at the voter that is furthest behind, and not at observers.
     let last = quorum.current_voters.iter().min_by_key(|voter| voter.log_end_offset);
@@ -94,12 +107,12 @@ fn status(
         ("CurrentObservers", format!("[{}]", all(&quorum.observers))),
     ] {
         let name = format!("{name}:");
-        writeln!(out, "{name:24}{value}")?;
+        writeln!(out, "{name:24}{}", printable(&value))?;
     }
     Ok(())
 }
 
-fn replication(flags: &Flags, quorum: &ResponsePartitionData, now_ms: i64, out: &mut String) -> Result<(), Stop> {
+fn replication(flags: &Flags, quorum: &ResponsePartitionData, now_ms: i64, out: &mut Out) -> Result<(), Stop> {
     let end = leader(quorum).map_or(quorum.high_watermark, |leader| leader.log_end_offset);
     let time = |ms: i64| match flags.has("human-readable") && ms > 0 {
         true => format!("{} ms ago", now_ms.saturating_sub(ms)),
@@ -128,7 +141,7 @@ fn replication(flags: &Flags, quorum: &ResponsePartitionData, now_ms: i64, out: 
             let width = rows.iter().map(|row| row[column].len()).max().unwrap_or_default();
             write!(out, "{text:width$}\t")?;
         }
-        out.push('\n');
+        out.push_str("\n");
     }
     Ok(())
 }

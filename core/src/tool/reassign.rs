@@ -1,70 +1,142 @@
 //! `kafka-reassign-partitions`: moves replicas to other brokers (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
 
-use std::fmt::Write;
+mod throttles;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+};
+
+use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, check, failed},
+    cluster::{Cluster, Stop, To, check, failed},
     flags::Flags,
-    json, log_dirs,
+    json::{Entry, quoted},
+    log_dirs,
+    streams::Out,
     topics::ids,
 };
 use crate::{
     command::admin::reassign,
     id::TopicPartition,
+    printable::printable,
     wire::{
-        error::ErrorCode, list_partition_reassignments::ListPartitionReassignmentsRequest, metadata::MetadataResponse,
+        alter_partition_reassignments::AlterPartitionReassignmentsRequest,
+        describe_log_dirs::DescribeLogDirsResult,
+        list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
+        metadata::MetadataResponse,
     },
 };
 
 pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     name: "kafka-reassign-partitions",
-    flags: "execute verify cancel list reassignment-json-file= additional preserve-throttles generate! broker-list! \
-            topics-to-move-json-file! throttle! replica-alter-log-dirs-throttle! disable-rack-aware! timeout! \
-            bootstrap-controller!",
+    about: "Move the replicas of partitions to other brokers",
+    usage: "--list | (--execute | --verify | --cancel) --reassignment-json-file FILE [OPTIONS]",
+    flags: "execute verify cancel list reassignment-json-file= additional preserve-throttles \
+            disallow-replication-factor-change generate! broker-list! topics-to-move-json-file! throttle! \
+            replica-alter-log-dirs-throttle! disable-rack-aware! timeout! bootstrap-controller!",
     run: Run::Asks(run),
     refused: |refusal, _| format!("Error: {}", refusal.text),
 };
 
-type Moves = Vec<(TopicPartition, Vec<i32>)>;
+/// The log directory that leaves the choice to the broker.
+const ANY_DIR: &str = "any";
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+/// The target replicas of one partition.
+#[derive(Deserialize)]
+struct Move {
+    topic: String,
+    partition: i32,
+    replicas: Vec<i32>,
+    log_dirs: Option<Vec<String>>,
+}
+
+impl Entry for Move {
+    const DUPLICATE: &'static str = "Partition reassignment contains duplicate topic partitions";
+
+    fn partition(&self) -> TopicPartition {
+        TopicPartition::new(&self.topic, self.partition)
+    }
+}
+
+impl Move {
+    fn validate(&self) -> Result<(), Stop> {
+        let (partition, replicas) = (self.partition(), &self.replicas);
+        if replicas.is_empty() {
+            return failed("Partition replica list cannot be empty");
+        }
+        let mut sorted = replicas.clone();
+        sorted.sort_unstable();
+        if let Some(twice) = sorted.windows(2).find(|pair| pair[0] == pair[1]) {
+            return failed(format!(
+                "Partition replica lists may not contain duplicate entries: {partition} contains multiple entries for {}",
+                twice[0]
+            ));
+        }
+        match &self.log_dirs {
+            Some(dirs) if dirs.len() != replicas.len() => failed(format!(
+                "Size of replicas list {replicas:?} is different from size of log dirs list [{}] for partition {partition}",
+                dirs.join(", ")
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action = flags.one_action(&["generate", "execute", "verify", "cancel", "list"], ", ")?;
+    let used = match action {
+        "list" => "",
+        "execute" => "reassignment-json-file additional disallow-replication-factor-change",
+        _ => "reassignment-json-file preserve-throttles",
+    };
+    flags.only(action, used)?;
     if action == "list" {
         return list(cluster, out);
     }
     flags.require("reassignment-json-file")?;
-    let read = json::partitions(flags.value("reassignment-json-file").unwrap_or_default())?;
-    let replicas = |about: &serde_json::Value| about["replicas"].as_array().cloned().unwrap_or_default();
-    let number = |id: &serde_json::Value| id.as_i64().map(|id| id as i32);
-    let moves: Moves = read
-        .into_iter()
-        .map(|(partition, about)| (partition, replicas(&about).iter().filter_map(number).collect()))
-        .collect();
-    match action {
-        "execute" => execute(moves, cluster, out),
-        "cancel" => cancel(moves, cluster, out),
-        _ => verify(&moves, cluster, out),
+    let moves: Vec<Move> = flags.json.partitions()?;
+    if moves.is_empty() {
+        return failed("Partition reassignment list cannot be empty");
     }
+    let metadata = cluster.metadata("describeTopics", None)?;
+    let is_over = match action {
+        "execute" => return execute(flags, &moves, &metadata, cluster, out),
+        "cancel" => cancel(&moves, cluster, out).map(|()| true)?,
+        _ => verify(&moves, &metadata, cluster, out)?,
+    };
+    cluster.checkpoint();
+    if is_over && !flags.has("preserve-throttles") { throttles::clear(&moves, &metadata, cluster, out) } else { Ok(()) }
 }
 
-fn list(cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+/// The reassignments in progress.
+fn ongoing(cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, OngoingPartitionReassignment)>, Stop> {
     let request = ListPartitionReassignmentsRequest::default();
-    let answer = cluster.ask("listPartitionReassignments", To::Any, &request, |answer| answer.error_code)?;
-    if answer.topics.is_empty() {
+    let answer = cluster.ask("listPartitionReassignments", To::Controller, &request, |answer| answer.error_code)?;
+    check(answer.error_code, answer.error_message.as_deref())?;
+    let mut all = Vec::new();
+    for topic in answer.topics {
+        all.extend(topic.partitions.into_iter().map(|p| (TopicPartition::new(&topic.name, p.partition_index), p)));
+    }
+    Ok(all)
+}
+
+fn list(cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let ongoing = ongoing(cluster)?;
+    if ongoing.is_empty() {
         out.push_str("No partition reassignments found.\n");
         return Ok(());
     }
     out.push_str("Current partition reassignments:\n");
-    for topic in answer.topics {
-        for p in topic.partitions {
-            let which = format!("{}-{}: replicas: {}.", topic.name, p.partition_index, ids(&p.replicas));
-            let some = |word: &str, all: &[i32]| match all {
-                [] => String::new(),
-                all => format!(" {word}: {}.", ids(all)),
-            };
-            writeln!(out, "{which}{}{}", some("adding", &p.adding_replicas), some("removing", &p.removing_replicas))?;
-        }
+    for (partition, p) in ongoing {
+        let which = format!("{}: replicas: {}.", printable(&partition.to_string()), ids(&p.replicas));
+        let some = |word: &str, all: &[i32]| match all {
+            [] => String::new(),
+            all => format!(" {word}: {}.", ids(all)),
+        };
+        writeln!(out, "{which}{}{}", some("adding", &p.adding_replicas), some("removing", &p.removing_replicas))?;
     }
     Ok(())
 }
@@ -75,97 +147,127 @@ fn now(metadata: &MetadataResponse, partition: &TopicPartition) -> Option<Vec<i3
     Some(found.replica_nodes.clone())
 }
 
-fn execute(moves: Moves, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    let metadata = cluster.metadata("describeTopics", None)?;
-    let mut brokers: Vec<i32> = metadata.brokers.iter().map(|broker| broker.node_id).collect();
-    brokers.sort_unstable();
-    let mut dirs = Vec::new();
-    for &broker in &brokers {
-        dirs.push((broker, log_dirs::dirs(broker, cluster)?));
+/// The log directory that holds a replica. For a replica that does not exist yet, the broker's only directory.
+fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
+    let holds = dirs.iter().find(|dir| {
+        let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
+        topics.any(|topic| topic.partitions.iter().any(|p| p.partition_index == partition.partition))
+    });
+    holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
+}
+
+/// Checks the moves against the cluster, and returns the current assignment as elements of a rollback file.
+fn current(moves: &[Move], metadata: &MetadataResponse, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
+    let mut dirs = BTreeMap::new();
+    for broker in metadata.brokers.iter().map(|broker| broker.node_id).collect::<BTreeSet<_>>() {
+        dirs.insert(broker, log_dirs::dirs(broker, cluster)?);
     }
-    let dir = |broker: i32, partition: &TopicPartition| {
-        let mut all = dirs.iter().filter(|(of, _)| *of == broker).flat_map(|(_, dirs)| dirs);
-        let holds = all.find(|dir| {
-            let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
-            topics.any(|topic| topic.partitions.iter().any(|p| p.partition_index == partition.partition))
-        });
-        format!("\"{}\"", holds.map_or("any", |dir| &dir.log_dir))
-    };
-    let mut before = Vec::new();
-    for (partition, replicas) in &moves {
-        let Some(current) = now(&metadata, partition) else {
-            return failed(format!("Topic {} not found", partition.topic));
+    let mut all = Vec::new();
+    for one in moves {
+        let partition = one.partition();
+        let Some(current) = now(metadata, &partition) else {
+            return failed(format!("Unable to find partition: {partition}"));
         };
-        if let Some(unknown) = replicas.iter().find(|id| !brokers.contains(id)) {
+        if let Some(unknown) = one.replicas.iter().find(|id| !dirs.contains_key(*id)) {
             return failed(format!("Unknown broker id {unknown}"));
         }
-        let dirs: Vec<String> = current.iter().map(|&broker| dir(broker, partition)).collect();
-        before.push(format!(
-            "{{\"topic\":\"{}\",\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
-            partition.topic,
+        let dir = |broker: &i32| dirs.get(broker).and_then(|dirs| dir_of(dirs, &partition)).unwrap_or(ANY_DIR);
+        let mut targets = one.replicas.iter().zip(one.log_dirs.iter().flatten());
+        if let Some((broker, target)) = targets.find(|(broker, target)| *target != ANY_DIR && *target != dir(broker)) {
+            return failed(format!(
+                "Cannot move {partition} to {target} on broker {broker}: this lab's tool does not move replicas between \
+                 log directories. Use \"{ANY_DIR}\" in log_dirs."
+            ));
+        }
+        all.push(format!(
+            "{{\"topic\":{},\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
+            quoted(&partition.topic),
             partition.partition,
             ids(&current),
-            dirs.join(",")
+            current.iter().map(|broker| quoted(dir(broker))).collect::<Vec<_>>().join(",")
         ));
     }
+    Ok(all)
+}
+
+fn execute(
+    flags: &Flags,
+    moves: &[Move],
+    metadata: &MetadataResponse,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<(), Stop> {
+    moves.iter().try_for_each(Move::validate)?;
+    if !flags.has("additional") && !ongoing(cluster)?.is_empty() {
+        return failed("Cannot execute because a reassignment is in progress. Use --additional to start another one.");
+    }
+    let before = current(moves, metadata, cluster)?;
     writeln!(
         out,
         "Current partition replica assignment\n\n{{\"version\":1,\"partitions\":[{}]}}\n\nSave this to use as the \
          --reassignment-json-file option during rollback",
         before.join(",")
     )?;
-    let names: Vec<String> = moves.iter().map(|(partition, _)| partition.to_string()).collect();
-    change(moves.into_iter().map(|(partition, replicas)| (partition, Some(replicas))).collect(), cluster)?;
-    writeln!(
-        out,
-        "Successfully started partition reassignment{} for {}",
-        if names.len() > 1 { "s" } else { "" },
-        names.join(",")
-    )?;
+    let mut request = reassign(moves.iter().map(|one| (one.partition(), Some(one.replicas.clone()))));
+    request.allow_replication_factor_change = !flags.has("disallow-replication-factor-change");
+    change(&request, cluster)?;
+    let (plural, names) = names(moves.iter().map(Entry::partition));
+    writeln!(out, "Successfully started partition reassignment{plural} for {names}")?;
     Ok(())
 }
 
-fn cancel(moves: Moves, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    let names: Vec<String> = moves.iter().map(|(partition, _)| partition.to_string()).collect();
-    match change(moves.into_iter().map(|(partition, _)| (partition, None)).collect(), cluster) {
-        Err(Stop::Failed(Refusal { code: ErrorCode::NoReassignmentInProgress, .. })) => {
-            out.push_str("None of the specified partition reassignments are active.\n");
-        }
-        result => {
-            result?;
-            writeln!(out, "Successfully cancelled partition reassignment for: {}", names.join(","))?;
-        }
+fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let ongoing = ongoing(cluster)?;
+    let active = || moves.iter().map(Entry::partition).filter(|partition| ongoing.iter().any(|(p, _)| p == partition));
+    if active().next().is_none() {
+        out.push_str("None of the specified partition reassignments are active.\n");
+        return Ok(());
     }
+    change(&reassign(active().map(|partition| (partition, None))), cluster)?;
+    let (plural, names) = names(active());
+    writeln!(out, "Successfully cancelled partition reassignment{plural} for: {names}")?;
     Ok(())
 }
 
-fn change(moves: Vec<(TopicPartition, Option<Vec<i32>>)>, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
-    let answer = cluster.ask("alterPartitionReassignments", To::Any, &reassign(moves), |answer| answer.error_code)?;
+/// A plural ending, and the partitions as a list.
+fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, String) {
+    let names: Vec<String> = partitions.map(|partition| partition.to_string()).collect();
+    (if names.len() > 1 { "s" } else { "" }, printable(&names.join(",")).into())
+}
+
+fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
+    let answer = cluster.ask("alterPartitionReassignments", To::Controller, request, |answer| answer.error_code)?;
     check(answer.error_code, answer.error_message.as_deref())?;
     let mut all = answer.responses.iter().flat_map(|topic| &topic.partitions);
     all.try_for_each(|p| check(p.error_code, p.error_message.as_deref()))
 }
 
-fn verify(moves: &[(TopicPartition, Vec<i32>)], cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    let metadata = cluster.metadata("describeTopics", None)?;
-    let request = ListPartitionReassignmentsRequest::default();
-    let moving = cluster.ask("listPartitionReassignments", To::Any, &request, |answer| answer.error_code)?;
+/// Whether no reassignment of any partition is in progress.
+fn verify(
+    moves: &[Move],
+    metadata: &MetadataResponse,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<bool, Stop> {
+    let ongoing = ongoing(cluster)?;
     out.push_str("Status of partition reassignment:\n");
-    for (partition, wanted) in moves {
-        let mut topics = moving.topics.iter().filter(|topic| topic.name == partition.topic);
-        let moves = topics.any(|topic| topic.partitions.iter().any(|p| p.partition_index == partition.partition));
-        let now = now(&metadata, partition).unwrap_or_default();
-        if moves {
+    for one in moves {
+        let partition = one.partition();
+        let Some(now) = now(metadata, &partition) else {
+            return failed(format!("Unable to find partition: {partition}"));
+        };
+        if ongoing.iter().any(|(moving, _)| *moving == partition) {
             writeln!(out, "Reassignment of partition {partition} is still in progress.")?;
-        } else if now == *wanted {
+        } else if now == one.replicas {
             writeln!(out, "Reassignment of partition {partition} is completed.")?;
         } else {
-            let (now, wanted) = (ids(&now), ids(wanted));
+            let (now, wanted) = (ids(&now), ids(&one.replicas));
             writeln!(
                 out,
                 "There is no active reassignment of partition {partition}, but replica set is {now} rather than {wanted}."
             )?;
         }
     }
-    Ok(())
+    out.push_str("\n");
+    Ok(ongoing.is_empty())
 }

@@ -2,49 +2,71 @@
 
 use std::fmt::Write;
 
+use serde::Deserialize;
+
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, failed},
+    cluster::{Cluster, Refusal, Stop, To},
     flags::Flags,
-    json,
+    json::Entry,
+    streams::Out,
     topics::first,
     words::exception,
 };
-use crate::{command::admin::delete_records, wire::error::ErrorCode};
+use crate::{command::admin::delete_records, id::TopicPartition, printable::printable, wire::error::ErrorCode};
 
 pub(super) const DELETE_RECORDS: Spec = Spec {
     name: "kafka-delete-records",
+    about: "Delete the records of partitions up to an offset",
+    usage: "--offset-json-file FILE",
     flags: "offset-json-file=",
     run: Run::Asks(run),
     refused: |refusal, _| refusal.text.clone(),
 };
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+#[derive(Deserialize)]
+struct Deletion {
+    topic: String,
+    partition: i32,
+    offset: i64,
+}
+
+impl Entry for Deletion {
+    const DUPLICATE: &'static str = "Offset json file contains duplicate topic partitions";
+
+    fn partition(&self) -> TopicPartition {
+        TopicPartition::new(&self.topic, self.partition)
+    }
+}
+
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     flags.require("offset-json-file")?;
-    let wanted = json::partitions(flags.value("offset-json-file").unwrap_or_default())?;
+    let wanted: Vec<Deletion> = flags.json.partitions()?;
     out.push_str("Executing records delete operation\n");
     let metadata = cluster.metadata("deleteRecords", None)?;
     let mut results = String::new();
-    for (partition, about) in wanted {
+    for deletion in wanted {
+        let partition = deletion.partition();
         let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic));
         let mut all = topic.into_iter().flat_map(|topic| &topic.partitions);
-        let leader = all.find(|p| p.partition_index == partition.partition).map_or(-1, |p| p.leader_id);
-        let Some(offset) = about["offset"].as_i64() else { return failed("The input string is not a valid JSON") };
-        let (code, low_watermark) = if leader < 0 {
-            (ErrorCode::UnknownTopicOrPartition.code(), -1)
-        } else {
-            let request = delete_records(partition.clone(), offset);
-            let answer = cluster.ask("deleteRecords", To::Broker(leader), &request, |answer| {
-                first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
-            })?;
-            first(&answer.topics, |topic| first(&topic.partitions, |p| (p.error_code, p.low_watermark)))
+        let (code, low_watermark) = match all.find(|p| p.partition_index == partition.partition).map(|p| p.leader_id) {
+            None => (ErrorCode::UnknownTopicOrPartition.code(), -1),
+            Some(..0) => (ErrorCode::LeaderNotAvailable.code(), -1),
+            Some(leader) => {
+                let request = delete_records(partition.clone(), deletion.offset);
+                let answer = cluster.ask("deleteRecords", To::Broker(leader), &request, |answer| {
+                    first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
+                })?;
+                first(&answer.topics, |topic| first(&topic.partitions, |p| (p.error_code, p.low_watermark)))
+            }
         };
+        write!(results, "partition: {}\t", printable(&partition.to_string()))?;
         match code {
-            0 => writeln!(results, "partition: {partition}\tlow_watermark: {low_watermark}")?,
-            code => writeln!(results, "partition: {partition}\terror: {}", exception(&Refusal::new(code, None)))?,
+            0 => writeln!(results, "low_watermark: {low_watermark}")?,
+            code => writeln!(results, "error: {}", exception(&Refusal::new(code, None)))?,
         }
+        out.failed |= code != 0;
     }
-    *out += "Records delete operation completed:\n";
-    *out += &results;
+    write!(out, "Records delete operation completed:\n{results}")?;
     Ok(())
 }

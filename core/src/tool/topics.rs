@@ -8,29 +8,35 @@ use super::{
     Run, Spec,
     cluster::{Cluster, Stop, To, check, failed},
     flags::Flags,
-    pattern,
+    pattern::topic_filter,
+    streams::Out,
 };
 use crate::{
     command::admin::delete_topic,
+    printable::printable,
     wire::{
         create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
         create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+        delete_topics::DeleteTopicsRequest,
         error::ErrorCode,
     },
 };
 
 pub(super) const TOPICS: Spec = Spec {
     name: "kafka-topics",
-    flags: "list create describe alter delete topic= partitions= replication-factor= replica-assignment= config= if-exists \
+    about: "Create, list, describe, alter or delete topics",
+    usage: "(--list | --describe | --create | --alter | --delete) [--topic TOPIC] [OPTIONS]",
+    flags: "list create describe alter delete topic= partitions= replication-factor= replica-assignment= config* if-exists \
             if-not-exists exclude-internal topic-id= topics-with-overrides under-replicated-partitions \
-            unavailable-partitions under-min-isr-partitions at-min-isr-partitions",
+            unavailable-partitions under-min-isr-partitions at-min-isr-partitions partition-size-limit-per-response= \
+            delete-config!",
     run: Run::Asks(run),
     refused: |refusal, _| format!("Error while executing topic command : {}", refusal.text),
 };
 
 const TIMEOUT_MS: i32 = 30_000;
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action = flags.one_action(&["list", "describe", "create", "alter", "delete"], " or ")?;
     if !matches!(action, "list" | "describe") {
         flags.require("topic")?;
@@ -38,41 +44,47 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result
     if action == "alter" {
         flags.require("partitions")?;
     }
-    for (flag, actions) in [
-        ("config", &["create"][..]),
-        ("partitions", &["create", "alter"]),
-        ("replication-factor", &["create"]),
-        ("replica-assignment", &["create", "alter"]),
-    ] {
-        if flags.has(flag) && !actions.contains(&action) {
-            return flags.not_together(flag, action);
-        }
-    }
+    let used = match action {
+        "list" => "topic exclude-internal",
+        "describe" => describe::FLAGS,
+        "create" => "topic partitions replication-factor replica-assignment config if-not-exists",
+        "alter" => "topic partitions replica-assignment if-exists",
+        _ => "topic if-exists",
+    };
+    flags.only(action, used)?;
     match action {
         "list" => {
-            let topics = topics(flags, cluster)?;
+            let topics: Vec<String> = topics(flags, cluster)?.iter().map(|name| printable(name).into()).collect();
             writeln!(out, "{}", topics.join("\n"))?;
         }
         "describe" => describe::describe(flags, cluster, out)?,
         "create" => create(flags, cluster, out)?,
         "alter" => alter(flags, cluster)?,
-        _ => {
-            for topic in existing(flags, cluster)? {
-                let answer = cluster.ask("deleteTopics", To::Any, &delete_topic(topic), |_| 0)?;
-                answer.responses.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
-            }
-        }
+        _ => delete(flags, cluster)?,
+    }
+    Ok(())
+}
+
+fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
+    for topic in existing(flags, cluster)? {
+        let request = |version: i16| match version {
+            ..6 => DeleteTopicsRequest { topics: Vec::new(), topic_names: vec![topic], timeout_ms: TIMEOUT_MS },
+            _ => delete_topic(topic),
+        };
+        let answer = cluster
+            .ask_with(i16::MAX, "deleteTopics", To::Controller, request, |a| first(&a.responses, |t| t.error_code))?;
+        answer.responses.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
     }
     Ok(())
 }
 
 /// All topics that `--topic` means, in order.
 fn topics(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
-    let wanted = flags.value("topic");
+    let wanted = flags.value("topic").map(topic_filter).transpose()?;
     let metadata = cluster.metadata("listTopics", None)?;
     let topics = metadata.topics.into_iter().filter(|topic| !(topic.is_internal && flags.has("exclude-internal")));
     let mut names: Vec<String> = topics.filter_map(|topic| topic.name).collect();
-    names.retain(|name| wanted.is_none_or(|wanted| pattern::matches(wanted, name)));
+    names.retain(|name| wanted.as_ref().is_none_or(|wanted| wanted.matches(name)));
     names.sort();
     Ok(names)
 }
@@ -88,15 +100,9 @@ fn existing(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>,
     }
 }
 
-fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let name = flags.value("topic").unwrap_or_default();
-    if flags.has("replica-assignment") {
-        for other in ["partitions", "replication-factor"] {
-            if flags.has(other) {
-                return flags.not_together("replica-assignment", other);
-            }
-        }
-    }
+    flags.exclude("replica-assignment", &["partitions", "replication-factor"])?;
     if name.contains(['.', '_']) {
         out.push_str(
             "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. \
@@ -126,10 +132,11 @@ fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Res
         num_partitions,
         replication_factor: replication_factor as i16,
         assignments: assignment(flags)?.into_iter().zip(0..).map(assigned).collect(),
-        configs: flags.pairs("config").map(config).collect(),
+        configs: flags.properties(&["config"]).into_iter().map(config).collect(),
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: TIMEOUT_MS, validate_only: false };
-    let answer = cluster.ask("createTopics", To::Any, &request, |answer| first(&answer.topics, |t| t.error_code))?;
+    let answer =
+        cluster.ask("createTopics", To::Controller, &request, |answer| first(&answer.topics, |t| t.error_code))?;
     for topic in &answer.topics {
         let exists = topic.error_code == ErrorCode::TopicAlreadyExists.code();
         if exists && flags.has("if-not-exists") {
@@ -176,7 +183,8 @@ fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         };
         let topics = vec![CreatePartitionsTopic { name, count, assignments }];
         let request = CreatePartitionsRequest { topics, timeout_ms: TIMEOUT_MS, validate_only: false };
-        let answer = cluster.ask("createPartitions", To::Any, &request, |a| first(&a.results, |t| t.error_code))?;
+        let answer =
+            cluster.ask("createPartitions", To::Controller, &request, |a| first(&a.results, |t| t.error_code))?;
         answer.results.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
     }
     Ok(())

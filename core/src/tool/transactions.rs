@@ -10,10 +10,12 @@ use super::{
     cluster::{Cluster, Refusal, Stop, To, check, failed, misused},
     coordinator::coordinator_of_transactions,
     flags::Flags,
+    streams::{MAX_WIDTH, Out},
     topics::first,
 };
 use crate::{
     id::TopicPartition,
+    printable::printable,
     wire::{
         describe_producers::{DescribeProducersRequest, ProducerState, TopicRequest},
         describe_transactions::{DescribeTransactionsRequest, TransactionState},
@@ -27,6 +29,8 @@ use crate::{
 
 pub(super) const TRANSACTIONS: Spec = Spec {
     name: "kafka-transactions",
+    about: "List, describe or abort transactions, and find hanging ones",
+    usage: "(list | describe | describe-producers | abort | find-hanging | forceTerminateTransaction) [OPTIONS]",
     flags: "transactional-id= transactionalId= topic= partition= broker-id= start-offset= producer-id= producer-epoch= \
             coordinator-epoch= max-transaction-timeout= duration-filter= transactional-id-pattern=",
     run: Run::Asks(run),
@@ -39,20 +43,32 @@ const USAGE: &str = "usage: kafka-transactions.sh (list | describe | describe-pr
 /// `request.timeout.ms` of Kafka's admin client, which it gives the transactional id that it fences.
 const FENCING_TIMEOUT_MS: i32 = 30_000;
 
-fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
-    match flags.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        ["list"] => list(flags, cluster, out),
-        ["describe"] => describe(required(flags, "transactional-id")?, cluster, out),
-        ["describe-producers"] => describe_producers(flags, cluster, out),
-        ["abort"] => abort(flags, cluster),
-        ["find-hanging"] => hanging::find(flags, cluster, out),
-        ["forceTerminateTransaction"] => terminate(required(flags, "transactionalId")?, cluster),
-        _ => misused(USAGE),
+fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let [command] = &flags.words[..] else { return misused(USAGE) };
+    let used = match command.as_str() {
+        "list" => "duration-filter transactional-id-pattern",
+        "describe" => "transactional-id",
+        "describe-producers" => "topic partition broker-id",
+        "abort" => "topic partition start-offset producer-id producer-epoch coordinator-epoch",
+        "find-hanging" => "topic partition broker-id max-transaction-timeout",
+        "forceTerminateTransaction" => "transactionalId",
+        _ => return misused(USAGE),
+    };
+    flags.only(command, used)?;
+    flags.exclude("start-offset", &["producer-id", "producer-epoch", "coordinator-epoch"])?;
+    match command.as_str() {
+        "list" => list(flags, cluster, out),
+        "describe" => describe(required(flags, "transactional-id")?, cluster, out),
+        "describe-producers" => describe_producers(flags, cluster, out),
+        "abort" => abort(flags, cluster),
+        "find-hanging" => hanging::find(flags, cluster, out),
+        _ => terminate(required(flags, "transactionalId")?, cluster),
     }
 }
 
 fn required<'a>(flags: &'a Flags, name: &str) -> Result<&'a str, Stop> {
-    flags.value(name).map_or_else(|| failed(format!("{USAGE}\nerror: argument --{name} is required")), Ok)
+    let text = format!("{USAGE}\nerror: argument --{name} is required");
+    flags.value(name).ok_or(Stop::Failed(Refusal { code: ErrorCode::None, text }))
 }
 
 /// The partition that the line names.
@@ -62,18 +78,25 @@ fn partition(flags: &Flags) -> Result<TopicPartition, Stop> {
     Ok(TopicPartition::new(topic, flags.number("partition")?.unwrap_or_default()))
 }
 
+fn broker_id(flags: &Flags) -> Result<Option<i32>, Stop> {
+    match flags.number::<i32>("broker-id")? {
+        Some(id @ ..0) => failed(format!("Invalid broker id {id}")),
+        id => Ok(id),
+    }
+}
+
 /// What Kafka's tool makes of a refusal.
 fn said<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
     result.map_err(|stop| match stop {
         Stop::Failed(Refusal { code, text }) => {
-            let text = format!("{what}: {text}. Enable debug logging for additional detail.");
+            let text = format!("{}: {text}. Enable debug logging for additional detail.", printable(what));
             Stop::Failed(Refusal { code, text })
         }
         other => other,
     })
 }
 
-fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let request = ListTransactionsRequest {
         state_filters: Vec::new(),
         producer_id_filters: Vec::new(),
@@ -108,7 +131,7 @@ fn listed(
     Ok(all)
 }
 
-fn describe(id: &str, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn describe(id: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let what = format!("Failed to describe transaction state of transactional-id `{id}`");
     let (coordinator, state) = said(described(id, cluster), &what)?;
     let start_ms = state.transaction_start_time_ms;
@@ -155,7 +178,7 @@ fn described(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, Transactio
     if state.error_code == ErrorCode::TransactionalIdNotFound.code() {
         let text =
             format!("DescribeTransactions request for transactionalId `{id}` failed because the ID could not be found");
-        return Err(Stop::Failed(Refusal { code: ErrorCode::TransactionalIdNotFound, text }));
+        return Err(Stop::Failed(Refusal::new(state.error_code, Some(&text))));
     }
     check(state.error_code, None)?;
     Ok((coordinator, state))
@@ -173,9 +196,9 @@ fn terminate(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     said(check(answer.error_code, None), &format!("Failed to force terminate transactionalId `{id}`"))
 }
 
-fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let partition = partition(flags)?;
-    let broker = flags.number("broker-id")?;
+    let broker = broker_id(flags)?;
     let on = broker.map_or("leader".into(), |id: i32| format!("broker {id}"));
     let what = format!("Failed to describe producers for partition {partition} on {on}");
     let producers = said(producers(&partition, broker, cluster), &what)?;
@@ -280,17 +303,17 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
 }
 
 fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {
-    cells.map(str::to_owned).to_vec()
+    cells.map(|cell| printable(cell).into_owned()).to_vec()
 }
 
 /// Columns as wide as their widest cell, with a tab behind each.
-fn print(rows: &[Vec<String>], out: &mut String) -> Result<(), Stop> {
+fn print(rows: &[Vec<String>], out: &mut Out) -> Result<(), Stop> {
     for row in rows {
         for (column, cell) in row.iter().enumerate() {
-            let width = rows.iter().map(|row| row[column].len()).max().unwrap_or_default();
+            let width = rows.iter().map(|row| row[column].len()).max().unwrap_or_default().min(MAX_WIDTH);
             write!(out, "{cell:width$}\t")?;
         }
-        out.push('\n');
+        out.push_str("\n");
     }
     Ok(())
 }

@@ -6,35 +6,45 @@ use super::{
     Run, Spec,
     cluster::{Cluster, Stop, To, check},
     flags::Flags,
+    streams::Out,
 };
-use crate::wire::{
-    api::ApiKey,
-    api_versions::{ApiVersion, ApiVersionsRequest},
+use crate::{
+    printable::printable,
+    wire::{
+        api::ApiKey,
+        api_versions::{ApiVersion, ApiVersionsRequest},
+    },
 };
 
 pub(super) const BROKER_API_VERSIONS: Spec = Spec {
     name: "kafka-broker-api-versions",
-    flags: "bootstrap-controller!",
+    about: "Print the API versions that each broker supports",
+    usage: "[OPTIONS]",
+    flags: "",
     run: Run::Asks(run),
     refused: |refusal, _| refusal.text.clone(),
 };
 
-fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let mut brokers = cluster.metadata("listNodes", Some(&[]))?.brokers;
     brokers.sort_by_key(|broker| broker.node_id);
     for broker in brokers {
-        let request = ApiVersionsRequest {
-            client_software_name: "kafka-lab".into(),
-            client_software_version: crate::net::CLIENT_SOFTWARE_VERSION.into(),
-        };
-        let answer = cluster.ask("apiVersions", To::Broker(broker.node_id), &request, |answer| answer.error_code)?;
-        check(answer.error_code, None)?;
-        let rack = broker.rack.as_deref().unwrap_or("null");
-        writeln!(out, "{}:{} (id: {} rack: {rack} isFenced: false) -> (", broker.host, broker.port, broker.node_id)?;
-        let rows: Vec<String> = answer.api_keys.iter().map(row).collect();
+        let rows: Vec<String> = api_versions(broker.node_id, cluster)?.iter().map(row).collect();
+        let (host, rack) = (printable(&broker.host), printable(broker.rack.as_deref().unwrap_or("null")));
+        writeln!(out, "{host}:{} (id: {} rack: {rack} isFenced: false) -> (", broker.port, broker.node_id)?;
         writeln!(out, "{}\n)", rows.join(",\n"))?;
     }
     Ok(())
+}
+
+pub(super) fn api_versions(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<ApiVersion>, Stop> {
+    let request = ApiVersionsRequest {
+        client_software_name: "kafka-lab".into(),
+        client_software_version: crate::net::CLIENT_SOFTWARE_VERSION.into(),
+    };
+    let answer = cluster.ask("apiVersions", To::Broker(broker), &request, |answer| answer.error_code)?;
+    check(answer.error_code, None)?;
+    Ok(answer.api_keys)
 }
 
 /// What it speaks, and the newest version that the lab speaks too.

@@ -52,6 +52,7 @@ const ERRORS: &[(ErrorCode, &str, &str)] = &[
         "InvalidRequest",
         "This most likely occurs because of a request being malformed by the client library or the message was sent to an incompatible broker. See the broker logs for more details.",
     ),
+    (UnsupportedVersion, "UnsupportedVersion", "The version of API is not supported."),
     (UnknownTopicId, "UnknownTopicId", "This server does not host this topic ID."),
 ];
 

@@ -5,51 +5,109 @@ use std::fmt::Write;
 use super::{assignment, committed, described, ends};
 use crate::{
     id::TopicPartition,
+    printable::printable,
     tool::{
-        cluster::{Cluster, Stop},
+        cluster::{Cluster, Stop, failed},
         coordinator::coordinator_of_group,
         flags::Flags,
+        streams::{MAX_WIDTH, Out},
+        topics::ids,
     },
     wire::describe_groups::{DescribedGroup, DescribedGroupMember as Member},
 };
 
 const NOTHING: &str = "-";
 
-pub(super) fn describe(
-    flags: &Flags,
-    group: &str,
-    cluster: &mut Cluster<'_, '_>,
-    out: &mut String,
-) -> Result<(), Stop> {
+const OFFSETS_HEAD: [&str; 10] = [
+    "GROUP",
+    "TOPIC",
+    "PARTITION",
+    "LEADER-EPOCH",
+    "CURRENT-OFFSET",
+    "LOG-END-OFFSET",
+    "LAG",
+    "CONSUMER-ID",
+    "HOST",
+    "CLIENT-ID",
+];
+const MEMBERS_HEAD: [&str; 10] = [
+    "GROUP",
+    "CONSUMER-ID",
+    "GROUP-INSTANCE-ID",
+    "HOST",
+    "CLIENT-ID",
+    "#PARTITIONS",
+    "CURRENT-EPOCH",
+    "CURRENT-ASSIGNMENT",
+    "TARGET-EPOCH",
+    "TARGET-ASSIGNMENT",
+];
+const STATE_HEAD: [&str; 7] =
+    ["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH", "#MEMBERS"];
+
+/// The columns that `--verbose` adds (KIP-1099). Classic groups have no epochs and no target assignment.
+const VERBOSE: [&str; 7] = [
+    "LEADER-EPOCH",
+    "CURRENT-EPOCH",
+    "CURRENT-ASSIGNMENT",
+    "TARGET-EPOCH",
+    "TARGET-ASSIGNMENT",
+    "GROUP-EPOCH",
+    "TARGET-ASSIGNMENT-EPOCH",
+];
+
+pub(super) fn describe(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let at = coordinator_of_group(group, cluster)?;
     let about = described(group, at.node_id, cluster)?;
+    let name = printable(group);
     match about.group_state.as_str() {
-        "Empty" => writeln!(out, "\nConsumer group '{group}' has no active members.")?,
+        // Before version 6 of DescribeGroups, a missing group is no error.
+        "Dead" => return failed(format!("Consumer group '{group}' does not exist.")),
+        "Empty" => out.warn(&format!("\nConsumer group '{name}' has no active members.")),
         "PreparingRebalance" | "CompletingRebalance" => {
-            writeln!(out, "\nWarning: Consumer group '{group}' is rebalancing.")?;
+            out.warn(&format!("\nWarning: Consumer group '{name}' is rebalancing."));
         }
         _ => {}
     }
-    if flags.has("members") {
-        table(out, &[15, 15, 15, 15, 15], &members(flags, &about))
+    let (widths, mut rows): (&[usize], _) = if flags.has("members") {
+        (&[15, 15, 17, 15, 15, 15, 15, 20, 15, 0], members(&about))
     } else if flags.has("state") {
         let strategy = if about.protocol_data.is_empty() { NOTHING } else { &about.protocol_data };
         let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);
-        let head = ["GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE", "#MEMBERS"];
-        let row = [group, &at, strategy, &about.group_state, &about.members.len().to_string()];
-        table(out, &[15, 25, 20, 20, 0], &[head, row].map(|row| row.map(str::to_owned).to_vec()))
+        let row = [group, &at, strategy, &about.group_state, NOTHING, NOTHING, &about.members.len().to_string()];
+        (&[15, 25, 20, 20, 15, 25, 0], vec![words(&STATE_HEAD), words(&row)])
     } else {
         let rows = offsets(group, at.node_id, &about, cluster)?;
-        if rows.len() > 1 { table(out, &[15, 15, 10, 15, 15, 15, 15, 15, 0], &rows) } else { Ok(()) }
+        if rows.len() == 1 {
+            return Ok(());
+        }
+        (&[15, 15, 10, 15, 15, 15, 15, 15, 15, 0], rows)
+    };
+    let is_shown = |head: &String| match head.as_str() {
+        "GROUP-INSTANCE-ID" => about.members.iter().any(|member| member.group_instance_id.is_some()),
+        head => flags.has("verbose") || !VERBOSE.contains(&head),
+    };
+    let shown: Vec<usize> = (0..widths.len()).filter(|&column| is_shown(&rows[0][column])).collect();
+    for row in &mut rows {
+        *row = shown.iter().map(|&column| row[column].clone()).collect();
     }
+    table(out, &shown.iter().map(|&column| widths[column]).collect::<Vec<_>>(), &rows)
 }
 
 /// Rows whose first is the head, each column at least so wide.
-pub(super) fn table(out: &mut String, widths: &[usize], rows: &[Vec<String>]) -> Result<(), Stop> {
-    out.push('\n');
+pub(super) fn table(out: &mut Out, widths: &[usize], rows: &[Vec<String>]) -> Result<(), Stop> {
+    let width = |(column, least): (usize, &usize)| {
+        rows.iter()
+            .map(|row| printable(&row[column]).chars().count())
+            .max()
+            .unwrap_or_default()
+            .clamp(*least, MAX_WIDTH)
+    };
+    let widths: Vec<usize> = widths.iter().enumerate().map(width).collect();
+    out.push_str("\n");
     for row in rows {
-        for (column, (text, least)) in row.iter().zip(widths).enumerate() {
-            let width = rows.iter().map(|row| row[column].len()).max().unwrap_or_default().max(*least);
+        for (column, text) in row.iter().map(|text| printable(text)).enumerate() {
+            let width = widths[column];
             if column + 1 == row.len() { writeln!(out, "{text}")? } else { write!(out, "{text:width$} ")? }
         }
     }
@@ -60,20 +118,27 @@ fn words(words: &[&str]) -> Vec<String> {
     words.iter().map(|word| (*word).to_owned()).collect()
 }
 
-fn members(flags: &Flags, group: &DescribedGroup) -> Vec<Vec<String>> {
-    let mut rows = vec![words(&["GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS"])];
-    let verbose = flags.has("verbose");
-    if verbose {
-        rows[0][4] = format!("{:15} ASSIGNMENT", "#PARTITIONS");
-    }
+fn members(group: &DescribedGroup) -> Vec<Vec<String>> {
+    let mut rows = vec![words(&MEMBERS_HEAD)];
     for member in &group.members {
-        let owned = assignment(&member.member_assignment);
-        let mut count = owned.len().to_string();
-        if verbose {
-            let owned: Vec<String> = owned.iter().map(|p| format!("{}:{}", p.topic, p.partition)).collect();
-            count = format!("{count:15} {}", if owned.is_empty() { NOTHING.into() } else { owned.join(",") });
-        }
-        rows.push(words(&[&group.group_id, &member.member_id, &member.client_host, &member.client_id, &count]));
+        let mut owned = assignment(&member.member_assignment);
+        owned.sort();
+        let of_topic = |all: &[TopicPartition]| {
+            format!("{}:{}", all[0].topic, ids(&all.iter().map(|p| p.partition).collect::<Vec<_>>()))
+        };
+        let topics: Vec<String> = owned.chunk_by(|a, b| a.topic == b.topic).map(of_topic).collect();
+        rows.push(words(&[
+            &group.group_id,
+            &member.member_id,
+            member.group_instance_id.as_deref().unwrap_or(NOTHING),
+            &member.client_host,
+            &member.client_id,
+            &owned.len().to_string(),
+            NOTHING,
+            &if topics.is_empty() { NOTHING.into() } else { topics.join(";") },
+            NOTHING,
+            NOTHING,
+        ]));
     }
     rows
 }
@@ -99,18 +164,17 @@ fn offsets(
         }
     }
     let ends = ends(&all.iter().map(|(partition, _)| *partition).collect::<Vec<_>>(), cluster)?;
-    let head =
-        ["GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"];
-    let mut rows = vec![words(&head)];
+    let mut rows = vec![words(&OFFSETS_HEAD)];
     let number = |number: Option<i64>| number.map_or(NOTHING.into(), |number| number.to_string());
     for ((partition, member), end) in all.into_iter().zip(ends) {
-        let offset = committed.iter().find(|(of, _)| of == partition).map(|(_, offset)| *offset);
+        let (offset, epoch) = committed.iter().find(|(of, _)| of == partition).map(|(_, committed)| *committed).unzip();
+        let epoch = number(epoch.filter(|epoch| *epoch >= 0).map(i64::from));
         let lag = offset.and_then(|offset| Some(end?.saturating_sub(offset)));
         let (id, host, client) =
             member.map_or((NOTHING, NOTHING, NOTHING), |m| (&m.member_id, &m.client_host, &m.client_id));
         let at = partition.partition.to_string();
         let (offset, end, lag) = (number(offset), number(end), number(lag));
-        rows.push(words(&[group, &partition.topic, &at, &offset, &end, &lag, id, host, client]));
+        rows.push(words(&[group, &partition.topic, &at, &epoch, &offset, &end, &lag, id, host, client]));
     }
     Ok(rows)
 }

@@ -1,15 +1,16 @@
 //! `--reset-offsets`: has a group without members begin elsewhere.
 
-use std::fmt::Write;
-
-use super::{committed, describe::table, described};
+use super::{Committed, committed, date::unix_ms, describe::table, described};
 use crate::{
+    command::OffsetReset,
     id::TopicPartition,
+    printable::printable,
     tool::{
         cluster::{Cluster, Stop, To, check, failed, misused},
         coordinator::coordinator_of_group,
         flags::Flags,
         offsets::{EARLIEST, LATEST, offset},
+        streams::Out,
         topics::first,
         words::sentence,
     },
@@ -19,28 +20,69 @@ use crate::{
     },
 };
 
-const TO: [&str; 6] = ["shift-by", "to-offset", "to-earliest", "to-current", "to-latest", "to-datetime"];
+/// The flags that `--reset-offsets` uses.
+pub(super) const FLAGS: &str = "group all-groups topic all-topics execute dry-run shift-by to-offset to-earliest to-current \
+                                to-latest by-duration to-datetime";
+
+const TO: [&str; 7] = ["shift-by", "to-offset", "to-earliest", "to-current", "to-latest", "by-duration", "to-datetime"];
+
+/// The position to which offsets are reset.
+#[derive(Clone, Copy)]
+enum Target {
+    Offset(i64),
+    Shift(i64),
+    /// Unix milliseconds.
+    Time(i64),
+    Current,
+}
+
+fn target(flags: &Flags, now_ms: i64) -> Result<Target, Stop> {
+    flags.at_most_one(&TO)?;
+    let Some(flag) = TO.into_iter().find(|to| flags.has(to)) else {
+        return misused(
+            "Option '[reset-offsets]' requires one of the following scenarios: [[shift-by], [to-offset], [to-earliest], \
+             [to-current], [to-latest], [by-duration], [to-datetime], [from-file]]",
+        );
+    };
+    let text = flags.value(flag).unwrap_or_default();
+    Ok(match flag {
+        "shift-by" => Target::Shift(flags.number(flag)?.unwrap_or_default()),
+        "to-offset" => Target::Offset(flags.number(flag)?.unwrap_or_default()),
+        "to-earliest" => Target::Offset(0),
+        "to-latest" => Target::Offset(i64::MAX),
+        "to-current" => Target::Current,
+        "by-duration" => match OffsetReset::parse(&format!("by_duration:{}", text.to_ascii_uppercase())) {
+            Some(OffsetReset::ByDuration(ms)) => Target::Time(now_ms.saturating_sub_unsigned(ms).max(0)),
+            _ => return failed(format!("Unparseable duration: \"{text}\". The format is PnDTnHnMnS, as in PT1H30M.")),
+        },
+        _ => match unix_ms(text) {
+            Some(time) => Target::Time(time),
+            None => {
+                return failed(format!(
+                    "Unparseable date: \"{text}\". Give an existing date as YYYY-MM-DDThh:mm:ss.sss."
+                ));
+            }
+        },
+    })
+}
 
 pub(super) fn reset(
     flags: &Flags,
     groups: &[String],
     cluster: &mut Cluster<'_, '_>,
-    out: &mut String,
+    out: &mut Out,
 ) -> Result<(), Stop> {
-    if !TO.iter().any(|to| flags.has(to)) {
-        return misused(
-            "Option '[reset-offsets]' requires one of the following scenarios: [[shift-by], [to-offset], [to-earliest], \
-             [to-current], [to-latest], [by-duration], [to-datetime], [from-file]]",
-        );
-    }
+    let target = target(flags, cluster.ctx.now.wall_ms)?;
+    flags.at_most_one(&["execute", "dry-run"])?;
+    flags.at_most_one(&["topic", "all-topics"])?;
     if !flags.has("topic") && !flags.has("all-topics") {
         return misused("One of the reset scopes should be defined: --all-topics, --topic.");
     }
     if !flags.has("execute") && !flags.has("dry-run") {
-        out.push_str(
+        out.warn(
             "WARN: No action will be performed as the --execute option is missing. In version 5.0, this command will require \
              either --dry-run or --execute to be specified. You should add the --dry-run option explicitly if you are \
-             scripting this command and want to keep the current default behavior without prompting.\n",
+             scripting this command and want to keep the current default behavior without prompting.",
         );
     }
     let mut rows = vec![["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"].map(str::to_owned).to_vec()];
@@ -52,17 +94,17 @@ pub(super) fn reset(
             about => about?.group_state,
         };
         if !matches!(state.as_str(), "Empty" | "Dead") {
-            writeln!(
-                out,
+            let (group, state) = (printable(group), printable(&state));
+            out.error(&format!(
                 "\nError: Assignments can only be reset if the group '{group}' is inactive, but the current state is {state}."
-            )?;
+            ));
             continue;
         }
         let committed = committed(group, at, cluster)?;
         let mut offsets = Vec::new();
         for partition in wanted(flags, &committed, cluster)? {
-            let now = committed.iter().find(|(of, _)| *of == partition).map(|(_, offset)| *offset);
-            let offset = new_offset(flags, &partition, now, cluster)?;
+            let now = committed.iter().find(|(of, _)| *of == partition).map(|(_, (offset, _))| *offset);
+            let offset = new_offset(target, &partition, now, cluster)?;
             rows.push(vec![
                 group.clone(),
                 partition.topic.clone(),
@@ -73,6 +115,7 @@ pub(super) fn reset(
         }
         if flags.has("execute") {
             commit(group, at, &offsets, cluster)?;
+            cluster.checkpoint();
         }
     }
     table(out, &[15, 15, 10, 0], &rows)
@@ -81,7 +124,7 @@ pub(super) fn reset(
 /// `--topic orders`, `--topic orders:0,1`, or all that have an offset.
 pub(super) fn wanted(
     flags: &Flags,
-    committed: &[(TopicPartition, i64)],
+    committed: &[(TopicPartition, Committed)],
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<TopicPartition>, Stop> {
     if flags.has("all-topics") {
@@ -95,16 +138,27 @@ pub(super) fn wanted(
             let why = sentence(ErrorCode::from_code(code));
             return failed(format!("Executing consumer group command failed due to {why}"));
         }
-        let partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition_index);
-        let is_wanted = |p: &i32| only.is_none_or(|only| only.split(',').any(|one| one.parse() == Ok(*p)));
-        all.extend(partitions.filter(is_wanted).map(|p| TopicPartition::new(topic, p)));
+        let existing: Vec<i32> =
+            metadata.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.partition_index).collect();
+        let Some(only) = only else {
+            all.extend(existing.iter().map(|&index| TopicPartition::new(topic, index)));
+            continue;
+        };
+        for one in only.split(',') {
+            match one.trim().parse() {
+                Ok(index) if existing.contains(&index) => all.push(TopicPartition::new(topic, index)),
+                Ok(index) => return failed(format!("The partition {topic}-{index} does not exist")),
+                Err(_) => return misused(format!("Invalid partition '{one}' specified in topic arg '{text}'")),
+            }
+        }
     }
     all.sort();
+    all.dedup();
     Ok(all)
 }
 
 fn new_offset(
-    flags: &Flags,
+    target: Target,
     partition: &TopicPartition,
     committed: Option<i64>,
     cluster: &mut Cluster<'_, '_>,
@@ -116,25 +170,16 @@ fn new_offset(
         return failed(sentence(ErrorCode::LeaderNotAvailable));
     }
     let (begin, end) = (offset(cluster, partition, leader, EARLIEST)?, offset(cluster, partition, leader, LATEST)?);
-    let wanted = if flags.has("to-earliest") {
-        begin
-    } else if flags.has("to-latest") {
-        end
-    } else if let Some(offset) = flags.number("to-offset")? {
-        offset
-    } else if let Some(by) = flags.number::<i64>("shift-by")? {
-        let Some(committed) = committed else {
+    let wanted = match (target, committed) {
+        (Target::Offset(offset), _) => offset,
+        (Target::Shift(by), Some(committed)) => committed.saturating_add(by),
+        (Target::Shift(_), None) => {
             return failed(format!(
                 "Cannot shift offset for partition {partition} since there is no current committed offset"
             ));
-        };
-        committed.saturating_add(by)
-    } else if let Some(text) = flags.value("to-datetime") {
-        let Some(time) = unix_ms(text) else { return failed(format!("Unparseable date: \"{text}\"")) };
-        let found = offset(cluster, partition, leader, time)?;
-        if found < 0 { end } else { found }
-    } else {
-        committed.unwrap_or(end)
+        }
+        (Target::Time(time), _) => Some(offset(cluster, partition, leader, time)?).filter(|at| *at >= 0).unwrap_or(end),
+        (Target::Current, _) => committed.unwrap_or(end),
     };
     // Kafka's tool warns of these in its log, and takes the end that is nearer.
     Ok(wanted.min(end).max(begin))
@@ -159,41 +204,12 @@ fn commit(
     let topics = offsets.iter().map(topic).collect();
     let request = OffsetCommitRequest { group_id: group.into(), topics, ..Default::default() };
     // From version 10 on topics have ids and no names.
-    let answer = cluster.ask_up_to(9, "alterConsumerGroupOffsets", To::Broker(coordinator), &request, |answer| {
-        first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
-    })?;
+    let answer = cluster.ask_with(
+        9,
+        "alterConsumerGroupOffsets",
+        To::Broker(coordinator),
+        |_| request,
+        |answer| first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code)),
+    )?;
     answer.topics.iter().flat_map(|topic| &topic.partitions).try_for_each(|p| check(p.error_code, None))
-}
-
-/// `2026-01-31T12:30:00.000`, as Universal Time.
-fn unix_ms(text: &str) -> Option<i64> {
-    let (date, time) = text.trim_end_matches('Z').split_once('T')?;
-    let numbers = |text: &str, sign| text.split(sign).map(|n| n.parse().ok()).collect::<Option<Vec<i64>>>();
-    let (time, ms) = time.split_once('.').unwrap_or((time, "0"));
-    let [year, month, day]: [i64; 3] = numbers(date, '-')?.try_into().ok()?;
-    let [hours, minutes, seconds]: [i64; 3] = numbers(time, ':')?.try_into().ok()?;
-    if !(1..=12).contains(&month)
-        || !(1..=31).contains(&day)
-        || !(1970..10_000).contains(&year)
-        || [hours, minutes, seconds].iter().any(|part| !(0..60).contains(part))
-    {
-        return None;
-    }
-    // Years that begin in March have their odd day at the end.
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 1 - 719_468;
-    Some((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000 + i64::from(ms.parse::<u16>().ok()?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::unix_ms;
-
-    #[test]
-    fn dates_as_milliseconds() {
-        assert_eq!(unix_ms("1970-01-01T00:00:00.000"), Some(0));
-        assert_eq!(unix_ms("2026-01-01T00:00:01"), Some(1_767_225_601_000));
-        assert_eq!(unix_ms("2024-02-29T12:30:00.250"), Some(1_709_209_800_250));
-        assert_eq!([unix_ms("yesterday"), unix_ms("2026-13-01T00:00:00"), unix_ms("2026-01-01")], [None; 3]);
-    }
 }

@@ -5,9 +5,11 @@ use std::fmt::Write;
 use super::{existing, first, ids};
 use crate::{
     id::Uuid,
+    printable::printable,
     tool::{
         cluster::{Cluster, Stop, To, check, failed},
         flags::Flags,
+        streams::Out,
     },
     wire::{
         describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
@@ -15,22 +17,41 @@ use crate::{
             Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponsePartition as Partition,
             DescribeTopicPartitionsResponseTopic as Topic, TopicRequest,
         },
+        error::ErrorCode,
         list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment as Moving},
+        metadata::{MetadataResponsePartition, MetadataResponseTopic},
     },
 };
 
 /// Where a value comes from that nobody has set, in an answer of DescribeConfigs.
 const DEFAULT_CONFIG: i8 = 5;
 
-pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+/// The flags that `--describe` uses.
+pub(super) const FLAGS: &str = "topic topic-id if-exists exclude-internal topics-with-overrides under-replicated-partitions \
+                                unavailable-partitions under-min-isr-partitions at-min-isr-partitions \
+                                partition-size-limit-per-response";
+
+/// The flags that select partitions.
+const FILTERS: [&str; 4] =
+    ["under-replicated-partitions", "unavailable-partitions", "under-min-isr-partitions", "at-min-isr-partitions"];
+
+pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    FILTERS.iter().try_for_each(|filter| flags.exclude(filter, &["topics-with-overrides"]))?;
+    let limit = flags.number("partition-size-limit-per-response")?.unwrap_or(2000);
+    if limit < 1 {
+        return failed("The partition size limit per response must be greater than 0");
+    }
     let names = match flags.value("topic-id") {
-        Some(id) => vec![by_id(id, cluster)?],
+        Some(id) => by_id(id, flags, cluster, out)?,
         None => existing(flags, cluster)?,
     };
     if names.is_empty() {
         return Ok(());
     }
-    let topics = details(&names, cluster)?;
+    let topics = match details(&names, limit, cluster) {
+        Err(Stop::Failed(refusal)) if refusal.code == ErrorCode::UnsupportedVersion => from_metadata(&names, cluster)?,
+        topics => topics?,
+    };
     let resource = |name: &String| DescribeConfigsResource {
         resource_type: 2,
         resource_name: name.clone(),
@@ -39,33 +60,72 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut S
     let request = DescribeConfigsRequest { resources: names.iter().map(resource).collect(), ..Default::default() };
     let configs = cluster.ask("describeConfigs", To::Any, &request, |_| 0)?;
     let live: Vec<i32> = cluster.metadata("listNodes", Some(&[]))?.brokers.iter().map(|b| b.node_id).collect();
-    let moving =
-        cluster.ask("listPartitionReassignments", To::Any, &ListPartitionReassignmentsRequest::default(), |a| {
-            a.error_code
-        })?;
+    let moving = cluster.ask(
+        "listPartitionReassignments",
+        To::Controller,
+        &ListPartitionReassignmentsRequest::default(),
+        |a| a.error_code,
+    )?;
     for topic in &topics {
         let name = topic.name.as_deref().unwrap_or_default();
         check(topic.error_code, None)?;
-        let configs = configs.results.iter().find(|r| r.resource_name == name).map_or(&[][..], |r| &r.configs);
+        let configs = configs.results.iter().find(|r| r.resource_name == name);
+        configs.map_or(Ok(()), |r| check(r.error_code, r.error_message.as_deref()))?;
+        let configs = configs.map_or(&[][..], |r| &r.configs);
         let moving = moving.topics.iter().find(|t| t.name == name).map_or(&[][..], |t| &t.partitions);
-        Described { flags, name, topic, configs, moving, live: &live }.print(out)?;
+        Described { flags, name: &printable(name), topic, configs, moving, live: &live }.print(out)?;
     }
     Ok(())
 }
 
-fn by_id(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<String, Stop> {
-    let wanted = Uuid::parse(id);
+fn by_id(id: &str, flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<Vec<String>, Stop> {
+    let Some(wanted) = Uuid::parse(id) else {
+        return failed(format!("'{id}' is not a topic id, which has 22 characters of URL-safe base64"));
+    };
+    if flags.has("topic") {
+        out.warn("WARN --topic-id takes precedence over --topic.");
+    }
     let topics = cluster.metadata("listTopics", None)?.topics;
-    let found = topics.into_iter().find(|topic| Some(topic.topic_id) == wanted).and_then(|topic| topic.name);
-    found.map_or_else(|| failed(format!("TopicId '{id}' does not exist as expected")), Ok)
+    let is_wanted = |topic: &MetadataResponseTopic| {
+        topic.topic_id == wanted && !wanted.is_zero() && !(topic.is_internal && flags.has("exclude-internal"))
+    };
+    match topics.into_iter().find(is_wanted).and_then(|topic| topic.name) {
+        None if !flags.has("if-exists") => failed(format!("TopicId '{id}' does not exist as expected")),
+        name => Ok(Vec::from_iter(name)),
+    }
+}
+
+/// For brokers without DescribeTopicPartitions, which have no eligible leader replicas either
+/// (`KafkaAdminClient.handleDescribeTopicsByNames`).
+fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
+    let partition = |p: MetadataResponsePartition| Partition {
+        partition_index: p.partition_index,
+        leader_id: p.leader_id,
+        replica_nodes: p.replica_nodes,
+        isr_nodes: p.isr_nodes,
+        eligible_leader_replicas: None,
+        last_known_elr: None,
+        ..Default::default()
+    };
+    let topic = |mut t: MetadataResponseTopic| {
+        t.partitions.sort_by_key(|p| p.partition_index);
+        let partitions = t.partitions.into_iter().map(partition).collect();
+        Topic { error_code: t.error_code, name: t.name, topic_id: t.topic_id, partitions, ..Default::default() }
+    };
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let mut topics: Vec<Topic> =
+        cluster.metadata("describeTopics", Some(&names))?.topics.into_iter().map(topic).collect();
+    topics.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(topics)
 }
 
 /// A broker tells of so many partitions at a time (KIP-966).
-fn details(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
-    let topics: Vec<_> = names.iter().map(|name| TopicRequest { name: name.clone() }).collect();
+fn details(names: &[String], limit: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
     let (mut found, mut cursor): (Vec<Topic>, Option<Cursor>) = (Vec::new(), None);
     loop {
-        let request = DescribeTopicPartitionsRequest { topics: topics.clone(), response_partition_limit: 2000, cursor };
+        let left = names.iter().filter(|name| cursor.as_ref().is_none_or(|cursor| **name >= cursor.topic_name));
+        let topics = left.map(|name| TopicRequest { name: name.clone() }).collect();
+        let request = DescribeTopicPartitionsRequest { topics, response_partition_limit: limit, cursor };
         let answer = cluster.ask("describeTopics", To::Any, &request, |_| 0)?;
         for topic in answer.topics {
             match found.last_mut().filter(|last| last.name == topic.name) {
@@ -90,15 +150,9 @@ struct Described<'a> {
 }
 
 impl Described<'_> {
-    fn print(&self, out: &mut String) -> Result<(), Stop> {
+    fn print(&self, out: &mut Out) -> Result<(), Stop> {
         let partitions = &self.topic.partitions;
-        let only = [
-            "under-replicated-partitions",
-            "unavailable-partitions",
-            "under-min-isr-partitions",
-            "at-min-isr-partitions",
-        ];
-        let all = !only.iter().any(|flag| self.flags.has(flag));
+        let all = !FILTERS.iter().any(|flag| self.flags.has(flag));
         let overrides = self.flags.has("topics-with-overrides");
         let own = self.configs.iter().filter(|config| config.config_source != DEFAULT_CONFIG);
         let own: Vec<String> =
@@ -111,7 +165,7 @@ impl Described<'_> {
                 self.name,
                 self.topic.topic_id,
                 partitions.len(),
-                own.join(",")
+                printable(&own.join(","))
             )?;
         }
         for partition in partitions.iter().filter(|p| !overrides && (all || self.is_wanted(p))) {
@@ -141,7 +195,7 @@ impl Described<'_> {
             || is("at-min-isr-partitions", in_sync == min)
     }
 
-    fn print_partition(&self, partition: &Partition, out: &mut String) -> Result<(), Stop> {
+    fn print_partition(&self, partition: &Partition, out: &mut Out) -> Result<(), Stop> {
         let leader = if partition.leader_id < 0 { "none".into() } else { partition.leader_id.to_string() };
         let eligible = |nodes: &Option<Vec<i32>>| nodes.as_deref().map_or("N/A".into(), ids);
         write!(

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{described, listed, partitions, print, producers, row, said};
+use super::{broker_id, described, listed, partitions, print, producers, row, said};
 use crate::{
     id::TopicPartition,
     tool::{
         cluster::{Cluster, Refusal, Stop, failed},
         flags::Flags,
+        streams::Out,
     },
     wire::{describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest},
 };
@@ -19,7 +20,7 @@ const MINUTE_MS: i64 = 60_000;
 /// The open transaction of a producer in one partition.
 type Open = (TopicPartition, ProducerState);
 
-pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut String) -> Result<(), Stop> {
+pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     if !flags.has("topic") && !flags.has("broker-id") {
         return failed(
             "The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search",
@@ -28,8 +29,8 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Strin
     if flags.has("partition") && !flags.has("topic") {
         return failed("The --partition argument requires --topic to be provided");
     }
-    let broker = flags.number("broker-id")?;
-    let longest_ms = flags.number("max-transaction-timeout")?.unwrap_or(MAX_TIMEOUT_MINUTES) * MINUTE_MS;
+    let broker = broker_id(flags)?;
+    let longest_ms = flags.number("max-transaction-timeout")?.unwrap_or(MAX_TIMEOUT_MINUTES).saturating_mul(MINUTE_MS);
     let now_ms = cluster.ctx.now.wall_ms;
     let mut old: Vec<Open> = Vec::new();
     for partition in searched(flags, broker, cluster)? {

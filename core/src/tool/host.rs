@@ -1,0 +1,74 @@
+//! The surroundings of a tool: its files, and the cluster that an address stands for.
+
+use crate::id::Endpoint;
+
+/// The environment in which a tool starts. Errors are complete messages.
+pub trait Host {
+    /// The content of a file.
+    fn read(&self, path: &str) -> Result<Vec<u8>, String>;
+
+    /// The entries of a file in the format of `java.util.Properties`, in order.
+    fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String>;
+
+    /// The bootstrap servers, given the `HOST:PORT` addresses that the command names. Empty: it names none.
+    fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String>;
+}
+
+/// The page's console: no files, and one cluster.
+pub(super) struct Console<'a> {
+    pub cluster: &'a [Endpoint],
+    /// The cluster is real, so another local port may belong to another cluster.
+    pub is_live: bool,
+}
+
+/// The ports by which books and lessons address the brokers of a local cluster.
+const USUAL_PORTS: [&str; 3] = ["9092", "9093", "9094"];
+
+impl Host for Console<'_> {
+    fn read(&self, path: &str) -> Result<Vec<u8>, String> {
+        Err(format!("Cannot read {path}: this console has no files. Write the JSON in its place, in single quotes."))
+    }
+
+    fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String> {
+        Err(format!("Cannot read {path}: this console has no files. `kafka-lab tool` reads them."))
+    }
+
+    /// `localhost` stands for the page's cluster, so that commands from books run as printed.
+    fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
+        let mut all = if named.is_empty() { self.cluster.to_vec() } else { Vec::new() };
+        for &address in named {
+            let (host, port) = address.rsplit_once(':').unwrap_or((address, USUAL_PORTS[0]));
+            let is_ours = USUAL_PORTS.contains(&port) || self.cluster.iter().any(|e| e.port.to_string() == port);
+            match self.cluster.iter().find(|endpoint| endpoint.to_string() == address) {
+                Some(endpoint) => all.push(endpoint.clone()),
+                None if matches!(host, "localhost" | "127.0.0.1") && (is_ours || !self.is_live) => {
+                    all.extend_from_slice(self.cluster);
+                }
+                None => {}
+            }
+        }
+        if all.is_empty() {
+            return Err(
+                "No resolvable bootstrap urls given in bootstrap.servers. This console reaches only the cluster \
+                        on this page: leave out --bootstrap-server."
+                    .into(),
+            );
+        }
+        Ok(all)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_live_console_does_not_stand_in_for_another_local_cluster() {
+        let cluster = [Endpoint { host: "127.0.0.1".into(), port: 19092 }];
+        let resolves = |is_live, address| Console { cluster: &cluster, is_live }.bootstrap(&[address]).is_ok();
+        assert!(resolves(true, "localhost:9092") && resolves(true, "localhost:19092"));
+        assert!(!resolves(true, "127.0.0.1:31700"));
+        assert!(resolves(false, "127.0.0.1:31700"));
+        assert!(!resolves(false, "localhost.example.com:9092") && !resolves(false, "127.0.0.10:9092"));
+    }
+}

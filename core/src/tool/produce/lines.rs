@@ -1,0 +1,93 @@
+//! Splits standard input into lines of bytes. LF, CRLF and CR each end a line, as in Java's `BufferedReader`.
+
+use bytes::{Buf, Bytes, BytesMut};
+
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Line {
+    Text(Bytes),
+    /// Its bytes were discarded, so that input without line breaks cannot exhaust memory.
+    TooLong,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Lines {
+    buffer: BytesMut,
+    /// The start of the buffer that is known to have no line break.
+    scanned: usize,
+    limit: usize,
+    is_too_long: bool,
+    after_cr: bool,
+    /// The number of the line that was returned last, from 1.
+    pub number: u64,
+}
+
+impl Lines {
+    /// `limit`: the length in bytes of the longest line.
+    pub fn new(limit: usize) -> Self {
+        Self { limit, ..Self::default() }
+    }
+
+    pub fn push(&mut self, bytes: &[u8]) {
+        self.buffer.extend_from_slice(bytes);
+    }
+
+    /// Ends a last line that has no line break.
+    pub fn finish(&mut self) {
+        let is_open = self.buffer.last().map_or(self.is_too_long, |byte| !matches!(byte, b'\n' | b'\r'));
+        if is_open && (self.number > 0 || self.buffer != BYTE_ORDER_MARK) {
+            self.push(b"\n");
+        }
+    }
+
+    /// Whether a part of a line remains after [`Self::next`] has returned `None`.
+    pub fn has_partial_line(&self) -> bool {
+        self.is_too_long || !self.buffer.is_empty() && self.buffer != BYTE_ORDER_MARK
+    }
+
+    pub fn next(&mut self) -> Option<Line> {
+        if !self.buffer.is_empty() && std::mem::take(&mut self.after_cr) && self.buffer[0] == b'\n' {
+            self.buffer.advance(1);
+        }
+        let Some(at) = self.buffer[self.scanned..].iter().position(|byte| matches!(byte, b'\n' | b'\r')) else {
+            if self.buffer.len() > self.limit {
+                self.buffer.clear();
+                self.is_too_long = true;
+            }
+            self.scanned = self.buffer.len();
+            return None;
+        };
+        let mut line = self.buffer.split_to(std::mem::take(&mut self.scanned) + at).freeze();
+        self.after_cr = self.buffer.get_u8() == b'\r';
+        self.number += 1;
+        if self.number == 1 && line.starts_with(BYTE_ORDER_MARK) {
+            line.advance(BYTE_ORDER_MARK.len());
+        }
+        let is_too_long = std::mem::take(&mut self.is_too_long) || line.len() > self.limit;
+        Some(if is_too_long { Line::TooLong } else { Line::Text(line) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Line, Lines};
+
+    #[test]
+    fn lines_do_not_depend_on_how_the_input_is_chunked() {
+        let input = b"\xef\xbb\xbfa\r\n\nb\xe4\rc\n0123456789abcdef\r\nlast";
+        let text = |bytes: &'static [u8]| Line::Text(bytes.into());
+        let expected = [text(b"a"), text(b""), text(b"b\xe4"), text(b"c"), Line::TooLong, text(b"last")];
+        for size in 1..=input.len() {
+            let (mut lines, mut found) = (Lines::new(8), Vec::new());
+            for chunk in input.chunks(size) {
+                lines.push(chunk);
+                found.extend(std::iter::from_fn(|| lines.next()));
+            }
+            assert!(lines.has_partial_line());
+            lines.finish();
+            found.extend(lines.next());
+            assert_eq!(found, expected, "chunks of {size}");
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Client properties from `--command-config` and `--command-property`. A property takes effect or is rejected.
+
+use std::str::FromStr;
+
+use super::{
+    cluster::{AdminSettings, Stop, failed},
+    flags::Flags,
+    streams::Out,
+};
+use crate::{
+    assign::Assignor,
+    client::{ConsumerConfig, ProducerConfig},
+    printable::printable,
+};
+
+/// The flags that give client properties, in rising precedence. The first four name files.
+const SOURCES: [&str; 7] = [
+    "admin.config",
+    "producer.config",
+    "consumer.config",
+    "command-config",
+    "producer-property",
+    "consumer-property",
+    "command-property",
+];
+
+const COMMON: &str = "bootstrap.servers client.id security.protocol request.timeout.ms retry.backoff.ms \
+                      reconnect.backoff.ms reconnect.backoff.max.ms socket.connection.setup.timeout.ms";
+const ADMIN: &str = "default.api.timeout.ms";
+const PRODUCER: &str = "acks batch.size buffer.memory compression.type delivery.timeout.ms enable.idempotence linger.ms \
+                        max.in.flight.requests.per.connection max.request.size metadata.max.age.ms retries \
+                        retry.backoff.max.ms key.serializer value.serializer";
+const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.offset.reset default.api.timeout.ms \
+                        enable.auto.commit fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.id group.instance.id \
+                        group.protocol heartbeat.interval.ms isolation.level max.partition.fetch.bytes \
+                        max.poll.interval.ms max.poll.records metadata.max.age.ms partition.assignment.strategy \
+                        retry.backoff.max.ms session.timeout.ms key.deserializer value.deserializer";
+
+/// The configuration of one kind of client.
+pub(super) trait Configurable {
+    const NAME: &'static str;
+    /// Its keys besides the common ones, separated by spaces.
+    const KEYS: &'static str;
+
+    fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop>;
+}
+
+/// The value of a client property, if the command sets it.
+pub(super) fn get<'a>(flags: &'a Flags, key: &str) -> Option<&'a str> {
+    flags.properties(&SOURCES).into_iter().find(|(name, _)| *name == key).map(|(_, value)| value.trim())
+}
+
+/// The distinct values that the command gives to a client property in different places.
+pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
+    let given = SOURCES.iter().flat_map(|source| flags.properties(&[*source]));
+    given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
+}
+
+/// Applies the command's client properties.
+pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
+    // First, because it explains every `ssl.` and `sasl.` key beside it.
+    if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {
+        return failed(format!("security.protocol={protocol} is not supported: the lab's tools use only PLAINTEXT"));
+    }
+    let arguments = flags.properties(&SOURCES[4..]);
+    for (key, value) in flags.properties(&SOURCES) {
+        if value.len() > i16::MAX as usize {
+            return failed(format!("The value of {key} is longer than the 32767 bytes that Kafka allows"));
+        }
+        let is_in = |keys: &str| keys.split(' ').any(|known| known == key);
+        if is_in(COMMON) || is_in(C::KEYS) {
+            if !matches!(key, "bootstrap.servers" | "security.protocol") {
+                config.apply(key, value.trim())?;
+            }
+        } else if [ADMIN, PRODUCER, CONSUMER].into_iter().any(is_in) && arguments.iter().all(|(name, _)| *name != key) {
+            // One file often serves all kinds of clients.
+            out.warn(&format!("WARN The property {} does not apply to {}.", printable(key), C::NAME));
+        } else {
+            return unsupported(C::NAME, key, &format!("{COMMON} {}", C::KEYS));
+        }
+    }
+    Ok(())
+}
+
+/// Rejects a property of `owner`, whose keys are `keys`, separated by spaces.
+pub(super) fn unsupported<T>(owner: &str, key: &str, keys: &str) -> Result<T, Stop> {
+    failed(format!("The property '{key}' is not supported by {owner}. Supported: {}", keys.replace(' ', ", ")))
+}
+
+pub(super) fn invalid<T>(key: &str, value: &str, expected: &str) -> Result<T, Stop> {
+    failed(format!("Invalid value '{value}' for configuration {key}: expected {expected}"))
+}
+
+/// `true` or `false`, in any case (`ConfigDef.parseType`).
+pub(super) fn boolean(key: &str, value: &str) -> Result<bool, Stop> {
+    value.trim().to_ascii_lowercase().parse().or_else(|_| invalid(key, value, "true or false"))
+}
+
+/// A number from 0 to Java's `Integer.MAX_VALUE`.
+fn number<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
+    let parsed = value.parse().ok().filter(|_| value.parse::<i32>().is_ok_and(|number| number >= 0));
+    parsed.map_or_else(|| invalid(key, value, "a number from 0 to 2147483647"), Ok)
+}
+
+fn only(key: &str, value: &str, supported: &str) -> Result<(), Stop> {
+    if value.eq_ignore_ascii_case(supported) {
+        return Ok(());
+    }
+    failed(format!("{key}={value} is not supported: the lab's tools have only {key}={supported}"))
+}
+
+/// The console tools handle bytes, so only the serializers that leave text unchanged are accepted.
+fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
+    match class.strip_prefix("org.apache.kafka.common.serialization.") {
+        Some("StringSerializer" | "StringDeserializer" | "ByteArraySerializer" | "ByteArrayDeserializer") => Ok(()),
+        _ => invalid(key, class, "Kafka's class for strings or byte arrays"),
+    }
+}
+
+/// Kafka's class names, or the names that assignors have on the wire.
+fn assignors(key: &str, value: &str) -> Result<Vec<Assignor>, Stop> {
+    let assignor = |name: &str| match name.trim().trim_start_matches("org.apache.kafka.clients.consumer.") {
+        "RangeAssignor" => Some(Assignor::Range),
+        "RoundRobinAssignor" => Some(Assignor::RoundRobin),
+        "StickyAssignor" => Some(Assignor::Sticky),
+        "CooperativeStickyAssignor" => Some(Assignor::CooperativeSticky),
+        name => Assignor::parse(name),
+    };
+    let expected = "RangeAssignor, RoundRobinAssignor, StickyAssignor or CooperativeStickyAssignor";
+    value.split(',').map(assignor).collect::<Option<_>>().map_or_else(|| invalid(key, value, expected), Ok)
+}
+
+impl Configurable for AdminSettings {
+    const NAME: &'static str = "this tool's admin client";
+    const KEYS: &'static str = ADMIN;
+
+    fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop> {
+        let network = &mut self.network;
+        match key {
+            "client.id" => network.client_id = value.into(),
+            "request.timeout.ms" => network.request_timeout_ms = number(key, value)?,
+            "reconnect.backoff.ms" => network.reconnect_backoff_ms = number(key, value)?,
+            "reconnect.backoff.max.ms" => network.reconnect_backoff_max_ms = number(key, value)?,
+            "socket.connection.setup.timeout.ms" => network.socket_connection_setup_timeout_ms = number(key, value)?,
+            "retry.backoff.ms" => self.retry_backoff_ms = number(key, value)?,
+            "default.api.timeout.ms" => self.api_timeout_ms = number(key, value)?,
+            _ => return unsupported(Self::NAME, key, Self::KEYS),
+        }
+        Ok(())
+    }
+}
+
+impl Configurable for ProducerConfig {
+    const NAME: &'static str = "this tool's producer";
+    const KEYS: &'static str = PRODUCER;
+
+    fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop> {
+        match key {
+            "client.id" => self.name = value.into(),
+            "retry.backoff.ms" => self.retry_backoff_ms = number(key, value)?,
+            "retry.backoff.max.ms" => self.retry_backoff_max_ms = number(key, value)?,
+            "reconnect.backoff.ms" => self.reconnect_backoff_ms = number(key, value)?,
+            "reconnect.backoff.max.ms" => self.reconnect_backoff_max_ms = number(key, value)?,
+            "socket.connection.setup.timeout.ms" => self.socket_connection_setup_timeout_ms = number(key, value)?,
+            "batch.size" => self.batch_size = number(key, value)?,
+            "buffer.memory" => self.buffer_memory = number(key, value)?,
+            "max.request.size" => self.max_request_size = number(key, value)?,
+            "retries" => self.retries = number(key, value)?,
+            "enable.idempotence" => self.enable_idempotence = boolean(key, value)?,
+            "compression.type" => only(key, value, "none")?,
+            "key.serializer" | "value.serializer" => plain_bytes(key, value)?,
+            _ => self.set(key, &value.to_ascii_lowercase()).or_else(failed)?,
+        }
+        Ok(())
+    }
+}
+
+impl Configurable for ConsumerConfig {
+    const NAME: &'static str = "this tool's consumer";
+    const KEYS: &'static str = CONSUMER;
+
+    fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop> {
+        match key {
+            "client.id" => self.name = value.into(),
+            "retry.backoff.ms" => self.retry_backoff_ms = number(key, value)?,
+            "retry.backoff.max.ms" => self.retry_backoff_max_ms = number(key, value)?,
+            "reconnect.backoff.ms" => self.reconnect_backoff_ms = number(key, value)?,
+            "reconnect.backoff.max.ms" => self.reconnect_backoff_max_ms = number(key, value)?,
+            "socket.connection.setup.timeout.ms" => self.socket_connection_setup_timeout_ms = number(key, value)?,
+            "auto.commit.interval.ms" => self.auto_commit_interval_ms = number(key, value)?,
+            "fetch.min.bytes" => self.fetch_min_bytes = number(key, value)?,
+            "fetch.max.wait.ms" => self.fetch_max_wait_ms = number(key, value)?,
+            "allow.auto.create.topics" => self.allow_auto_topic_creation = boolean(key, value)?,
+            "enable.auto.commit" => self.enable_auto_commit = boolean(key, value)?,
+            "partition.assignment.strategy" => self.partition_assignment_strategy = assignors(key, value)?,
+            "group.protocol" => only(key, value, "classic")?,
+            "key.deserializer" | "value.deserializer" => plain_bytes(key, value)?,
+            _ => self.set(key, value).or_else(failed)?,
+        }
+        Ok(())
+    }
+}

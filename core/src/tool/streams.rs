@@ -1,0 +1,89 @@
+//! Standard output and standard error of a tool, in the order in which they were written, and its exit status.
+
+use std::{collections::VecDeque, fmt};
+
+use crate::printable::printable;
+
+/// The widest column of a table. Formatting panics at widths above 65535, which an escaped name can exceed.
+pub(super) const MAX_WIDTH: usize = 1000;
+
+/// One of a process's two output streams.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stream {
+    Stdout,
+    Stderr,
+}
+
+/// Output that has not been handed to the driver yet. As a [`fmt::Write`] it is standard output.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Out {
+    chunks: VecDeque<(Stream, Vec<u8>)>,
+    /// The exit status is 1.
+    pub failed: bool,
+}
+
+impl Out {
+    /// Writes bytes to standard output unchanged.
+    pub fn raw(&mut self, bytes: &[u8]) {
+        self.append(Stream::Stdout, bytes);
+    }
+
+    pub fn push_str(&mut self, text: &str) {
+        self.text(Stream::Stdout, text);
+    }
+
+    /// Writes a line to standard error.
+    pub fn warn(&mut self, text: &str) {
+        self.text(Stream::Stderr, text);
+        self.append(Stream::Stderr, b"\n");
+    }
+
+    /// Writes a line to standard error and makes the tool fail, without stopping it.
+    pub fn error(&mut self, text: &str) {
+        self.warn(text);
+        self.failed = true;
+    }
+
+    pub fn take(&mut self) -> Option<(Stream, Vec<u8>)> {
+        self.chunks.pop_front()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.chunks.is_empty()
+    }
+
+    /// Whether bytes for standard output are waiting.
+    pub fn has_stdout(&self) -> bool {
+        self.chunks.iter().any(|(stream, _)| *stream == Stream::Stdout)
+    }
+
+    /// Drops the bytes that wait for standard output, which can no longer be written.
+    pub fn close_stdout(&mut self) {
+        self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
+    }
+
+    /// Escapes every control character but the tab and the line feed, which are layout. Callers pass names through
+    /// [`printable`] so that a name cannot forge a row or a column.
+    fn text(&mut self, stream: Stream, text: &str) {
+        for piece in text.split_inclusive(['\n', '\t']) {
+            let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());
+            self.append(stream, printable(content).as_bytes());
+            self.append(stream, layout.as_bytes());
+        }
+    }
+
+    fn append(&mut self, stream: Stream, bytes: &[u8]) {
+        match self.chunks.back_mut() {
+            _ if bytes.is_empty() => {}
+            Some((last, chunk)) if *last == stream => chunk.extend_from_slice(bytes),
+            _ => self.chunks.push_back((stream, bytes.to_vec())),
+        }
+    }
+}
+
+impl fmt::Write for Out {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.push_str(text);
+        Ok(())
+    }
+}
