@@ -351,7 +351,7 @@ pub struct RunningTool(Running<Tool>);
 impl RunningTool {
     pub fn start(config: ToolConfig) -> Self {
         let id = config.client.id;
-        Self(drive(id, Clock::start(), Outbox::new(id, 0, false), |ctx| Tool::start(config, ctx)))
+        Self(drive(id, Clock::start(), Outbox::new(id, 0, false), |ctx| Tool::start_live(config, ctx)))
     }
 
     /// All that it has printed, and whether it still runs.

@@ -1,4 +1,4 @@
-//! Kafka's tools as core has them ([`lab_core::tool`]), on a real cluster: for a page's console and for the command line.
+//! Kafka's tools as core has them ([`lab_core::tool`]), on a real cluster: for the live page's console.
 
 use lab_core::{
     client::AdminConfig,

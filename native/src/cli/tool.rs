@@ -1,54 +1,44 @@
 //! `kafka-lab tool kafka-topics --list`: Kafka's own tools with their own flags, without Java.
 
-use std::io::BufRead;
+mod host;
+mod program;
 
 use clap::Args;
-use lab_core::tool::{END_OF_INPUT, is_tool};
-use tokio::sync::mpsc::unbounded_channel;
+use lab_core::{
+    printable::printable,
+    tool::{catalog, is_tool_name},
+};
 
 use super::Bootstrap;
 use crate::{
+    clients::block_on,
     failure::{Failure, Outcome},
-    terminal,
 };
 
 #[derive(Debug, Args)]
+#[command(after_help = tools())]
 pub(super) struct ToolArgs {
+    #[command(flatten)]
+    cluster: Bootstrap,
     /// The tool and its flags, as in kafka-topics --list
-    #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true, value_name = "TOOL")]
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true, value_name = "TOOL")]
     words: Vec<String>,
 }
 
 pub(super) fn run(args: &ToolArgs) -> Outcome {
-    let line = args.words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(" ");
-    if !is_tool(&line) {
-        return Err(Failure::usage(format!("{} is no tool of Kafka's that the lab has", args.words[0])));
-    }
-    // Here the cluster is where the line says.
-    let named = args.words.iter().skip_while(|word| *word != "--bootstrap-server").nth(1).cloned();
-    let bootstrap = Bootstrap { bootstrap: named, dir: None }.address()?;
-    let (typed, lines) = unbounded_channel();
-    std::thread::spawn(move || {
-        let all = std::io::stdin().lock().lines().map_while(Result::ok).chain([END_OF_INPUT.to_owned()]);
-        for line in all {
-            if typed.send(line).is_err() {
-                return;
-            }
+    let cause = match args.words.first() {
+        Some(name) if is_tool_name(name) => {
+            let status = block_on(program::run(&args.words, &host::System { cluster: &args.cluster }))?;
+            return if status == 0 { Ok(()) } else { Err(Failure::exit(status)) };
         }
-        // Who types nothing more still reads.
-        std::thread::park();
-    });
-    let printed = std::cell::Cell::new(0);
-    terminal::run(&bootstrap, &line, lines, |said, runs| {
-        // What is not whole yet may be said again.
-        let end = if runs { said.rfind('\n').map_or(0, |at| at + 1) } else { said.len() };
-        print!("{}", said.get(printed.get()..end).unwrap_or_default());
-        printed.set(end.max(printed.get()));
-    })
+        Some(name) => format!("there is no tool named '{}'", printable(name)),
+        None => "the name of a tool is required".into(),
+    };
+    eprintln!("kafka-lab: {cause}\n\n{}", tools());
+    Err(Failure::exit(2))
 }
 
-/// As the line is split again.
-fn quote(word: &str) -> String {
-    let quote = if word.contains('\'') { '"' } else { '\'' };
-    if word.is_empty() || word.contains([' ', '\t', '"', '\'']) { format!("{quote}{word}{quote}") } else { word.into() }
+fn tools() -> String {
+    let rows: String = catalog().map(|(name, about)| format!("  {name:26} {about}\n")).collect();
+    format!("Tools:\n{rows}\nRun `kafka-lab tool TOOL --help` for the options of a tool.")
 }

@@ -1,0 +1,49 @@
+//! The files and the cluster of a tool that runs as a program.
+
+use std::{fs::File, io::Read};
+
+use lab_core::{id::Endpoint, tool::Host};
+
+use crate::{admin, cli::Bootstrap, properties};
+
+/// The largest JSON or properties file, so that naming a device or a log segment by mistake does not exhaust memory.
+const MAX_FILE_BYTES: u64 = 64 << 20;
+
+pub(super) struct System<'a> {
+    /// The options before the tool's name.
+    pub(super) cluster: &'a Bootstrap,
+}
+
+impl Host for System<'_> {
+    fn read(&self, path: &str) -> Result<Vec<u8>, String> {
+        let mut bytes = Vec::new();
+        match File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)) {
+            Ok(len) if len as u64 <= MAX_FILE_BYTES => Ok(bytes),
+            Ok(_) => Err(format!("Cannot read {path}: it is larger than {} MiB", MAX_FILE_BYTES >> 20)),
+            Err(error) => Err(format!("Cannot read {path}: {error}")),
+        }
+    }
+
+    fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String> {
+        Ok(properties::parse(&String::from_utf8_lossy(&self.read(path)?)))
+    }
+
+    /// An address is never substituted. If the options before the tool's name select a cluster too, both must agree.
+    fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
+        let parse = |address: &&str| {
+            let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());
+            endpoint.ok_or_else(|| format!("Invalid url in bootstrap.servers: {address}. Expected HOST:PORT."))
+        };
+        let named: Vec<Endpoint> = named.iter().map(parse).collect::<Result<_, _>>()?;
+        if !named.is_empty() && self.cluster.bootstrap.is_none() && self.cluster.dir.is_none() {
+            return Ok(named);
+        }
+        let describe = |failure: crate::failure::Failure| failure.to_string().replace("\n  ", ". ");
+        let address = self.cluster.address().map_err(describe)?;
+        let selected = admin::endpoints(&address).map_err(describe)?;
+        match named.iter().find(|endpoint| !selected.contains(endpoint)) {
+            Some(other) => Err(format!("The command names two clusters, {address} and {other}. Remove one of them.")),
+            None => Ok(if named.is_empty() { selected } else { named }),
+        }
+    }
+}

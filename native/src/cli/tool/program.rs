@@ -1,0 +1,228 @@
+//! Connects a tool to the standard streams and signals of this process.
+//!
+//! Reads and writes block on other threads, so heartbeats go on while a pipe is full. At most one read and one write are in
+//! progress, and the tool waits for them: that is the back-pressure.
+
+use std::{
+    future::pending,
+    io::{self, ErrorKind, Read, Write},
+    time::Duration,
+};
+
+use lab_core::{
+    client::AdminConfig,
+    id::NodeId,
+    printable::printable,
+    seam::{Input, Outbox},
+    tool::{Host, Stream, Tool},
+};
+use tokio::{
+    io::{Interest, unix::AsyncFd},
+    select,
+    task::{JoinHandle, spawn_blocking},
+    time::{Instant, interval, timeout},
+};
+
+use crate::{
+    cli::signals::Signals,
+    clients::{CLOSE_WITHIN, Running, drive},
+    clock::Clock,
+    failure::Outcome,
+    node::random_u64,
+};
+
+const READ_BYTES: usize = 64 << 10;
+/// How often time limits are checked.
+const TICK: Duration = Duration::from_millis(100);
+/// After a signal, how long a write may wait for a reader that has stalled.
+const WRITE_WITHIN: Duration = Duration::from_secs(1);
+/// After a signal, how long the producer may flush.
+const FLUSH_WITHIN: Duration = Duration::from_secs(30);
+/// An error that the tool retries is reported once it has lasted this long.
+const WARN_AFTER: Duration = Duration::from_secs(3);
+
+struct Program {
+    tool: Running<Tool>,
+    reading: Option<JoinHandle<io::Result<Vec<u8>>>>,
+    writing: Option<JoinHandle<io::Result<()>>>,
+    /// The stream and the start of the latest write.
+    last_write: (Stream, Instant),
+    /// Streams that cannot be written any more.
+    closed: Vec<Stream>,
+    /// Messages for standard error that do not come from the tool.
+    notes: String,
+    /// The exit status of the first signal, and its time.
+    signal: Option<(u8, Instant)>,
+    failed: bool,
+    /// Since when the tool has been retrying, and whether that was reported.
+    trouble: Option<(Instant, bool)>,
+}
+
+/// Runs the tool to its end and returns the exit status.
+pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
+    let client = AdminConfig { id: NodeId(NodeId::FIRST_CLIENT), seed: random_u64(), ..AdminConfig::default() };
+    let outbox = Outbox::new(client.id, 0, false);
+    let tool = drive(client.id, Clock::start(), outbox, |ctx| Tool::start_program(words, client, host, ctx));
+    // Only now, so that Ctrl-C still ends a start that blocks on a file such as /dev/stdin.
+    let mut signals = Signals::install()?;
+    // Fails for a regular file, which has no reader that could leave.
+    let stdout = AsyncFd::with_interest(io::stdout(), Interest::ERROR).ok();
+    let mut ticks = interval(TICK);
+    let mut program = Program {
+        tool,
+        reading: None,
+        writing: None,
+        last_write: (Stream::Stdout, Instant::now()),
+        closed: Vec::new(),
+        notes: String::new(),
+        signal: None,
+        failed: false,
+        trouble: None,
+    };
+    while program.start_io() {
+        select! {
+            result = finished(&mut program.writing) => program.written(result),
+            result = finished(&mut program.reading) => program.read(result),
+            () = reader_left(stdout.as_ref()), if !program.closed.contains(&Stream::Stdout) => {
+                program.close(Stream::Stdout);
+            }
+            status = signals.next() => program.interrupt(status).await,
+            () = program.tool.stirred() => {}
+            _ = ticks.tick() => program.check_time(),
+        }
+    }
+    let status = program.tool.read(|tool, _, _| tool.status()).max(program.failed.into());
+    Ok(program.signal.map_or(status, |(status, _)| status))
+}
+
+impl Program {
+    /// Starts the next write and the next read. `false`: the tool has ended and its output is written.
+    fn start_io(&mut self) -> bool {
+        while self.writing.is_none() {
+            let note = (!self.notes.is_empty()).then(|| (Stream::Stderr, std::mem::take(&mut self.notes).into_bytes()));
+            let Some((stream, bytes)) = note.or_else(|| self.tool.with(|tool, _| tool.take_output())) else { break };
+            if !self.closed.contains(&stream) {
+                self.last_write = (stream, Instant::now());
+                self.writing = Some(spawn_blocking(move || write(stream, &bytes)));
+            }
+        }
+        let (runs, wants_input) = self.tool.read(|tool, _, _| (tool.runs(), tool.wants_input()));
+        if wants_input && self.reading.is_none() {
+            self.reading = Some(spawn_blocking(read));
+        }
+        runs || self.writing.is_some()
+    }
+
+    fn written(&mut self, result: io::Result<()>) {
+        match (self.last_write.0, result) {
+            (Stream::Stdout, Ok(())) => self.tool.with(|tool, ctx| tool.stdout_written(ctx, true)),
+            (Stream::Stderr, Ok(())) => {}
+            (stream, Err(error)) => {
+                // A closed pipe means that a reader such as `head` has read enough.
+                if stream == Stream::Stdout && error.kind() != ErrorKind::BrokenPipe {
+                    self.fail(&format!("cannot write to standard output: {error}"));
+                }
+                self.close(stream);
+            }
+        }
+    }
+
+    fn close(&mut self, stream: Stream) {
+        self.closed.push(stream);
+        if stream == Stream::Stdout {
+            self.tool.with(|tool, ctx| tool.stdout_written(ctx, false));
+        }
+    }
+
+    fn read(&mut self, result: io::Result<Vec<u8>>) {
+        match result {
+            Ok(bytes) => self.tool.with(|tool, ctx| tool.input(ctx, &bytes)),
+            Err(error) => {
+                self.fail(&format!("cannot read standard input: {error}"));
+                self.tool.step(Input::Shutdown);
+            }
+        }
+    }
+
+    fn fail(&mut self, message: &str) {
+        self.failed = true;
+        self.notes += &format!("kafka-lab: {message}\n");
+    }
+
+    /// The first signal ends the tool cleanly, and the second immediately.
+    async fn interrupt(&mut self, status: u8) {
+        if self.signal.is_some() {
+            return self.tool.with(|tool, _| tool.abandon());
+        }
+        self.signal = Some((status, Instant::now()));
+        // Lines that arrived just before the signal may still be on the reading thread.
+        if self.reading.is_some()
+            && let Ok(Ok(bytes)) = timeout(TICK, finished(&mut self.reading)).await
+            // The same Ctrl-C may have killed the writer of the pipe, so the end of input does not complete a line.
+            && !bytes.is_empty()
+        {
+            self.read(Ok(bytes));
+        }
+        self.tool.step(Input::Shutdown);
+    }
+
+    fn check_time(&mut self) {
+        if let Some((_, at)) = self.signal {
+            let (stream, started) = self.last_write;
+            if self.writing.is_some() && at.max(started).elapsed() >= WRITE_WITHIN {
+                self.writing = None;
+                self.close(stream);
+            }
+            let is_producer = self.tool.read(|tool, _, _| tool.is_producer());
+            if at.elapsed() >= if is_producer { FLUSH_WITHIN } else { CLOSE_WITHIN } {
+                self.tool.with(|tool, _| tool.abandon());
+            }
+        }
+        let Some(cause) = self.tool.read(|tool, _, _| tool.trouble()) else {
+            self.trouble = None;
+            return;
+        };
+        let (since, reported) = self.trouble.get_or_insert((Instant::now(), false));
+        if since.elapsed() >= WARN_AFTER && !std::mem::replace(reported, true) {
+            self.notes += &format!("WARN Retrying: {}\n", printable(&cause));
+        }
+    }
+}
+
+/// The result of a task, which is then removed. Without a task, it never completes.
+async fn finished<T>(task: &mut Option<JoinHandle<io::Result<T>>>) -> io::Result<T> {
+    let Some(handle) = task else { return pending().await };
+    let result = handle.await;
+    *task = None;
+    result?
+}
+
+/// Completes when standard output is a pipe whose reader has exited, even if nothing is being written.
+async fn reader_left(stdout: Option<&AsyncFd<io::Stdout>>) {
+    if let Some(stdout) = stdout
+        && stdout.ready(Interest::ERROR).await.is_ok()
+    {
+        return;
+    }
+    pending().await
+}
+
+fn read() -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; READ_BYTES];
+    loop {
+        match io::stdin().read(&mut bytes) {
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            result => {
+                bytes.truncate(result?);
+                return Ok(bytes);
+            }
+        }
+    }
+}
+
+fn write(stream: Stream, bytes: &[u8]) -> io::Result<()> {
+    match stream {
+        Stream::Stdout => io::stdout().write_all(bytes).and_then(|()| io::stdout().flush()),
+        Stream::Stderr => io::stderr().write_all(bytes),
+    }
+}
