@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    PartitionKey,
-    manager::{DELETED, ReplicaManager, Unclaimed},
+    PartitionKey, directories,
+    manager::{ReplicaManager, Unclaimed},
     partition::{Partition, Transition},
     settings::Settings,
     walk::STEP,
@@ -101,22 +101,39 @@ impl ReplicaManager {
         name: &TopicPartition,
     ) -> DiskResult<Partition> {
         let settings = Settings::of_topic(&name.topic, image, &self.config);
-        if let Some(Unclaimed { dir, mut log }) = self.unclaimed.remove(&key) {
-            self.unclaimed_dirs.remove(&dir);
+        let dir = name.to_string();
+        if let Some(mut log) = self.existing_log(ctx, key, name)? {
             log.set_config(settings.log.clone());
             log.set_cleaned_to(self.checkpointed.cleaned.get(name).copied());
             let high_watermark = self.checkpointed.take(name).unwrap_or(0);
             return Ok(Partition::new(key, name.clone(), dir, log, high_watermark, settings));
         }
         // A folder of that name belongs to a topic that was deleted while this broker was away.
-        let dir = name.to_string();
         if let Some(&stale) = self.unclaimed_dirs.get(&dir) {
             self.drop_unclaimed(ctx.disk, stale);
         }
-        ctx.disk.remove(&dir)?;
+        directories::move_aside(ctx.disk, name, key.topic_id)?;
         self.checkpointed.take(name);
         let log = Log::of_new_partition(&dir, settings.log.clone(), key.topic_id);
         Ok(Partition::new(key, name.clone(), dir, log, 0, settings))
+    }
+
+    /// The log that was on disk at startup, if both its directory name and its topic id are those of this partition.
+    fn existing_log(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition) -> DiskResult<Option<Log>> {
+        let dir = name.to_string();
+        if let Some(Unclaimed { dir: found, mut log }) = self.unclaimed.remove(&key) {
+            self.unclaimed_dirs.remove(&found);
+            if found == dir {
+                return Ok(Some(log));
+            }
+            log.close_files(ctx.disk);
+        }
+        if self.deferred.dirs.get(&dir) != Some(&key) {
+            return Ok(None);
+        }
+        let log = self.open_log(ctx, name, key.topic_id, self.deferred.clean_shutdown)?;
+        self.deferred.dirs.remove(&dir);
+        Ok(Some(log))
     }
 
     /// Deletes the replica with its files.
@@ -132,11 +149,8 @@ impl ReplicaManager {
         }
         if let Some(mut partition) = self.partitions.remove(&key) {
             partition.log.close_files(ctx.disk);
-            // Out of the way at once, so that a new topic may have the name. What cannot be removed goes with the next
-            // start, as a stray.
-            let doomed = format!("{}.{}{DELETED}", partition.dir, key.topic_id);
-            if partition.log.has_files() && ctx.disk.rename(&partition.dir, &doomed).is_ok() {
-                let _ = ctx.disk.remove(&doomed);
+            if partition.log.has_files() {
+                directories::delete(ctx.disk, &partition.name, key.topic_id);
             }
             self.touch(ctx, key);
         }
@@ -152,6 +166,7 @@ impl ReplicaManager {
 
     /// Removes what the controller does not know of, once the whole metadata log was read (Kafka: stray replicas).
     pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        self.deferred.dirs.clear();
         let strays: Vec<PartitionKey> = self.unclaimed.keys().copied().collect();
         for key in strays {
             let mine =

@@ -142,7 +142,7 @@ impl ReplicaManager {
     /// trust the logs without looking.
     pub fn close(&mut self, disk: &mut dyn Disk) -> bool {
         self.stop_cleaner(disk);
-        let mut healthy = self.is_healthy();
+        let mut healthy = self.is_healthy() && !self.deferred.awaits_recovery();
         for partition in self.partitions.values_mut() {
             match &partition.offline {
                 None => healthy &= partition.log.close(disk).is_ok(),

@@ -12,6 +12,7 @@ use super::{
     alter_partition::AlterPartitionManager,
     assigned::Told,
     cleaner::LogCleaner,
+    directories::{self, Deferred},
     durability::Flushes,
     fetcher::Fetcher,
     partition::Partition,
@@ -35,8 +36,6 @@ use crate::{
 
 /// `log.flush.offset.checkpoint.interval.ms` and its kin.
 const LOG_CHECKPOINT_INTERVAL_MS: u64 = 60_000;
-/// How the folder of a deleted replica ends until it is gone.
-pub(super) const DELETED: &str = "-delete";
 
 #[derive(Clone, Debug)]
 pub struct ReplicaManager {
@@ -49,6 +48,8 @@ pub struct ReplicaManager {
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
     /// By folder.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
+    /// Partition directories that may not be this broker's own, and that were therefore not opened at startup.
+    pub(super) deferred: Deferred,
     /// Replicas whose log could not be opened, and why. They answer KAFKA_STORAGE_ERROR.
     pub(super) broken: BTreeMap<PartitionKey, String>,
     /// Those that the disk failed under later.
@@ -117,6 +118,7 @@ impl ReplicaManager {
             told: Told::new(),
             unclaimed: BTreeMap::new(),
             unclaimed_dirs: BTreeMap::new(),
+            deferred: Deferred { dirs: BTreeMap::new(), clean_shutdown },
             broken: BTreeMap::new(),
             offline: BTreeSet::new(),
             checkpointed: Checkpoints::read(ctx.disk)?,
@@ -138,38 +140,56 @@ impl ReplicaManager {
             cleaner: LogCleaner::new(&config, now),
             config,
         };
+        let mut found: BTreeMap<PartitionKey, Vec<TopicPartition>> = BTreeMap::new();
         for dir in ctx.disk.list("")? {
-            if dir.ends_with(DELETED) {
+            if directories::is_deleted(&dir) {
                 ctx.disk.remove(&dir)?;
-            } else if let Some((name, topic_id)) = replica_of(ctx.disk, &dir) {
-                manager.open_found(ctx, dir, name, topic_id, clean_shutdown);
+            } else if let Some((name, topic_id)) = directories::replica_of(ctx.disk, &dir) {
+                found.entry(PartitionKey { topic_id, partition: name.partition }).or_default().push(name);
+            }
+        }
+        let mut own = BTreeMap::new();
+        for (key, names) in found {
+            match names.as_slice() {
+                [name] if manager.checkpointed.lists(name) => drop(own.insert(name.to_string(), (key, name.clone()))),
+                _ => manager.deferred.dirs.extend(names.iter().map(|name| (name.to_string(), key))),
+            }
+        }
+        for (dir, (key, name)) in own {
+            match manager.open_log(ctx, &name, key.topic_id, clean_shutdown) {
+                Ok(log) => {
+                    manager.unclaimed_dirs.insert(dir.clone(), key);
+                    manager.unclaimed.insert(key, Unclaimed { dir, log });
+                }
+                Err(error) => manager.set_aside(ctx, key, &name, &error),
             }
         }
         Ok(manager)
     }
 
-    fn open_found(&mut self, ctx: &mut Ctx, dir: String, name: TopicPartition, topic_id: Uuid, clean_shutdown: bool) {
-        let key = PartitionKey { topic_id, partition: name.partition };
+    /// Opens the existing log of a partition, and recovers it after an unclean shutdown.
+    pub(super) fn open_log(
+        &self,
+        ctx: &mut Ctx,
+        name: &TopicPartition,
+        topic_id: Uuid,
+        clean_shutdown: bool,
+    ) -> DiskResult<Log> {
         // The topic's own configuration is not known before the metadata log is read; it is set when the log is claimed.
         let settings = Settings::of_topic(&name.topic, &MetadataImage::default(), &self.config);
-        let known = |of: &BTreeMap<TopicPartition, i64>| of.get(&name).copied().unwrap_or(0);
+        let known = |of: &BTreeMap<TopicPartition, i64>| of.get(name).copied().unwrap_or(0);
         let from = OpenFrom {
             clean_shutdown,
             recovery_point: known(&self.checkpointed.recovery_point),
             log_start_offset: known(&self.checkpointed.log_start),
             topic_id: Some(topic_id),
         };
-        match Log::open_from(ctx.disk, &dir, settings.log, from) {
-            Ok((log, recovery)) => {
-                if !clean_shutdown {
-                    let (end_offset, cut_bytes) = (log.log_end_offset(), recovery.cut_bytes);
-                    ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
-                }
-                self.unclaimed_dirs.insert(dir.clone(), key);
-                self.unclaimed.insert(key, Unclaimed { dir, log });
-            }
-            Err(error) => self.set_aside(ctx, key, &name, &error),
+        let (log, recovery) = Log::open_from(ctx.disk, &name.to_string(), settings.log, from)?;
+        if !clean_shutdown {
+            let (end_offset, cut_bytes) = (log.log_end_offset(), recovery.cut_bytes);
+            ctx.out.note(|| EventKind::Recovered { partition: name.clone(), end_offset, cut_bytes });
         }
+        Ok(log)
     }
 
     pub(super) fn set_aside(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition, error: &DiskError) {
@@ -426,6 +446,11 @@ impl Checkpoints {
         })
     }
 
+    /// Whether this broker hosted the partition when it wrote the checkpoints.
+    fn lists(&self, name: &TopicPartition) -> bool {
+        self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
+    }
+
     /// Forgets a partition, whose log speaks for itself from now on, and gives its high watermark.
     pub(super) fn take(&mut self, name: &TopicPartition) -> Option<i64> {
         self.recovery_point.remove(name);
@@ -433,16 +458,4 @@ impl Checkpoints {
         self.cleaned.remove(name);
         self.high_watermark.remove(name)
     }
-}
-
-/// The partition whose replica lies in this folder, if one does.
-fn replica_of(disk: &dyn Disk, dir: &str) -> Option<(TopicPartition, Uuid)> {
-    let (topic, partition) = dir.rsplit_once('-')?;
-    // A metadata log is none of a broker's partitions (Kafka: `LogManager.loadLogs`). It may be the controller's, which
-    // in a combined node writes to it at this very moment: so it is not even looked at.
-    if topic.starts_with("__cluster_metadata") {
-        return None;
-    }
-    let partition = partition.parse().ok()?;
-    Some((TopicPartition::new(topic, partition), checkpoint::read_partition_metadata(disk, dir)?))
 }

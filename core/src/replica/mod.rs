@@ -16,6 +16,7 @@ mod alter_partition;
 mod assigned;
 mod cleaner;
 pub mod delete_records;
+mod directories;
 mod durability;
 pub mod fetch;
 mod fetcher;

@@ -1,0 +1,102 @@
+//! Names of partition directories, and the rules that protect directories which this broker did not create
+//! (Kafka: `LocalLog.parseTopicPartitionName`, `LocalLog.logDeleteDirName`, `LogManager.loadLog`).
+
+use std::collections::BTreeMap;
+
+use super::PartitionKey;
+use crate::{
+    disk::{Disk, DiskResult},
+    id::{TopicPartition, Uuid},
+    log::checkpoint,
+    metadata::topic_name,
+};
+
+const DELETE_SUFFIX: &str = "-delete";
+const STRAY_SUFFIX: &str = "-stray";
+/// The longest file name on common file systems.
+const NAME_MAX: usize = 255;
+
+/// Directories that no checkpoint file lists, or that share their topic id and partition with another directory.
+///
+/// Such a directory is either a replica created just before a crash or a copy made by an operator, and only the metadata
+/// log can tell which. It is opened if the controller assigns exactly that partition, and is otherwise left untouched.
+#[derive(Clone, Debug)]
+pub(super) struct Deferred {
+    pub dirs: BTreeMap<String, PartitionKey>,
+    /// Whether the previous shutdown was clean.
+    pub clean_shutdown: bool,
+}
+
+impl Deferred {
+    /// Whether a log may still need recovery, in which case this shutdown must not be marked as clean.
+    pub(super) fn awaits_recovery(&self) -> bool {
+        !self.clean_shutdown && !self.dirs.is_empty()
+    }
+}
+
+/// The partition and topic id of a replica directory.
+pub(super) fn replica_of(disk: &dyn Disk, dir: &str) -> Option<(TopicPartition, Uuid)> {
+    // The metadata log is not a broker's partition (Kafka: `LogManager.loadLogs`). In a combined node the controller is
+    // writing to it, so it is not even read.
+    let name = partition_of(dir).filter(|name| !name.topic.starts_with("__cluster_metadata"))?;
+    Some((name, checkpoint::read_partition_metadata(disk, dir)?))
+}
+
+/// Whether the name is `TOPIC-N.ID-delete`. The id is 32 hex digits, or base64 if release 0.2.0 or earlier wrote it.
+pub(super) fn is_deleted(dir: &str) -> bool {
+    let Some((name, id)) = dir.strip_suffix(DELETE_SUFFIX).and_then(|rest| rest.rsplit_once('.')) else { return false };
+    let is_hex = id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
+    partition_of(name).is_some() && (is_hex || Uuid::parse(id).is_some())
+}
+
+/// Deletes a replica directory. The rename comes first, so that the next start finishes an interrupted deletion.
+pub(super) fn delete(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) {
+    let (dir, renamed) = (name.to_string(), with_suffix(name, u128::from_be_bytes(topic_id.0), DELETE_SUFFIX));
+    let path = if disk.rename(&dir, &renamed).is_ok() { renamed } else { dir };
+    // A failure costs only disk space.
+    let _ = disk.remove(&path);
+}
+
+/// Frees the directory name of a new replica. Files found there are kept in `TOPIC-N.ID-stray`, as Kafka keeps them.
+pub(super) fn move_aside(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
+    let dir = name.to_string();
+    if disk.list(&dir)?.is_empty() {
+        return Ok(());
+    }
+    let mut id = u128::from_be_bytes(topic_id.0);
+    while !disk.list(&with_suffix(name, id, STRAY_SUFFIX))?.is_empty() {
+        id = id.wrapping_add(1);
+    }
+    disk.rename(&dir, &with_suffix(name, id, STRAY_SUFFIX))
+}
+
+/// Parses `TOPIC-N`, exactly as a broker would write it.
+fn partition_of(dir: &str) -> Option<TopicPartition> {
+    let (topic, partition) = dir.rsplit_once('-')?;
+    let name = TopicPartition::new(topic, partition.parse().ok()?);
+    (topic_name::invalid(topic).is_none() && name.to_string() == dir).then_some(name)
+}
+
+/// `TOPIC-N.ID` and the suffix, with a long topic name shortened to fit.
+fn with_suffix(name: &TopicPartition, id: u128, suffix: &str) -> String {
+    let tail = format!("-{}.{id:032x}{suffix}", name.partition);
+    name.topic.chars().take(NAME_MAX - tail.len()).chain(tail.chars()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_full_pattern_marks_a_deleted_replica() {
+        let long = with_suffix(&TopicPartition::new("t".repeat(249), 12), 7, DELETE_SUFFIX);
+        assert_eq!(long.len(), NAME_MAX);
+        for dir in [&long, "a.b-c-0.0123456789abcdef0123456789abcdef-delete", "t-3.T8NU0swS8KGD-rwk9_g0Q0-delete"] {
+            assert!(is_deleted(dir), "{dir}");
+        }
+        for dir in ["photos-to-delete", "-delete", "t-0-delete", "t-0.old-delete", "t-x.T8NU0swS8KGD-rwk9_g0Q0-delete"]
+        {
+            assert!(!is_deleted(dir), "{dir}");
+        }
+    }
+}
