@@ -1,5 +1,6 @@
 //! Listeners that a running broker would get (Kafka: `AbstractKafkaConfig.effectiveListenerSecurityProtocolMap`,
-//! `SocketServerConfigs.listenerListToEndPoints`, `DynamicListenerConfig`). The lab checks them and opens none.
+//! `SocketServerConfigs.listenerListToEndPoints`, `DynamicListenerConfig`). The lab validates them as Kafka does, and
+//! then rejects any change, because a running node neither opens nor closes listeners.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,7 +69,8 @@ pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static st
         .collect()
 }
 
-/// A listener that is there keeps its protocol.
+/// An existing listener keeps its protocol, as in Kafka. Beyond that, the listeners may only return to those of the
+/// node's file: accepting a secured or removed listener would leave the plaintext port open without any sign.
 ///
 /// # Errors
 /// As [`check`].
@@ -78,6 +80,14 @@ pub(super) fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), St
         if after.get(name).is_some_and(|now| now != protocol) {
             return Err(format!("Security protocol cannot be updated for existing listener ListenerName({name})"));
         }
+    }
+    if let Some((name, protocol)) = after.iter().find(|(_, protocol)| *protocol != "PLAINTEXT") {
+        return Err(format!("Listener {name} would use {protocol}, and Kafka Lab supports only PLAINTEXT"));
+    }
+    let unset = BTreeMap::new();
+    let in_file = Layers { broker: &unset, cluster: &unset, node: new.node };
+    if [old, &in_file].iter().all(|known| known.value(LISTENERS) != new.value(LISTENERS)) {
+        return Err("Kafka Lab cannot change the listeners of a running broker: edit its file and restart it".into());
     }
     Ok(())
 }
@@ -169,4 +179,26 @@ pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &
         pairs.push((key.trim(), value.trim()));
     }
     Ok(pairs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::NodeConfig;
+
+    #[test]
+    fn listeners_that_would_not_be_applied_are_rejected() {
+        let (node, unset) = (NodeConfig::default(), BTreeMap::new());
+        let change = |pairs: &[(&str, &str)]| {
+            let set = pairs.iter().map(|&(key, value)| (key.to_owned(), value.to_owned())).collect();
+            let old = Layers { broker: &unset, cluster: &unset, node: &node };
+            check_changes(&old, &Layers { broker: &set, ..old }).err().unwrap_or_default()
+        };
+        assert_eq!(change(&[(LISTENERS, "PLAINTEXT://:9092")]), "");
+        assert_eq!(change(&[(PROTOCOL_MAP, "PLAINTEXT:PLAINTEXT,UNUSED:SSL")]), "");
+        assert!(change(&[(LISTENERS, "SSL://:9092")]).starts_with("Listener SSL would use SSL"));
+        let mapped = [(LISTENERS, "PLAINTEXT://:9092,ext://:1"), (PROTOCOL_MAP, "PLAINTEXT:PLAINTEXT, ext: sasl_ssl")];
+        assert!(change(&mapped).starts_with("Listener EXT would use SASL_SSL"));
+        assert!(change(&[(LISTENERS, "PLAINTEXT://127.0.0.1:9092")]).contains("restart"));
+    }
 }
