@@ -1,6 +1,13 @@
 //! `server.properties` in Kafka's own words, read into a [`ServerConfig`] by the table of Kafka's keys.
 
-use std::{collections::BTreeMap, path::PathBuf};
+mod java;
+mod listeners;
+mod security;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 use lab_core::{
     config::{
@@ -13,13 +20,19 @@ use lab_core::{
 };
 use thiserror::Error;
 
+pub(crate) use self::{
+    java::{line, load, set},
+    listeners::{LISTENERS, PROTOCOL_MAP},
+    security::is_secured,
+};
+
 /// All that a process needs to start a node.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ServerConfig {
     pub node: NodeConfig,
     pub broker: bool,
     pub controller: bool,
-    /// Where clients and other brokers connect to.
+    /// The addresses that the broker binds. The first one is advertised as `node.advertised`.
     pub broker_listeners: Vec<Endpoint>,
     /// Where the quorum's members and its observers connect to.
     pub controller_listeners: Vec<Endpoint>,
@@ -44,29 +57,24 @@ fn bad(key: &str, value: &str, allowed: impl Into<String>) -> BadValue {
     BadValue { key: key.into(), value: value.into(), allowed: allowed.into() }
 }
 
-/// The pairs of a Java property file, the last of equal keys winning: `key=value`, `key:value` or `key value`, comments
-/// with `#` or `!`, a backslash at the end of a line continues it.
+/// The pairs of a Java properties file, with trimmed values. The last value of a repeated key wins, and a malformed
+/// `\u` escape is kept as it is written.
 pub fn parse(text: &str) -> Vec<(String, String)> {
-    let mut pairs: Vec<(String, String)> = Vec::new();
-    let mut lines = text.lines();
-    while let Some(line) = lines.next() {
-        let mut logical = line.trim_start().to_owned();
-        if logical.is_empty() || logical.starts_with(['#', '!']) {
-            continue;
-        }
-        while logical.ends_with('\\') && !logical.ends_with("\\\\") {
-            logical.pop();
-            logical.push_str(lines.next().unwrap_or_default().trim_start());
-        }
-        let split = logical.find(['=', ':', ' ', '\t']).unwrap_or(logical.len());
-        let (key, rest) = logical.split_at(split);
-        let value = rest.trim_start().strip_prefix(['=', ':']).unwrap_or(rest.trim_start()).trim();
-        // Kafka's own tools escape colons and the like when they write such a file.
-        let value = value.replace("\\:", ":").replace("\\=", "=").replace("\\\\", "\\");
-        pairs.retain(|(known, _)| known != key);
-        pairs.push((key.to_owned(), value));
-    }
-    pairs
+    let pairs = java::pairs(java::entries(text.as_bytes()));
+    pairs.into_iter().map(|(key, text)| (key, value::trim(&text).to_owned())).collect()
+}
+
+/// Warnings about values that Apache Kafka would decode differently.
+pub(crate) fn encoding_warnings(bytes: &[u8]) -> impl Iterator<Item = String> {
+    java::entries(bytes).into_iter().filter(|entry| entry.raw_utf8).map(|entry| {
+        let advice = "write non-ASCII characters as \\uXXXX if both read this file";
+        format!("{} is read as UTF-8, but Apache Kafka would read it as ISO-8859-1: {advice}", entry.key)
+    })
+}
+
+/// The data directory alone, for a configuration that is invalid in other ways.
+pub(crate) fn data_dir(pairs: &[(String, String)]) -> Result<PathBuf, BadValue> {
+    Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() }.data_dir()
 }
 
 /// Reads a whole configuration. Unknown keys are warnings, as in Kafka; bad values are errors.
@@ -92,6 +100,9 @@ const COARSE: [(&str, &[(&str, i64)]); 2] = [
 
 /// The sentence about a key that Kafka does not have.
 fn unknown(key: &str) -> String {
+    if security::AUTHORIZER_KEYS.contains(&key) {
+        return format!("{key} has no effect without an authorizer: every client is allowed every operation");
+    }
     if table::listener_key(key).and_then(|behind| table::key(Scope::Broker, behind)).is_some() {
         return format!("{key} is a key of Kafka that the lab does not act on yet: it has no effect");
     }
@@ -109,26 +120,30 @@ struct Reader<'a> {
     warnings: Vec<String>,
 }
 
-/// Where the node listens, for whom.
-struct Listeners {
-    broker: Vec<(String, Endpoint)>,
-    controller: Vec<Endpoint>,
-}
-
 impl Reader<'_> {
+    /// The trimmed value (Kafka: `ConfigDef.parseType`).
     fn get(&self, key: &str) -> Option<&str> {
-        self.pairs.iter().rev().find(|(known, _)| known == key).map(|(_, value)| value.as_str())
+        self.pairs.iter().rev().find(|(known, _)| known == key).map(|(_, text)| value::trim(text))
     }
 
+    /// The items of a list, without repetitions (Kafka: `ConfigDef.parseValue`).
     fn list(&self, key: &str) -> Vec<&str> {
-        let text = self.get(key).unwrap_or_default();
-        text.split(',').map(str::trim).filter(|item| !item.is_empty()).collect()
+        let mut items = value::items(self.get(key).unwrap_or_default());
+        let mut seen = BTreeSet::new();
+        items.retain(|item| !item.is_empty() && seen.insert(*item));
+        items
+    }
+
+    fn bad(&self, key: &str, allowed: impl Into<String>) -> BadValue {
+        bad(key, self.get(key).unwrap_or("(not set)"), allowed)
     }
 
     /// Sets the fields that stand for one key each.
     fn apply(&mut self) -> Result<(), BadValue> {
         for (key, value) in self.pairs {
-            self.node.properties.insert(key.clone(), value.clone());
+            let value = value::trim(value);
+            security::check(key, value)?;
+            self.node.properties.insert(key.clone(), value.to_owned());
             let Some(known) = table::key(Scope::Broker, key) else {
                 self.warnings.push(unknown(key));
                 continue;
@@ -146,8 +161,7 @@ impl Reader<'_> {
             if self.get(fine).is_some() {
                 continue;
             }
-            let set =
-                coarse.iter().find_map(|(key, unit_ms)| Some((value::integer(value::trim(self.get(key)?))?, unit_ms)));
+            let set = coarse.iter().find_map(|(key, unit_ms)| Some((value::integer(self.get(key)?)?, unit_ms)));
             if let Some((number, unit_ms)) = set {
                 let ms = if number < 0 { -1 } else { number * unit_ms };
                 fields::field(fine).expect("a key with a field").set(&mut self.node, &ms.to_string());
@@ -164,7 +178,7 @@ impl Reader<'_> {
             let why = why.strip_prefix("requirement failed: ").unwrap_or(&why);
             // The first key of the sentence is the one to look at.
             let key = why.split([' ', '=']).next().unwrap_or_default();
-            bad(key, self.get(key).unwrap_or("(not set)"), why)
+            self.bad(key, why)
         })
     }
 
@@ -174,14 +188,24 @@ impl Reader<'_> {
         self.check_together()?;
         self.node.voters = self.voters()?;
         let listeners = self.listeners(broker, controller)?;
-        self.advertise(&listeners)?;
-        let voter = self.node.voters.iter().find(|voter| voter.id == self.node.node_id);
-        if controller && voter.is_none() {
-            let voters = self.get("controller.quorum.voters").unwrap_or_default();
-            let allowed = format!("a controller must be one of the voters, and node.id={} is not", self.node.node_id);
-            return Err(bad("controller.quorum.voters", voters, allowed));
+        if let Some(advertised) = &listeners.advertised {
+            self.node.advertised = reachable(advertised);
         }
-        let bound = listeners.controller.first();
+        if let [first, _, ..] = listeners.broker.as_slice() {
+            self.warnings
+                .push(format!("only the first listener, {}, is advertised to clients and brokers", first.name));
+        }
+        let id = self.node.node_id;
+        let voter = self.node.voters.iter().find(|voter| voter.id == id);
+        if controller != voter.is_some() {
+            let allowed = if controller {
+                format!("a controller must be one of the voters, and node.id={id} is not")
+            } else {
+                format!("node.id={id} must not be a voter, because process.roles does not include controller")
+            };
+            return Err(self.bad("controller.quorum.voters", allowed));
+        }
+        let bound = listeners.controller.first().map(|listener| &listener.endpoint);
         let controller_endpoint = bound.map(|bound| voter.map_or_else(|| reachable(bound), |v| v.endpoint.clone()));
         let data_dir = self.data_dir()?;
         let Self { mut node, warnings, .. } = self;
@@ -190,8 +214,8 @@ impl Reader<'_> {
             node,
             broker,
             controller,
-            broker_listeners: listeners.broker.into_iter().map(|(_, endpoint)| endpoint).collect(),
-            controller_listeners: listeners.controller,
+            broker_listeners: listeners.broker.into_iter().map(|listener| listener.endpoint).collect(),
+            controller_listeners: listeners.controller.into_iter().map(|listener| listener.endpoint).collect(),
             controller_endpoint,
             data_dir,
             warnings,
@@ -219,53 +243,6 @@ impl Reader<'_> {
         id.map(NodeId).ok_or_else(|| bad("node.id", text, "a whole number of at least 0"))
     }
 
-    fn listeners(&self, broker: bool, controller: bool) -> Result<Listeners, BadValue> {
-        let names = self.list("controller.listener.names");
-        let text = self.get("listeners").unwrap_or("PLAINTEXT://:9092");
-        let mut listeners = Listeners { broker: Vec::new(), controller: Vec::new() };
-        for one in text.split(',').map(str::trim) {
-            let (name, endpoint) = self.listener("listeners", one)?;
-            if names.contains(&name.as_str()) {
-                listeners.controller.push(endpoint);
-            } else {
-                listeners.broker.push((name, endpoint));
-            }
-        }
-        let allowed = match (controller, !listeners.controller.is_empty(), broker, !listeners.broker.is_empty()) {
-            (true, false, ..) => {
-                "a controller needs a listener that is named in controller.listener.names, as in \
-                 listeners=CONTROLLER://:9093 and controller.listener.names=CONTROLLER"
-            }
-            (false, true, ..) => "a broker that is no controller must not have a controller's listener",
-            (.., true, false) => "a broker needs a listener of its own, as in listeners=PLAINTEXT://:9092",
-            (.., false, true) => "a controller that is no broker has only listeners named in controller.listener.names",
-            _ => return Ok(listeners),
-        };
-        Err(bad("listeners", text, allowed))
-    }
-
-    /// Where clients and other brokers find this one.
-    fn advertise(&mut self, listeners: &Listeners) -> Result<(), BadValue> {
-        let key = "advertised.listeners";
-        let advertised: Vec<_> =
-            self.list(key).iter().map(|text| self.listener(key, text)).collect::<Result<_, _>>()?;
-        let Some((name, bound)) = listeners.broker.first() else { return Ok(()) };
-        let controllers = self.list("controller.listener.names");
-        let same = advertised.iter().find(|(known, _)| known == name);
-        let chosen = same.or_else(|| advertised.iter().find(|(known, _)| !controllers.contains(&known.as_str())));
-        let endpoint = reachable(chosen.map_or(bound, |(_, endpoint)| endpoint));
-        if ["0.0.0.0", "::"].contains(&endpoint.host.as_str()) {
-            let allowed =
-                "clients cannot connect to every address at once; name the one to use in advertised.listeners";
-            return Err(bad(key, self.get(key).unwrap_or_default(), allowed));
-        }
-        self.node.advertised = endpoint;
-        if listeners.broker.len() > 1 {
-            self.warnings.push(format!("only the first listener, {name}, is advertised to clients and brokers"));
-        }
-        Ok(())
-    }
-
     fn data_dir(&self) -> Result<PathBuf, BadValue> {
         let dirs = if self.get("log.dirs").is_some() { self.list("log.dirs") } else { self.list("log.dir") };
         match dirs.as_slice() {
@@ -282,8 +259,11 @@ impl Reader<'_> {
         let text = self.get("controller.quorum.voters").unwrap_or_default();
         let mut voters: Vec<Voter> = Vec::new();
         for voter in self.list("controller.quorum.voters") {
-            let parsed =
-                voter.split_once('@').and_then(|(id, address)| Some((id.parse::<i32>().ok()?, address_of(address)?)));
+            let parsed = voter.split_once('@').and_then(|(id, address)| {
+                // Kafka ignores a scheme in front of the host (`Utils.getHost`).
+                let address = address.split_once("://").map_or(address, |(_, address)| address);
+                Some((id.parse::<i32>().ok()?, listeners::endpoint(address).ok()?))
+            });
             let Some((id, endpoint)) = parsed.filter(|(id, _)| *id >= 0) else {
                 return Err(bad("controller.quorum.voters", text, "a list of ID@HOST:PORT"));
             };
@@ -310,22 +290,6 @@ impl Reader<'_> {
             });
         }
         Ok(voters)
-    }
-
-    /// `NAME://HOST:PORT`, of a security protocol that is built.
-    fn listener(&self, key: &str, text: &str) -> Result<(String, Endpoint), BadValue> {
-        let parsed = text.split_once("://").and_then(|(name, address)| Some((name, address_of(address)?)));
-        let Some((name, endpoint)) = parsed else {
-            return Err(bad(key, text, "NAME://HOST:PORT, as in PLAINTEXT://127.0.0.1:9092"));
-        };
-        let name = name.to_ascii_uppercase();
-        let map = self.list("listener.security.protocol.map");
-        let mapped = map.iter().find_map(|entry| entry.split_once(':').filter(|(known, _)| *known == name));
-        let protocol = mapped.map_or(name.as_str(), |(_, protocol)| protocol);
-        if ["SSL", "SASL_PLAINTEXT", "SASL_SSL"].contains(&protocol) {
-            return Err(bad(key, text, "PLAINTEXT only: encryption and authentication are not built yet"));
-        }
-        Ok((name, endpoint))
     }
 }
 
@@ -412,6 +376,77 @@ mod tests {
             ),
         ] {
             assert_eq!(config(extra).unwrap_err().to_string(), message);
+        }
+    }
+
+    const COMBINED: &str = "process.roles=broker,controller\nnode.id=101\ncontroller.listener.names=CONTROLLER\n\
+        listeners=PLAINTEXT://h:1,CONTROLLER://h:2\n";
+
+    /// A combined node with these settings, separated by semicolons. `MAP` stands for the protocol map's key.
+    fn combined(settings: &str) -> Result<ServerConfig, BadValue> {
+        config(&format!("{COMBINED}{}", settings.replace(';', "\n").replace("MAP", PROTOCOL_MAP)))
+    }
+
+    #[test]
+    fn secured_configurations_are_rejected() {
+        let external = "listeners=ext://h:1,CONTROLLER://h:2;inter.broker.listener.name=ext;MAP=CONTROLLER:PLAINTEXT";
+        for mapping in ["ext:SSL", "EXT:sasl_ssl", " EXT : SASL_PLAINTEXT", "EXT:\\u0053SL"] {
+            let error = combined(&format!("{external},{mapping}")).unwrap_err();
+            assert!(error.allowed.starts_with("PLAINTEXT only"), "{mapping}: {error}");
+        }
+        for (settings, key) in [
+            ("MAP=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT", "listeners"),
+            ("MAP=PLAINTEXT:PLAINTEXT,controller:ssl", "listeners"),
+            ("MAP=PLAINTEXT:SSL,plaintext:PLAINTEXT,CONTROLLER:PLAINTEXT", PROTOCOL_MAP),
+            ("listeners=PLAINTEXT://h:1,ssl://h:2;controller.listener.names=SSL", "listeners"),
+            ("controller.listener.names=CONTROLLER,SASL_SSL", "controller.listener.names"),
+            ("security.inter.broker.protocol=SSL", "security.inter.broker.protocol"),
+            ("inter.broker.listener.name=ssl", "inter.broker.listener.name"),
+            ("authorizer.class.name = a.B", "authorizer.class.name"),
+            ("create.topic.policy.class.name=a.B", "create.topic.policy.class.name"),
+            ("listener.name.plaintext.principal.builder.class=a.B", "listener.name.plaintext.principal.builder.class"),
+        ] {
+            assert_eq!(combined(settings).unwrap_err().key, key, "{settings}");
+        }
+        let open = combined("authorizer.class.name= ;super.users=User:a").unwrap();
+        assert!(open.warnings[1].starts_with("super.users has no effect without an authorizer"), "{:?}", open.warnings);
+    }
+
+    /// `KafkaConfig` of Kafka 4.3.1 rejects each of these too.
+    #[test]
+    fn invalid_listeners_name_the_cause() {
+        for (settings, cause) in [
+            ("advertised.listeners=PLAINTEXT://${HOST}:1", "variables are not expanded"),
+            ("advertised.listeners=PLAINTEXT://<your ip>:1", "not a host name"),
+            ("advertised.listeners=PLAINTEXT://http://h:1", "not a host name"),
+            ("advertised.listeners=PLAINTEXT://0.0.0.0:1", "routable"),
+            ("advertised.listeners=PLAINTXT://h:1", "PLAINTXT has no security protocol"),
+            ("advertised.listeners=CONTROLLER://h:2", "must include a broker listener"),
+            ("advertised.listeners=A://h:1;MAP=A:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT", "A is not one"),
+            ("listeners=PLAINTEXT://h:1,plaintext://h:3,CONTROLLER://h:2", "different name"),
+            ("listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.2:1", "different port"),
+            ("listeners=A://h:1,CONTROLLER://h:2;MAP=A:PLAINTEXT,CONTROLLER:PLAINTEXT", "an advertised listener (A)"),
+            ("MAP=PLAINTEXT:PLAINTEXT", "CONTROLLER has no security protocol"),
+            ("MAP=PLAINTEXT:TLS,CONTROLLER:PLAINTEXT", "\"TLS\" is not one of"),
+            ("controller.listener.names=CONTROLLER,OTHER", "OTHER is not one"),
+            ("inter.broker.listener.name=PLAINTEXT;security.inter.broker.protocol=PLAINTEXT", "not both"),
+            ("process.roles=broker;listeners=PLAINTEXT://h:1", "must not be a voter"),
+        ] {
+            let error = combined(settings).unwrap_err();
+            assert!(error.allowed.contains(cause), "{settings}: {error}");
+        }
+    }
+
+    #[test]
+    fn valid_listeners_are_advertised() {
+        for (settings, advertised) in [
+            ("listeners=plaintext://h:1 , controller://h:2;controller.listener.names=controller", "h:1"),
+            ("listeners=PLAINTEXT://[::1]:1,CONTROLLER://127.0.0.1:1", "[::1]:1"),
+            ("listeners=PLAINTEXT://h:0,CONTROLLER://0.0.0.0:0", "h:0"),
+            ("advertised.listeners=CONTROLLER://c:7,PLAINTEXT://b:7 ", "b:7"),
+            ("MAP=controller:plaintext, PLAINTEXT: PLAINTEXT,SSL:SSL,", "h:1"),
+        ] {
+            assert_eq!(combined(settings).unwrap().node.advertised.to_string(), advertised, "{settings}");
         }
     }
 }

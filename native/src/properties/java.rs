@@ -1,0 +1,238 @@
+//! The syntax of `java.util.Properties` files, which Kafka reads with `Utils.loadProps`.
+//!
+//! There are two deliberate differences from Java: a UTF-8 byte order mark is skipped, and a key or value whose bytes
+//! are valid UTF-8 is decoded as UTF-8 instead of ISO-8859-1.
+//!
+//! The `java-properties` crate is not used because it rejects files that Java accepts: it decodes escapes in comments
+//! (`# C:\users`), and it does not combine surrogate pairs.
+
+use std::{fmt::Write, ops::Range};
+
+use thiserror::Error;
+
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+
+/// A file that Java would not load as intended.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub(crate) enum SyntaxError {
+    #[error("line {0}: \\u must be followed by four hex digits; write a literal backslash as \\\\")]
+    UnicodeEscape(usize),
+    #[error("the file is encoded as UTF-16 or is not text; save it as UTF-8 or ISO-8859-1")]
+    Encoding,
+}
+
+/// One logical line that is not a comment.
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub(super) key: String,
+    pub(super) value: String,
+    /// The line number, if the entry has a malformed `\u` escape. The escape is then kept as it is written.
+    malformed: Option<usize>,
+    /// Whether the value has unescaped UTF-8, which Java would decode differently.
+    pub(super) raw_utf8: bool,
+    /// Its bytes in the file, without the final line terminator.
+    span: Range<usize>,
+}
+
+/// Reads the pairs of a properties file in file order. The last value of a repeated key wins, and trailing whitespace
+/// is part of a value.
+pub(crate) fn load(bytes: &[u8]) -> Result<Vec<(String, String)>, SyntaxError> {
+    if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") || bytes.iter().take(2).any(|byte| *byte == 0) {
+        return Err(SyntaxError::Encoding);
+    }
+    let entries = entries(bytes);
+    match entries.iter().find_map(|entry| entry.malformed) {
+        Some(line) => Err(SyntaxError::UnicodeEscape(line)),
+        None => Ok(pairs(entries)),
+    }
+}
+
+/// Keeps the last entry of each key.
+pub(super) fn pairs(entries: Vec<Entry>) -> Vec<(String, String)> {
+    let mut seen = std::collections::BTreeSet::new();
+    let last = entries.into_iter().rev().filter(|entry| seen.insert(entry.key.clone()));
+    let mut pairs: Vec<_> = last.map(|entry| (entry.key, entry.value)).collect();
+    pairs.reverse();
+    pairs
+}
+
+/// Formats `key=value` in ASCII so that Java reads the same pair back.
+pub(crate) fn line(key: &str, value: &str) -> String {
+    let mut line = String::new();
+    key.chars().for_each(|c| escape(&mut line, c, " =:#!".contains(c)));
+    line.push('=');
+    value.chars().enumerate().for_each(|(at, c)| escape(&mut line, c, at == 0 && c == ' '));
+    line
+}
+
+/// Sets a key in the content of a file. All other entries and all comments keep their bytes.
+pub(crate) fn set(bytes: &[u8], key: &str, value: &str) -> Vec<u8> {
+    let (mut edited, line) = (bytes.to_vec(), line(key, value));
+    let spans: Vec<_> = entries(bytes).into_iter().filter(|entry| entry.key == key).map(|entry| entry.span).collect();
+    for (from_end, span) in spans.iter().rev().enumerate() {
+        edited.splice(span.clone(), if from_end == 0 { line.bytes() } else { "".bytes() });
+    }
+    if spans.is_empty() {
+        if !edited.is_empty() && !edited.ends_with(b"\n") {
+            edited.push(b'\n');
+        }
+        // A blank line ends a continuation that the last line left open.
+        if edited.trim_ascii_end().ends_with(b"\\") {
+            edited.push(b'\n');
+        }
+        edited.extend(line.bytes().chain([b'\n']));
+    }
+    edited
+}
+
+/// Joins physical lines into logical lines (Java: `Properties.LineReader`).
+pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    let mut logical = Vec::new();
+    let (mut start, mut first_line) = (0, 0);
+    let mut next = if bytes.starts_with(BYTE_ORDER_MARK) { BYTE_ORDER_MARK.len() } else { 0 };
+    let mut number = 0;
+    while next <= bytes.len() {
+        let length = bytes[next..].iter().position(|byte| matches!(byte, b'\r' | b'\n'));
+        let (begin, end) = (next, length.map_or(bytes.len(), |length| next + length));
+        next = end + if bytes[end..].starts_with(b"\r\n") { 2 } else { 1 };
+        number += 1;
+        let text = skip_blanks(&bytes[begin..end]);
+        if logical.is_empty() {
+            if matches!(text.first(), None | Some(b'#' | b'!')) {
+                continue;
+            }
+            (start, first_line) = (begin, number);
+        }
+        let continues = text.iter().rev().take_while(|byte| **byte == b'\\').count() % 2 == 1;
+        logical.extend_from_slice(&text[..text.len() - usize::from(continues)]);
+        if (!continues || length.is_none()) && !logical.is_empty() {
+            entries.push(entry(&std::mem::take(&mut logical), first_line, start..end));
+        }
+    }
+    entries
+}
+
+/// Splits a logical line at the first unescaped `=`, `:` or blank (Java: `Properties.load0`).
+fn entry(line: &[u8], number: usize, span: Range<usize>) -> Entry {
+    let mut at = 0;
+    while line.get(at).is_some_and(|byte| !is_blank(*byte) && !matches!(byte, b'=' | b':')) {
+        at += if line[at] == b'\\' { 2 } else { 1 };
+    }
+    let (key, rest) = line.split_at(at.min(line.len()));
+    let value = match skip_blanks(rest) {
+        [b'=' | b':', value @ ..] => skip_blanks(value),
+        value => value,
+    };
+    let raw_utf8 = !value.is_ascii() && str::from_utf8(value).is_ok();
+    let ((key, key_ok), (value, value_ok)) = (unescape(key), unescape(value));
+    Entry { key, value, malformed: (!key_ok || !value_ok).then_some(number), raw_utf8, span }
+}
+
+/// Decodes a key or value, and reports whether its escapes are well formed (Java: `Properties.loadConvert`).
+fn unescape(bytes: &[u8]) -> (String, bool) {
+    let latin1 = |_| bytes.iter().copied().map(char::from).collect();
+    let text: String = str::from_utf8(bytes).map_or_else(latin1, str::to_owned);
+    // UTF-16, because a character outside the basic plane is written as two escapes.
+    let mut units = Vec::new();
+    let mut well_formed = true;
+    let mut chars = text.chars();
+    while let Some(c) = chars.next() {
+        let decoded = match (c == '\\').then(|| chars.next()).flatten() {
+            None => c,
+            Some('t') => '\t',
+            Some('n') => '\n',
+            Some('r') => '\r',
+            Some('f') => '\u{c}',
+            Some('u') => {
+                let digits = chars.as_str().get(..4).filter(|digits| digits.bytes().all(|b| b.is_ascii_hexdigit()));
+                match digits.and_then(|digits| u16::from_str_radix(digits, 16).ok()) {
+                    Some(unit) => {
+                        units.push(unit);
+                        chars.nth(3);
+                    }
+                    None => {
+                        units.extend("\\u".encode_utf16());
+                        well_formed = false;
+                    }
+                }
+                continue;
+            }
+            Some(other) => other,
+        };
+        units.extend_from_slice(decoded.encode_utf16(&mut [0; 2]));
+    }
+    (String::from_utf16_lossy(&units), well_formed)
+}
+
+fn escape(line: &mut String, c: char, is_special: bool) {
+    if is_special || c == '\\' {
+        line.extend(['\\', c]);
+    } else if matches!(c, ' '..='~') {
+        line.push(c);
+    } else {
+        for unit in c.encode_utf16(&mut [0; 2]) {
+            write!(line, "\\u{unit:04x}").expect("writing to a string");
+        }
+    }
+}
+
+fn is_blank(byte: u8) -> bool {
+    matches!(byte, b' ' | b'\t' | b'\x0c')
+}
+
+fn skip_blanks(bytes: &[u8]) -> &[u8] {
+    &bytes[bytes.iter().take_while(|byte| is_blank(**byte)).count()..]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn loaded(bytes: &[u8]) -> String {
+        let pairs = load(bytes).unwrap();
+        pairs.iter().map(|(key, value)| format!("<{key}|{value}>")).collect()
+    }
+
+    #[test]
+    fn files_are_read_as_java_reads_them() {
+        let cases: [(&[u8], &str); 12] = [
+            (b"a=1\rb:2\r\nc 3\n\x0c d \t= =4 ", "<a|1><b|2><c|3><d|=4 >"),
+            (b"a\\=b\\ c=my\\ data\\#\\t\\q", "<a=b c|my data#\tq>"),
+            (b"a=x\\\\\nb=y\\\\\\\n   z", "<a|x\\><b|y\\z>"),
+            (b"a=x\\\n\nb=y\\\n#z\nc=\\", "<a|x><b|y#z><c|>"),
+            (b"# C:\\users \\\na=1\n! b=2\n\\\n#c=3", "<a|1>"),
+            (b"a=d\\u00E4ta \\ud83d\\ude00 \\u00\\\n  41", "<a|däta 😀 A>"),
+            (b"# ge\xe4ndert\na=\xe4\x80", "<a|ä\u{80}>"),
+            (b"a=1\nb=2\na=3", "<b|2><a|3>"),
+            (b"a\n=b", "<a|><|b>"),
+            (b"", ""),
+            // The two differences from Java.
+            (b"\xef\xbb\xbfa=1", "<a|1>"),
+            (b"# \xe4\na=d\xc3\xa4ta", "<a|däta>"),
+        ];
+        for (bytes, expected) in cases {
+            assert_eq!(loaded(bytes), expected, "{}", bytes.escape_ascii());
+        }
+        assert_eq!(load(b"a=1\r\nb=C:\\users"), Err(SyntaxError::UnicodeEscape(2)));
+        assert_eq!(load(b"a=\\u+123"), Err(SyntaxError::UnicodeEscape(1)));
+        assert_eq!(load(b"\xff\xfea\0=\0"), Err(SyntaxError::Encoding));
+    }
+
+    #[test]
+    fn written_pairs_read_back() {
+        for text in ["", " a ", "#a=b:c", "C:\\users\\", "a\nb=c\r", "=däta😀"] {
+            let line = line(text, text);
+            assert!(line.is_ascii());
+            assert_eq!(load(line.as_bytes()), Ok(vec![(text.into(), text.into())]), "{line}");
+        }
+    }
+
+    #[test]
+    fn setting_a_key_keeps_the_rest_of_the_file() {
+        assert_eq!(set(b"# \xe4\r\na 1\r\nb=2\r\na : x,\\\r\n y\r\n", "a", "3"), b"# \xe4\r\n\r\nb=2\r\na=3\r\n");
+        for open in [&b"a=1\\"[..], b"a=1\\\r", b"a=1\\\n", b"a=1"] {
+            assert_eq!(loaded(&set(open, "b", "2")), "<a|1><b|2>");
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! Settings with which Kafka restricts access. The lab cannot enforce them, so a node that has one does not start.
+
+use lab_core::config::{
+    table::{self, Scope},
+    value,
+};
+
+use super::{BadValue, bad};
+
+pub(super) const PLAINTEXT: &str = "PLAINTEXT";
+pub(super) const PLAINTEXT_ONLY: &str = "PLAINTEXT only: encryption and authentication are not built yet";
+
+/// Keys that name a class which can deny requests or connections, and the restriction that would be lost.
+const ENFORCING_CLASSES: [(&str, &str); 5] = [
+    ("authorizer.class.name", "ACLs"),
+    ("create.topic.policy.class.name", "topic creation policies"),
+    ("alter.config.policy.class.name", "configuration policies"),
+    ("principal.builder.class", "custom principal builders"),
+    ("client.quota.callback.class", "custom quota callbacks"),
+];
+
+/// Keys that Kafka's `StandardAuthorizer` reads. `KafkaConfig` does not define them.
+pub(super) const AUTHORIZER_KEYS: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
+
+/// Rejects a setting that restricts access by itself. Listener protocols are checked in `listeners`.
+pub(super) fn check(key: &str, text: &str) -> Result<(), BadValue> {
+    let text = value::trim(text);
+    if key == "security.inter.broker.protocol" && text != PLAINTEXT {
+        return Err(bad(key, text, PLAINTEXT_ONLY));
+    }
+    let name = table::listener_key(key).unwrap_or(key);
+    let Some((_, feature)) = ENFORCING_CLASSES.iter().find(|(known, _)| *known == name) else { return Ok(()) };
+    if text.is_empty() || table::key(Scope::Broker, name).is_some_and(|known| known.default == Some(text)) {
+        return Ok(());
+    }
+    let allowed = format!(
+        "{feature} are not built yet, so the node would serve every client without this restriction. \
+         Remove the key to run without it"
+    );
+    Err(bad(key, text, allowed))
+}
+
+/// Whether the error is about a security protocol other than PLAINTEXT.
+pub(crate) fn is_secured(error: &BadValue) -> bool {
+    error.allowed.starts_with(PLAINTEXT_ONLY)
+}
