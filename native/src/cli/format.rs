@@ -12,6 +12,9 @@ pub(super) fn run(config: &std::path::Path, cluster_id: Option<String>) -> Outco
         return Err(Failure::usage(format!("--cluster-id {id} is no Kafka id: 22 characters of URL-safe base64")));
     }
     let config = node::read_config(config)?;
+    for warning in &config.warnings {
+        tracing::warn!("{warning}");
+    }
     let id = cluster_id.unwrap_or_else(|| node::random_uuid().to_string());
     let meta = node::format(&config, &id)?;
     println!(

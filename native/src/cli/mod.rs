@@ -261,7 +261,7 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Format { config, cluster_id } => format::run(&config, cluster_id),
         Command::Node { config, metrics_port, supervised, origin_us, cluster_id, record } => {
             let options = node::Options { supervised, origin_us, cluster_id, metrics_port, record };
-            node::run(node::read_config(&config)?, &options)
+            node::run_file(&config, &options)
         }
         Command::Status { dir, json } => faults::status(&dir.path(), json),
         Command::Kill(one) => faults::node(&one, |node| Action::Kill { node }),

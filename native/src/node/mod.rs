@@ -1,16 +1,19 @@
 //! `kafka-lab node`: a process that is one broker, one controller, or both.
 
 pub mod channel;
+pub(crate) mod config;
 mod journal;
+mod listen;
+mod lock;
 mod machine;
+mod preflight;
 mod requests;
+mod stored_metadata;
 mod tape;
 mod watch;
 
 use std::{
-    fs::{self, File},
-    io,
-    net::{SocketAddr, TcpListener, ToSocketAddrs},
+    fs,
     path::{Path, PathBuf},
     process,
     time::Duration,
@@ -19,11 +22,11 @@ use std::{
 use lab_core::{
     broker::Broker,
     controller::Controller,
-    id::{Endpoint, EventId, Uuid},
+    disk::SyncTarget,
+    id::{EventId, Uuid},
     node,
     program::Program,
 };
-use rustix::fs::{FlockOperation, flock};
 use tokio::{
     net::{TcpSocket, UnixStream},
     runtime::Builder,
@@ -38,13 +41,15 @@ use self::{
     channel::{KeptFrame, LineWriter, Lines, News, Order, Report, RequestFigures},
     machine::{Ask, Detail, Plan, Running, Viewed},
 };
+pub use self::{config::read_config, listen::bind};
+pub(crate) use self::{lock::DirLock, preflight::meta_properties};
 use crate::{
     clock::Clock,
     disk::FileDisk,
-    driver::{self, Limits},
+    driver::Limits,
     failure::{Failure, Outcome, While},
     http::{self, metrics::NodeFigures},
-    properties::{self, ServerConfig},
+    properties::ServerConfig,
 };
 
 /// A broker that cannot hand over its partitions ends without, after this. The whole process ends within 10 s.
@@ -70,21 +75,21 @@ pub struct Options {
     pub metrics_port: Option<u16>,
 }
 
-/// Reads a configuration file.
-pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
-    let text = fs::read_to_string(path).doing(|| format!("cannot read {}", path.display()))?;
-    properties::read(&properties::parse(&text)).map_err(|error| {
-        Failure::new(format!("{}: {error}", path.display())).next("Correct the value and start again.")
-    })
-}
-
 /// Writes `meta.properties` and the first records of the metadata log into the node's data folder.
 pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProperties> {
     let mut disk = open_disk(&config.data_dir)?;
     let mut node = config.node.clone();
     node.cluster_id = cluster_id.to_owned();
     node.seed = random_u64();
-    node::format(&mut disk, &node).map_err(|error| Failure::new(format!("{}: {error}", config.data_dir.display())))
+    let meta = node::format(&mut disk, &node).doing(|| config.data_dir.display().to_string())?;
+    // The renames survive a power loss only when the directory is synced, and a new directory when its parent is.
+    let syncing = || format!("cannot sync {}", config.data_dir.display());
+    disk.sync_handle(&SyncTarget::Path(node::META_PROPERTIES.into())).run().doing(syncing)?;
+    for parent in config.data_dir.canonicalize().doing(syncing)?.ancestors().skip(1) {
+        // An ancestor that cannot be opened or synced was not created by this process.
+        let _ = fs::File::open(parent).and_then(|dir| dir.sync_all());
+    }
+    Ok(meta)
 }
 
 /// Random bytes of the system.
@@ -104,58 +109,17 @@ fn open_disk(path: &Path) -> Outcome<FileDisk> {
     FileDisk::new(path).doing(|| format!("cannot use the data folder {}", path.display()))
 }
 
-/// Nobody else may use the folder while we do (Kafka's `.lock`).
-fn lock(folder: &Path) -> Outcome<File> {
-    let path = folder.join(".lock");
-    let file = File::options().create(true).truncate(false).write(true).open(&path);
-    let file = file.doing(|| format!("cannot use the data folder {}", folder.display()))?;
-    flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
-        Failure::new(format!("the data folder {} is used by another process", folder.display()))
-            .next("Stop that process first, or give this node a folder of its own (log.dirs).")
-    })?;
-    Ok(file)
-}
-
-/// Binds a listener, or says who is in the way.
-pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
-    let addresses = addresses(endpoint)?;
-    TcpListener::bind(addresses.as_slice()).map_err(|error| cannot_bind(endpoint, &error))
-}
-
-/// Takes a port without listening there yet: connections are refused.
-fn take(endpoint: &Endpoint) -> Outcome<TcpSocket> {
-    let mut result = Err(io::ErrorKind::AddrNotAvailable.into());
-    for address in addresses(endpoint)? {
-        result = driver::take(address);
-        if result.is_ok() {
-            break;
-        }
-    }
-    result.map_err(|error| cannot_bind(endpoint, &error))
-}
-
-fn addresses(endpoint: &Endpoint) -> Outcome<Vec<SocketAddr>> {
-    let addresses = (host(endpoint), endpoint.port).to_socket_addrs();
-    Ok(addresses.doing(|| format!("cannot find the address {endpoint}"))?.collect())
-}
-
-fn host(endpoint: &Endpoint) -> &str {
-    if endpoint.host.is_empty() { "0.0.0.0" } else { &endpoint.host }
-}
-
-fn cannot_bind(endpoint: &Endpoint, error: &io::Error) -> Failure {
-    match error.kind() {
-        io::ErrorKind::AddrInUse => Failure::new(format!("port {} of {} is in use", endpoint.port, host(endpoint)))
-            .next("Stop what listens there (`ss -ltnp` shows it), or choose another port."),
-        io::ErrorKind::PermissionDenied => {
-            Failure::new(format!("port {} needs privileges", endpoint.port)).next("Choose a port above 1023.")
-        }
-        _ => Failure::new(format!("cannot listen on {endpoint}: {error}")),
-    }
-}
-
 /// Runs a node until it is asked to stop.
-pub fn run(mut config: ServerConfig, options: &Options) -> Outcome {
+pub fn run(config: ServerConfig, options: &Options) -> Outcome {
+    run_configured(config, Path::new("server.properties"), options)
+}
+
+/// Runs the node that this file configures, until it is asked to stop.
+pub(crate) fn run_file(config_file: &Path, options: &Options) -> Outcome {
+    run_configured(read_config(config_file)?, config_file, options)
+}
+
+fn run_configured(mut config: ServerConfig, config_file: &Path, options: &Options) -> Outcome {
     log_panics();
     if let Some(cluster_id) = &options.cluster_id {
         config.node.cluster_id.clone_from(cluster_id);
@@ -163,23 +127,29 @@ pub fn run(mut config: ServerConfig, options: &Options) -> Outcome {
     for warning in &config.warnings {
         warn!("{warning}");
     }
+    // A directory that fails the checks stays unchanged, so a missing lock file is created only after them.
+    let lock = DirLock::take_existing(&config.data_dir)?;
+    preflight::check(&config, config_file)?;
+    let lock = lock.map_or_else(|| DirLock::take(&config.data_dir), Ok)?;
     let supervisor = if options.supervised { Some(supervisor_socket()?) } else { None };
     raise_file_limit();
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
-    let result = runtime.block_on(run_async(config, options, supervisor));
+    let result = runtime.block_on(run_async(config, options, supervisor, &lock));
     // Blocking work of the runtime must not keep a stopped node alive.
     runtime.shutdown_background();
     result
 }
 
-async fn run_async(config: ServerConfig, options: &Options, supervisor: Option<UnixStreamStd>) -> Outcome {
+async fn run_async(
+    mut config: ServerConfig,
+    options: &Options,
+    supervisor: Option<UnixStreamStd>,
+    lock: &DirLock,
+) -> Outcome {
     let mut stop = StopSignals::new()?;
     let clock = options.origin_us.map_or_else(Clock::start, Clock::with_origin);
     let (tell_events, mut events) = mpsc::channel(256);
-    fs::create_dir_all(&config.data_dir)
-        .doing(|| format!("cannot use the data folder {}", config.data_dir.display()))?;
-    let _lock = lock(&config.data_dir)?;
-    let mut machines = start(&config, options, clock, &tell_events)?;
+    let mut machines = start(&mut config, options, clock, &tell_events, lock)?;
     for machine in &mut machines {
         let started = machine.started.take().expect("taken once").await;
         let started = started.map_err(|_| Failure::new(format!("the {} ended while it started", machine.name)))?;
@@ -306,11 +276,14 @@ type UnixStreamStd = std::os::unix::net::UnixStream;
 
 /// Starts the machines that the roles name, on ports that are taken first.
 fn start(
-    config: &ServerConfig,
+    config: &mut ServerConfig,
     options: &Options,
     clock: Clock,
     events: &mpsc::Sender<Vec<lab_core::trace::Event>>,
+    lock: &DirLock,
 ) -> Outcome<Vec<Running>> {
+    // Both are bound before either starts: a port in use must not leave half a node behind.
+    let (broker_ports, controller_ports) = listen::reserve_all(config)?;
     let limits = Limits {
         frame_max: config.node.socket_request_max_bytes as usize,
         idle: Duration::from_millis(config.node.connections_max_idle_ms),
@@ -320,8 +293,7 @@ fn start(
     node.incarnation_id = random_uuid();
     node.seed = random_u64();
     // The cluster id is the one the folder was formatted with, unless the configuration insists on another.
-    let meta = node::MetaProperties::read(&open_disk(&config.data_dir)?);
-    if let Ok(Some(meta)) = meta
+    if let Some(meta) = meta_properties(&config.data_dir)
         && node.cluster_id.is_empty()
     {
         node.cluster_id = meta.cluster_id;
@@ -331,9 +303,8 @@ fn start(
         controller_node.advertised = endpoint.clone();
     }
     let combined = config.broker && config.controller;
-    let plan = |program: Program, salt: u8, listeners: &[Endpoint]| -> Outcome<Plan> {
+    let plan = |program: Program, salt: u8, ports: Vec<TcpSocket>| -> Outcome<Plan> {
         let disk = open_disk(&config.data_dir)?;
-        let ports = listeners.iter().map(take).collect::<Outcome<_>>()?;
         let record = options.record.as_ref().map(|path| {
             // Two machines, two recordings.
             let mut path = path.clone().into_os_string();
@@ -352,13 +323,13 @@ fn start(
             events: events.clone(),
         })
     };
-    // Both are bound before either starts: a port in use must not leave half a node behind.
     let controller_program = || Program::Controller(Box::new(controller_node.clone()));
-    let controller_plan =
-        config.controller.then(|| plan(controller_program(), Controller::SALT, &config.controller_listeners));
+    let controller_plan = config.controller.then(|| plan(controller_program(), Controller::SALT, controller_ports));
     let broker_program = || Program::Broker(Box::new(node.clone()));
-    let broker_plan = config.broker.then(|| plan(broker_program(), Broker::SALT, &config.broker_listeners));
+    let broker_plan = config.broker.then(|| plan(broker_program(), Broker::SALT, broker_ports));
     let (controller_plan, broker_plan) = (controller_plan.transpose()?, broker_plan.transpose()?);
+    // A recording starts by reading every file, the lock file included.
+    lock.renew()?;
     let mut machines = Vec::new();
     // The broker comes first: it stops first, while there is a quorum to hand over to.
     if let Some(plan) = broker_plan {

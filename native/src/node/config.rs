@@ -1,0 +1,90 @@
+//! Reads a node's `server.properties` from disk.
+//!
+//! A node of an `up` cluster keeps its data beside that file, so that the cluster directory can be copied or moved. In any
+//! other file a relative `log.dirs` is resolved against the working directory, as in Kafka.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use super::preflight;
+use crate::{
+    failure::{Failure, Outcome, While},
+    properties::{self, ServerConfig},
+};
+
+/// The start of every `server.properties` that `up` writes is `# Node ID` and this text.
+pub(crate) const MADE_BY_UP: &str = "of a cluster made by `kafka-lab up`";
+/// The data directory of a node, relative to its `node-ID` directory.
+pub(crate) const DATA: &str = "data";
+
+/// Reads a configuration file.
+pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
+    let mut bytes = fs::read(path).doing(|| format!("cannot read {}", path.display()))?;
+    let node_dir = containing_node_dir(path);
+    let recorded = node_dir.as_deref().and_then(recorded_dir);
+    if let Some(recorded) = &recorded {
+        bytes = with_relative_log_dirs(bytes, recorded);
+    }
+    parse_config(path, &bytes, node_dir.filter(|_| recorded.is_some() || is_made_by_up(&bytes)).as_deref())
+}
+
+/// Validates the content of the file at `path`. `node_dir` is its directory if the node belongs to an `up` cluster.
+pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
+    let pairs = properties::load(bytes).doing(|| path.display().to_string())?;
+    let mut config = properties::read(&pairs).map_err(|error| {
+        let failure = Failure::new(format!("{}: {error}", path.display()));
+        // Kafka's quick start has no static voters, and adding them does not make its data directory usable.
+        let data_dir = properties::data_dir(&pairs).ok().filter(|_| error.key == "controller.quorum.bootstrap.servers");
+        match data_dir.and_then(|dir| preflight::check_without_config(&dir, path).err()) {
+            Some(also) => failure.next(format!("In addition, {also}")),
+            None => failure.next("Correct the value and start again."),
+        }
+    })?;
+    config.warnings.extend(properties::encoding_warnings(bytes));
+    if let Some(node_dir) = node_dir.filter(|_| config.data_dir.is_relative()) {
+        config.data_dir = node_dir.join(&config.data_dir);
+        config.node.log_dir = config.data_dir.display().to_string();
+    }
+    Ok(config)
+}
+
+/// Whether `up` wrote this `server.properties`.
+pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
+    String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
+}
+
+/// Replaces the absolute `log.dirs` that releases up to 0.2.0 wrote. `recorded` is the node's directory according to
+/// `cluster.json`, which after a copy or move is the old location.
+pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
+    let old = recorded.join(DATA).display().to_string();
+    // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
+    let text = String::from_utf8_lossy(&bytes).into_owned();
+    let written = text.lines().filter_map(|line| line.strip_prefix("log.dirs=")).next_back();
+    let is_old = |(key, value): &(String, String)| key == "log.dirs" && *value == old;
+    if recorded.is_absolute() && (written == Some(old.as_str()) || properties::parse(&text).iter().any(is_old)) {
+        return properties::set(&bytes, "log.dirs", DATA);
+    }
+    bytes
+}
+
+/// The directory of the file, if its name is `node-ID`.
+fn containing_node_dir(path: &Path) -> Option<PathBuf> {
+    let dir = std::path::absolute(path).ok()?.parent()?.canonicalize().ok()?;
+    node_id_of(&dir).map(|_| dir)
+}
+
+/// The id in a directory name of the form `node-ID`.
+pub(crate) fn node_id_of(dir: &Path) -> Option<u32> {
+    let digits = dir.file_name()?.to_str()?.strip_prefix("node-")?;
+    digits.parse().ok().filter(|id: &u32| id.to_string() == digits)
+}
+
+/// The node's `dir` as it is stored in the `cluster.json` beside its directory.
+pub(crate) fn recorded_dir(node_dir: &Path) -> Option<PathBuf> {
+    let id = node_id_of(node_dir)?;
+    let file: serde_json::Value =
+        serde_json::from_slice(&fs::read(node_dir.with_file_name("cluster.json")).ok()?).ok()?;
+    file["nodes"].as_array()?.iter().find(|node| node["id"] == id)?["dir"].as_str().map(PathBuf::from)
+}

@@ -1,0 +1,85 @@
+//! Binds the ports of a node's listeners.
+
+use std::{
+    io,
+    net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs},
+};
+
+use lab_core::id::Endpoint;
+use tokio::net::TcpSocket;
+
+use crate::{
+    driver,
+    failure::{Failure, Outcome, While},
+    properties::ServerConfig,
+};
+
+/// Binds a listener and starts listening. The error names the port and the cause.
+pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
+    bind_first(endpoint, TcpListener::bind)
+}
+
+/// Reserves the broker's ports and the controller's ports. Advertised port 0 becomes the port that was bound
+/// (Kafka: `ListenerInfo.withEphemeralPortsCorrected`).
+pub(super) fn reserve_all(config: &mut ServerConfig) -> Outcome<(Vec<TcpSocket>, Vec<TcpSocket>)> {
+    let controller = reserve(&mut config.controller_listeners)?;
+    let broker = reserve(&mut config.broker_listeners)?;
+    if let Some(bound) = config.broker_listeners.first().filter(|_| config.node.advertised.port == 0) {
+        config.node.advertised.port = bound.port;
+    }
+    Ok((broker, controller))
+}
+
+/// Reserves the ports without listening on them, so that connections are refused until the node is ready. Port 0 is
+/// replaced with the port that the system assigned.
+fn reserve(endpoints: &mut [Endpoint]) -> Outcome<Vec<TcpSocket>> {
+    let reserve_one = |endpoint: &mut Endpoint| {
+        let socket = bind_first(endpoint, reserve_address)?;
+        endpoint.port = socket.local_addr().doing(|| format!("cannot listen on {endpoint}"))?.port();
+        Ok(socket)
+    };
+    endpoints.iter_mut().map(reserve_one).collect()
+}
+
+fn reserve_address(address: SocketAddr) -> io::Result<TcpSocket> {
+    if address.ip() != Ipv6Addr::UNSPECIFIED {
+        return driver::take(address);
+    }
+    // Like Java's wildcard socket, this one accepts IPv4 too, whatever `net.ipv6.bindv6only` says.
+    let socket = TcpSocket::new_v6()?;
+    rustix::net::sockopt::set_ipv6_v6only(&socket, false)?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    Ok(socket)
+}
+
+/// Binds the first address of the endpoint that exists on this machine. An empty host means all IPv4 and IPv6 addresses,
+/// or all IPv4 addresses where IPv6 is unavailable.
+fn bind_first<T>(endpoint: &Endpoint, bind: impl Fn(SocketAddr) -> io::Result<T>) -> Outcome<T> {
+    let port = endpoint.port;
+    let addresses: Vec<SocketAddr> = match endpoint.host.as_str() {
+        "" => vec![(Ipv6Addr::UNSPECIFIED, port).into(), (Ipv4Addr::UNSPECIFIED, port).into()],
+        host => (host, port).to_socket_addrs().doing(|| format!("cannot find the address {endpoint}"))?.collect(),
+    };
+    let mut result = Err(io::ErrorKind::AddrNotAvailable.into());
+    for address in addresses {
+        result = bind(address);
+        // Falling back from a port that is in use would send some clients to the other process.
+        if result.as_ref().err().is_none_or(|error| error.kind() == io::ErrorKind::AddrInUse) {
+            break;
+        }
+    }
+    result.map_err(|error| cannot_bind(endpoint, &error))
+}
+
+fn cannot_bind(endpoint: &Endpoint, error: &io::Error) -> Failure {
+    let host = if endpoint.host.is_empty() { "this machine" } else { &endpoint.host };
+    match error.kind() {
+        io::ErrorKind::AddrInUse => Failure::new(format!("port {} of {host} is in use", endpoint.port))
+            .next("Stop what listens there (`ss -ltnp` shows it), or choose another port."),
+        io::ErrorKind::PermissionDenied => {
+            Failure::new(format!("port {} needs privileges", endpoint.port)).next("Choose a port above 1023.")
+        }
+        _ => Failure::new(format!("cannot listen on {endpoint}: {error}")),
+    }
+}

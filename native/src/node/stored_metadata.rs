@@ -1,0 +1,120 @@
+//! A read-only summary of the cluster metadata in a data directory: the bootstrap checkpoint, or the latest snapshot and
+//! the log after it. Opening the log as a node does would repair it, which is a write.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::{BufReader, Read},
+    path::{Path, PathBuf},
+};
+
+use bytes::Bytes;
+use lab_core::{
+    controller::METADATA_DIR,
+    metadata::{configs, image::ResourceType, record::MetadataRecord},
+    node::BOOTSTRAP_CHECKPOINT,
+    raft::snapshot::{self, SnapshotKey},
+    wire::{
+        batch::{Batch, BatchHeader, ControlType, HEADER_LEN, batches},
+        control_records::KRaftVersionRecord,
+        message::Message,
+    },
+};
+
+/// The parts of the metadata that decide whether a node can run.
+#[derive(Debug, Default)]
+pub(super) struct StoredMetadata {
+    /// Finalized feature levels (KIP-584), and `kraft.version` (KIP-853).
+    pub(super) features: BTreeMap<String, i16>,
+    /// Dynamic broker configuration by broker id and key.
+    pub(super) broker_configs: BTreeMap<(String, String), String>,
+    /// The cause for the first record that the lab cannot read.
+    pub(super) unreadable: Option<String>,
+    /// Whether the metadata log has a snapshot or any batch, that is, whether a node has run on the directory.
+    pub(super) has_log: bool,
+}
+
+impl StoredMetadata {
+    /// Reads up to the first damage, which the node's own recovery repairs or reports. Only a controller uses the
+    /// bootstrap checkpoint, and only until the log has a `metadata.version` (Kafka: `ActivationRecordsGenerator`).
+    pub(super) fn read(data_dir: &Path, is_controller: bool) -> Self {
+        let mut stored = Self::default();
+        let log_dir = data_dir.join(METADATA_DIR);
+        let complete = |(end_offset, path): &(i64, PathBuf)| {
+            let file = Bytes::from(fs::read(path).ok()?);
+            snapshot::decode(&file).ok().map(|_| (*end_offset, file))
+        };
+        let (start, file) = files(&log_dir, "checkpoint").iter().rev().find_map(complete).unwrap_or_default();
+        batches(&file).map_while(Result::ok).for_each(|batch| stored.apply(&batch));
+        stored.has_log = start > SnapshotKey::BOOTSTRAP.end_offset;
+        files(&log_dir, "log").iter().try_for_each(|(_, path)| stored.apply_segment(path, start));
+        if is_controller && !stored.features.contains_key(configs::METADATA_VERSION) {
+            let file = Bytes::from(fs::read(data_dir.join(BOOTSTRAP_CHECKPOINT)).unwrap_or_default());
+            let intact = batches(&file).map_while(|batch| batch.ok().filter(|batch| batch.check_crc().is_ok()));
+            intact.for_each(|batch| stored.apply(&batch));
+        }
+        stored
+    }
+
+    /// Applies the batches from offset `start` on. Returns `None` at the first damaged batch.
+    fn apply_segment(&mut self, path: &Path, start: i64) -> Option<()> {
+        let file = File::open(path).ok()?;
+        let mut left = usize::try_from(file.metadata().ok()?.len()).ok()?;
+        let mut reader = BufReader::new(file);
+        while left > 0 {
+            let mut bytes = vec![0; HEADER_LEN];
+            reader.read_exact(&mut bytes).ok()?;
+            let header = BatchHeader::parse(&bytes).ok()?;
+            left = left.checked_sub(header.total_len())?;
+            self.has_log = true;
+            if header.last_offset() < start {
+                reader.seek_relative(header.total_len().checked_sub(HEADER_LEN)? as i64).ok()?;
+                continue;
+            }
+            bytes.resize(header.total_len(), 0);
+            reader.read_exact(bytes.get_mut(HEADER_LEN..)?).ok()?;
+            let batch = Batch::parse(&bytes.into()).ok()?;
+            batch.check_crc().ok()?;
+            self.apply(&batch);
+        }
+        Some(())
+    }
+
+    fn apply(&mut self, batch: &Batch) {
+        for record in batch.records().map_while(Result::ok) {
+            let value = record.value.unwrap_or_default();
+            if batch.header.is_control() {
+                if record.key.as_deref().and_then(ControlType::from_key) == Some(ControlType::KRaftVersion)
+                    && let Ok(version) = KRaftVersionRecord::from_bytes(0, &value)
+                {
+                    self.features.insert(configs::KRAFT_VERSION.into(), version.k_raft_version);
+                }
+                continue;
+            }
+            match MetadataRecord::decode(&value) {
+                Ok(MetadataRecord::FeatureLevel(feature)) => {
+                    self.features.insert(feature.name, feature.feature_level);
+                }
+                Ok(MetadataRecord::Config(config)) if config.resource_type == ResourceType::Broker as i8 => {
+                    let key = (config.resource_name, config.name);
+                    match config.value {
+                        Some(value) => self.broker_configs.insert(key, value),
+                        None => self.broker_configs.remove(&key),
+                    };
+                }
+                Ok(_) => {}
+                Err(error) => self.unreadable = self.unreadable.take().or(Some(error.to_string())),
+            }
+        }
+    }
+}
+
+/// The files with this extension, ordered by the offset at the start of their names.
+fn files(dir: &Path, extension: &str) -> Vec<(i64, PathBuf)> {
+    let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let with_offset = |path: PathBuf| Some((path.file_name()?.to_str()?.get(..20)?.parse().ok()?, path));
+    let mut files: Vec<_> =
+        paths.filter(|path| path.extension().is_some_and(|found| found == extension)).filter_map(with_offset).collect();
+    files.sort();
+    files
+}
