@@ -19,7 +19,8 @@ use crate::{
     node, properties,
     supervisor::{
         Supervisor, control,
-        layout::{self, Layout, Wish},
+        fresh::OldCluster,
+        layout::{Layout, Wish},
         metrics_port,
     },
 };
@@ -70,9 +71,6 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     // Before anything is written: an address that cannot be leaves no folder behind.
     let (listener, address) = http::bind(&args.http)?;
     let dir = args.dir.path();
-    if args.fresh {
-        begin_anew(&dir, args.yes)?;
-    }
     let wish = Wish {
         brokers: args.brokers,
         controllers: args.controllers,
@@ -80,6 +78,11 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
         port: args.port,
         config: args.config,
     };
+    if args.fresh {
+        // Invalid options must not cost the old cluster its data.
+        Layout::check_wish(&dir, &wish)?;
+        remove_old_cluster(&dir, args.yes)?;
+    }
     let layout = Layout::open(&dir, &wish)?;
     layout.format_nodes()?;
     for entry in &layout.file.nodes {
@@ -131,10 +134,11 @@ fn say(line: &str) {
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());
 }
 
-fn begin_anew(dir: &Path, yes: bool) -> Outcome {
-    let Some(file) = layout::read(dir)? else { return Ok(()) };
+fn remove_old_cluster(dir: &Path, yes: bool) -> Outcome {
+    let Some(old) = OldCluster::find(dir) else { return Ok(()) };
     if !yes {
-        let question = format!("cluster {} in {} and all its data will be lost", file.cluster_id, dir.display());
+        let name = old.cluster_id.as_ref().map_or_else(|| "the cluster".to_owned(), |id| format!("cluster {id}"));
+        let question = format!("{name} in {} and all its data will be lost", dir.display());
         if !std::io::stdin().is_terminal() {
             return Err(Failure::usage(question).next("Add --yes if that is what you want."));
         }
@@ -145,14 +149,5 @@ fn begin_anew(dir: &Path, yes: bool) -> Outcome {
             return Err(Failure::new("nothing was changed"));
         }
     }
-    // The lock says whether the old cluster still runs; its nodes' folders are known, so that nothing else is touched.
-    let lock = Layout::lock_for_removal(dir)?;
-    for node in &file.nodes {
-        if node.dir.exists() {
-            std::fs::remove_dir_all(&node.dir).doing(|| format!("cannot remove {}", node.dir.display()))?;
-        }
-    }
-    std::fs::remove_file(dir.join("cluster.json")).doing(|| "cannot remove cluster.json".into())?;
-    drop(lock);
-    Ok(())
+    old.remove()
 }

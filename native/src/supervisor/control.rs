@@ -3,7 +3,10 @@
 use std::{
     fs::{self, Permissions},
     io::{BufRead, BufReader, Write},
-    os::unix::{fs::PermissionsExt, net::UnixStream as StdUnixStream},
+    os::unix::{
+        fs::{MetadataExt, PermissionsExt},
+        net::UnixStream as StdUnixStream,
+    },
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -31,6 +34,30 @@ pub struct Reply {
     pub status: Option<Status>,
 }
 
+/// A request with the identity of the directory that the caller named. A copy of a cluster directory can hold a link to
+/// the original's socket, and the original's supervisor must not act on requests that are meant for the copy.
+#[derive(Debug, Serialize, Deserialize)]
+struct Addressed {
+    #[serde(flatten)]
+    request: Request,
+    /// Releases up to 0.2.0 do not send it.
+    #[serde(default)]
+    dir: Option<DirId>,
+}
+
+/// Device and inode number.
+type DirId = (u64, u64);
+
+fn dir_id(dir: &Path) -> Option<DirId> {
+    fs::metadata(dir).ok().map(|metadata| (metadata.dev(), metadata.ino()))
+}
+
+/// Connects to the supervisor of the cluster in `dir`, if one is running.
+pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
+    let (path, _dir) = socket_path(dir).ok()?;
+    if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
+}
+
 /// Socket names are at most 108 bytes long; a longer one goes through the open folder.
 fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
     let path = dir.join("control.sock");
@@ -49,13 +76,17 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
     let listener = UnixListener::bind(&path).doing(|| format!("cannot make {}", path.display()))?;
     // Whoever can write here can kill processes: the owner only.
     fs::set_permissions(&path, Permissions::from_mode(0o600)).doing(|| format!("cannot protect {}", path.display()))?;
+    let own_id = dir_id(dir);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let handle = handle.clone();
             tokio::spawn(async move {
                 let (mut lines, mut writer) = channel::split(stream);
-                while let Some(request) = lines.next::<Request>().await {
-                    let reply = match request {
+                while let Some(request) = lines.next::<Addressed>().await {
+                    if request.as_ref().is_ok_and(|request| request.dir.is_some() && request.dir != own_id) {
+                        break;
+                    }
+                    let reply = match request.map(|addressed| addressed.request) {
                         Ok(Request::Status) => Reply { status: handle.status().await, error: None },
                         Ok(Request::Act { act }) => Reply { error: handle.act(act).await.err(), status: None },
                         Err(error) => Reply { error: Some(error.to_string()), status: None },
@@ -76,14 +107,15 @@ pub fn ask(dir: &Path, request: &Request) -> Outcome<Reply> {
         Failure::new(format!("no cluster is running in {}", dir.display()))
             .next("Start one with `kafka-lab up`, or say where it is with --dir.")
     };
-    let (path, _folder) = socket_path(dir).map_err(|_| none())?;
-    let mut stream = StdUnixStream::connect(&path).map_err(|_| none())?;
+    let mut stream = connect(dir).ok_or_else(none)?;
     let what = || "the supervisor does not answer".to_owned();
     stream.set_read_timeout(Some(Duration::from_secs(30))).doing(what)?;
-    let mut line = serde_json::to_vec(request).expect("plain data");
+    let mut line = serde_json::to_vec(&Addressed { request: request.clone(), dir: dir_id(dir) }).expect("plain data");
     line.push(b'\n');
     stream.write_all(&line).doing(what)?;
     let mut answer = String::new();
-    BufReader::new(stream).read_line(&mut answer).doing(what)?;
+    if BufReader::new(stream).read_line(&mut answer).doing(what)? == 0 {
+        return Err(none());
+    }
     serde_json::from_str(&answer).doing(what)
 }

@@ -1,7 +1,10 @@
-//! The folder of a cluster: `cluster.json`, and for each node `node-ID/` with `server.properties`, `data/`, `node.log`.
+//! The directory of a cluster: `cluster.json`, and for each node `node-ID/` with `server.properties`, `data/`, `node.log`.
+//!
+//! Every path is derived from the directory's current location, so that it can be copied or moved.
 
 use std::{
     fs::{self, File},
+    io::Write,
     path::{Path, PathBuf},
 };
 
@@ -12,10 +15,18 @@ use lab_core::{
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
+use super::{confine, control};
 use crate::{
     failure::{Failure, Outcome, While},
-    node, properties,
+    node::{
+        self,
+        config::{self, DATA, MADE_BY_UP},
+    },
+    properties,
 };
+
+pub(super) const CLUSTER_FILE: &str = "cluster.json";
+pub(super) const CONFIG_FILE: &str = "server.properties";
 
 /// What `up` was asked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +59,7 @@ pub struct NodeEntry {
     pub kind: NodeKind,
     /// `HOST:PORT` of the first listener.
     pub address: String,
+    /// Always `node-ID` in the cluster directory. The file stores it as a relative path.
     pub dir: PathBuf,
     /// While the node runs.
     pub pid: Option<u32>,
@@ -109,41 +121,107 @@ pub fn default_dir() -> PathBuf {
     base.unwrap_or_else(|| PathBuf::from(".")).join("kafka-lab")
 }
 
-/// Reads `cluster.json`; `None` when there is no cluster in `dir`.
+/// Reads `cluster.json`; `None` when there is no cluster in `dir`. Process ids and the page's address are left out unless
+/// a supervisor is running in this very directory: a copy holds those of the original.
 pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
-    let path = dir.join("cluster.json");
+    let path = dir.join(CLUSTER_FILE);
     if !path.exists() {
         return Ok(None);
     }
-    let text = fs::read_to_string(&path).doing(|| format!("cannot read {}", path.display()))?;
-    let file = serde_json::from_str(&text);
-    file.map(Some).map_err(|error| {
+    let bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+    let mut file: ClusterFile = serde_json::from_slice(&bytes).map_err(|error| {
         Failure::new(format!("{} cannot be read: {error}", path.display()))
-            .next("Restore the file, or begin anew with `kafka-lab up --fresh`.")
-    })
+            .next("Restore the file, or delete the cluster and its data with `kafka-lab up --fresh`.")
+    })?;
+    file.nodes.iter_mut().for_each(|node| node.dir = node_dir(dir, node.id));
+    if control::connect(dir).is_none() {
+        (file.supervisor_pid, file.http) = (None, None);
+        file.nodes.iter_mut().for_each(|node| node.pid = None);
+    }
+    Ok(Some(file))
+}
+
+fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
+    dir.join(format!("node-{id}"))
+}
+
+/// Replaces a file atomically and durably. If `path` is a symbolic link, the link is replaced and its target is not.
+pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
+    let mut temporary = path.as_os_str().to_owned();
+    temporary.push(".tmp");
+    let write = || {
+        let _ = fs::remove_file(&temporary);
+        let mut file = File::create_new(&temporary)?;
+        // The file may hold passwords, and its owner may have restricted access to it.
+        if let Ok(old) = path.metadata() {
+            file.set_permissions(old.permissions())?;
+        }
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        fs::rename(&temporary, path)?;
+        File::open(path.with_file_name("."))?.sync_all()
+    };
+    write().doing(|| format!("cannot write {}", path.display()))
 }
 
 impl Layout {
-    /// Opens the cluster in `dir`, or makes one as wished for.
+    /// Opens the cluster in `dir`, or creates the requested one. No node's file is written unless all are valid.
     pub fn open(dir: &Path, wish: &Wish) -> Outcome<Self> {
+        if !dir.join(CLUSTER_FILE).exists() {
+            Self::check_wish(dir, wish)?;
+        }
         fs::create_dir_all(dir).doing(|| format!("cannot make the folder {}", dir.display()))?;
         let dir = dir.canonicalize().doing(|| format!("cannot use the folder {}", dir.display()))?;
         let lock = lock(&dir)?;
         let there = read(&dir)?;
         let existed = there.is_some();
-        let file = match there {
-            Some(file) => {
-                let layout = Self { dir: dir.clone(), file, existed, _lock: lock };
-                layout.agree(wish)?;
-                layout.override_config(&wish.config)?;
-                return Ok(layout);
-            }
-            None => plan(&dir, wish)?,
-        };
+        let file = there.map_or_else(|| plan(&dir, wish), Ok)?;
         let layout = Self { dir, file, existed, _lock: lock };
-        layout.write_nodes(wish)?;
+        layout.agree(wish)?;
+        let configs = layout.file.nodes.iter().map(|entry| {
+            let config = if existed { edited_config(entry, wish)? } else { layout.first_config(entry, wish)? };
+            confine::check_links(&entry.dir, &layout.file.cluster_id)?;
+            Ok(config)
+        });
+        let configs = configs.collect::<Outcome<Vec<_>>>()?;
+        for (entry, config) in layout.file.nodes.iter().zip(configs) {
+            fs::create_dir_all(&entry.dir).doing(|| format!("cannot make {}", entry.dir.display()))?;
+            confine::claim_linked_data(&entry.dir)?;
+            let path = entry.dir.join(CONFIG_FILE);
+            if fs::read(&path).ok().as_ref() != Some(&config) {
+                replace_file(&path, &config)?;
+            }
+        }
+        // Last, because the old locations in this file identify the absolute paths that were just replaced.
         layout.save()?;
         Ok(layout)
+    }
+
+    /// Validates the options for a new cluster in `dir` without writing anything.
+    pub(crate) fn check_wish(dir: &Path, wish: &Wish) -> Outcome {
+        let file = plan(dir, wish)?;
+        let check = |entry: &NodeEntry| {
+            let text = server_properties(&file, entry, wish);
+            let pairs = properties::load(text.as_bytes()).expect("every key and value is escaped");
+            let mut config = properties::read(&pairs)
+                .map_err(|error| Failure::usage(format!("--config is not valid for node {}: {error}", entry.id)))?;
+            config.data_dir = entry.dir.join(&config.data_dir);
+            if config.data_dir != entry.dir.join(DATA) {
+                return Err(Failure::usage(
+                    "--config log.dirs is not allowed: each node keeps its data in DIR/node-ID/data",
+                )
+                .next("Choose the location with --dir."));
+            }
+            Ok(())
+        };
+        file.nodes.iter().try_for_each(check)
+    }
+
+    /// Fails if starting the node could write outside its directory.
+    pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
+        confine::check_links(&entry.dir, &self.file.cluster_id)?;
+        confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
+        confine::claim_linked_data(&entry.dir)
     }
 
     /// Held while an old cluster's files are removed; fails when the cluster still runs.
@@ -151,14 +229,12 @@ impl Layout {
         lock(dir)
     }
 
-    /// Writes `cluster.json` in one step.
+    /// Writes `cluster.json` atomically and durably.
     pub fn save(&self) -> Outcome {
-        let path = self.dir.join("cluster.json");
-        let text = serde_json::to_string_pretty(&self.file).expect("plain data");
-        let aside = self.dir.join("cluster.json.tmp");
-        fs::write(&aside, text + "\n")
-            .and_then(|()| fs::rename(&aside, &path))
-            .doing(|| format!("cannot write {}", path.display()))
+        let mut file = self.file.clone();
+        file.nodes.iter_mut().for_each(|node| node.dir = node_dir(Path::new(""), node.id));
+        let text = serde_json::to_string_pretty(&file).expect("plain data") + "\n";
+        replace_file(&self.dir.join(CLUSTER_FILE), text.as_bytes())
     }
 
     /// An existing cluster keeps its shape: to be asked for another is a misunderstanding to be cleared up.
@@ -183,39 +259,21 @@ impl Layout {
         Ok(())
     }
 
-    /// Sets keys in the files of an existing cluster.
-    fn override_config(&self, config: &[(String, String)]) -> Outcome {
-        if config.is_empty() {
-            return Ok(());
+    /// The `server.properties` of a node of a new cluster.
+    fn first_config(&self, entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
+        if entry.dir.join(DATA).join(lab_core::node::META_PROPERTIES).exists() {
+            let (node, dir) = (entry.dir.display(), self.dir.display());
+            return Err(Failure::new(format!("{node} holds the data of a node, but {dir} has no {CLUSTER_FILE}")).next(
+                "Restore the file or give another --dir. If `up` created the node, --fresh deletes it and its data.",
+            ));
         }
-        for node in &self.file.nodes {
-            let path = node.dir.join("server.properties");
-            let text = fs::read_to_string(&path).doing(|| format!("cannot read {}", path.display()))?;
-            let set =
-                |line: &&str| !config.iter().any(|(key, _)| line.split('=').next().is_some_and(|k| k.trim() == key));
-            let mut text: String = text.lines().filter(set).map(|line| format!("{line}\n")).collect();
-            config.iter().for_each(|(key, value)| text.push_str(&format!("{key}={value}\n")));
-            fs::write(&path, text).doing(|| format!("cannot write {}", path.display()))?;
-        }
-        Ok(())
-    }
-
-    /// Writes `server.properties` of each node and formats its data folder.
-    fn write_nodes(&self, wish: &Wish) -> Outcome {
-        let voters = voters(wish);
-        for entry in &self.file.nodes {
-            fs::create_dir_all(&entry.dir).doing(|| format!("cannot make {}", entry.dir.display()))?;
-            let path = entry.dir.join("server.properties");
-            let text = self.server_properties(entry, wish, &voters);
-            fs::write(&path, text).doing(|| format!("cannot write {}", path.display()))?;
-        }
-        Ok(())
+        Ok(server_properties(&self.file, entry, wish).into_bytes())
     }
 
     /// Formats the data folders that are not formatted yet: all of a new cluster's, or those a user has emptied.
     pub fn format_nodes(&self) -> Outcome {
         for entry in &self.file.nodes {
-            let config = node::read_config(&entry.dir.join("server.properties"))?;
+            let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
             if !config.data_dir.join(lab_core::node::META_PROPERTIES).exists() {
                 node::format(&config, &self.file.cluster_id)?;
             }
@@ -223,46 +281,11 @@ impl Layout {
         Ok(())
     }
 
-    fn server_properties(&self, entry: &NodeEntry, wish: &Wish, voters: &str) -> String {
-        let (broker, controller) = (entry.kind != NodeKind::Controller, entry.kind != NodeKind::Broker);
-        let mut listeners = Vec::new();
-        if broker {
-            listeners.push(format!("PLAINTEXT://{}", entry.address));
-        }
-        if controller {
-            let port = if broker { controller_port(wish, combined_index(entry)) } else { port_of(&entry.address) };
-            listeners.push(format!("CONTROLLER://{HOST}:{port}"));
-        }
-        let mut text = format!(
-            "# Node {} of a cluster made by `kafka-lab up`. Keys and defaults are those of Apache Kafka 4.3.1.\n\
-             process.roles={}\nnode.id={}\ncontroller.quorum.voters={voters}\ncontroller.listener.names=CONTROLLER\n\
-             listeners={}\n",
-            entry.id,
-            process_roles::text(entry.kind),
-            entry.id,
-            listeners.join(",")
-        );
-        if broker {
-            text.push_str(&format!("advertised.listeners=PLAINTEXT://{}\n", entry.address));
-        }
-        text.push_str(&format!("log.dirs={}\n", entry.dir.join("data").display()));
-        for preset in &self.file.presets {
-            text.push_str(&format!(
-                "# lab preset; Kafka's default is {}\n{}={}\n",
-                preset.kafka_default, preset.key, preset.value
-            ));
-        }
-        for (key, value) in &wish.config {
-            text.push_str(&format!("# given with --config\n{key}={value}\n"));
-        }
-        text
-    }
-
     /// The nodes as addresses that other nodes connect to.
     pub fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
         let mut endpoints = Vec::new();
         for entry in &self.file.nodes {
-            if let Ok(config) = node::read_config(&entry.dir.join("server.properties")) {
+            if let Ok(config) = node::read_config(&entry.dir.join(CONFIG_FILE)) {
                 let all = config.broker_listeners.into_iter().chain(config.controller_listeners);
                 endpoints.extend(all.chain([config.node.advertised]).map(|endpoint| (endpoint, entry.id)));
             }
@@ -271,8 +294,59 @@ impl Layout {
     }
 }
 
+/// The validated `server.properties` of an existing node, with `--config` applied.
+fn edited_config(entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
+    let path = entry.dir.join(CONFIG_FILE);
+    let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
+    if let Some(recorded) = config::recorded_dir(&entry.dir) {
+        bytes = config::with_relative_log_dirs(bytes, &recorded);
+    }
+    let bytes = wish.config.iter().fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
+    confine::check_log_dirs(&entry.dir, &config::parse_config(&path, &bytes, Some(&entry.dir))?)?;
+    Ok(bytes)
+}
+
+fn server_properties(file: &ClusterFile, entry: &NodeEntry, wish: &Wish) -> String {
+    let voters = voters(wish);
+    let (broker, controller) = (entry.kind != NodeKind::Controller, entry.kind != NodeKind::Broker);
+    let mut listeners = Vec::new();
+    if broker {
+        listeners.push(format!("PLAINTEXT://{}", entry.address));
+    }
+    if controller {
+        let port = if broker { controller_port(wish, combined_index(entry)) } else { port_of(&entry.address) };
+        listeners.push(format!("CONTROLLER://{HOST}:{port}"));
+    }
+    let mut text = format!(
+        "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.3.1.\n\
+         process.roles={}\nnode.id={}\ncontroller.quorum.voters={voters}\ncontroller.listener.names=CONTROLLER\n\
+         listeners={}\n",
+        entry.id,
+        process_roles::text(entry.kind),
+        entry.id,
+        listeners.join(",")
+    );
+    if broker {
+        text.push_str(&format!("advertised.listeners=PLAINTEXT://{}\n", entry.address));
+    }
+    text.push_str(&format!(
+        "# relative to this file, so that the cluster directory can be copied or moved\nlog.dirs={DATA}\n"
+    ));
+    for preset in &file.presets {
+        text.push_str(&format!(
+            "# lab preset; Kafka's default is {}\n{}={}\n",
+            preset.kafka_default, preset.key, preset.value
+        ));
+    }
+    for (key, value) in &wish.config {
+        text.push_str(&format!("# given with --config\n{}\n", properties::line(key, value)));
+    }
+    text
+}
+
 fn lock(dir: &Path) -> Outcome<File> {
     let path = dir.join(".lock");
+    confine::reject_link(&path)?;
     let file = File::options().create(true).truncate(false).write(true).open(&path);
     let file = file.doing(|| format!("cannot use the folder {}", dir.display()))?;
     flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
@@ -317,7 +391,7 @@ fn plan(dir: &Path, wish: &Wish) -> Outcome<ClusterFile> {
         id: NodeId(i32::from(id)),
         kind,
         address: format!("{HOST}:{port}"),
-        dir: dir.join(format!("node-{id}")),
+        dir: node_dir(dir, NodeId(i32::from(id))),
         pid: None,
     };
     let mut nodes = Vec::new();

@@ -4,7 +4,9 @@
 //! from here, never from a node's last word.
 
 mod act;
+mod confine;
 pub mod control;
+pub(crate) mod fresh;
 mod handle;
 pub mod layout;
 mod process;
@@ -298,6 +300,8 @@ impl Supervisor {
         let table = self.link_table();
         let metrics_port = self.metrics_port.map(|port| metrics_port(port, id)).transpose()?;
         let node = self.nodes.get_mut(&id).expect("known");
+        // Its files may have been edited since the cluster started.
+        self.layout.check_node(&node.entry)?;
         node.spawn(&self.layout.file.cluster_id, origin, &self.messages, self.recording, metrics_port)?;
         if self.watchers > 0 {
             node.order(Order::Watch { on: true });

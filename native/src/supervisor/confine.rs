@@ -1,0 +1,113 @@
+//! Keeps a cluster inside its directory: a copy must never write to the files of the original.
+//!
+//! The one exception is `node-ID/data`, which may be a symbolic link to another disk. The target then records which node
+//! directory it belongs to, so that a copy of the link is detected.
+
+use std::{
+    ffi::OsString,
+    fs,
+    os::unix::{ffi::OsStringExt, fs::MetadataExt},
+    path::{Path, PathBuf},
+};
+
+use super::layout::{CLUSTER_FILE, replace_file};
+use crate::{
+    failure::{Failure, Outcome, While},
+    node::{
+        config::{DATA, recorded_dir},
+        meta_properties,
+    },
+    properties::ServerConfig,
+};
+
+/// In a linked data directory: the path of the node directory that uses it.
+const OWNER_FILE: &str = ".kafka-lab-owner";
+
+/// Fails if `path` is a symbolic link. Opening a dangling link would create its target.
+pub(super) fn reject_link(path: &Path) -> Outcome {
+    let Ok(target) = fs::read_link(path) else { return Ok(()) };
+    Err(Failure::new(format!("{} is a symbolic link to {}", path.display(), target.display())).next(
+        "A cluster writes only inside its own directory. Replace the link with a copy of its target, or remove it.",
+    ))
+}
+
+/// Fails if the node would write anywhere but in `node-ID/data`.
+pub(super) fn check_log_dirs(node_dir: &Path, config: &ServerConfig) -> Outcome {
+    let own = node_dir.join(DATA);
+    let is_own = config.data_dir == own
+        || config.data_dir.canonicalize().is_ok_and(|dir| own.canonicalize().is_ok_and(|own| own == dir));
+    if is_own {
+        return Ok(());
+    }
+    let (id, dir, own) = (config.node.node_id, config.data_dir.display(), own.display());
+    Err(Failure::new(format!("log.dirs of node {id} is {dir}, but a cluster keeps the data of that node in {own}"))
+        .next(format!(
+            "Set log.dirs={DATA}, and move any existing data there. It may be a symbolic link to another disk."
+        )))
+}
+
+/// Fails if writing below the node's directory could change a file outside it.
+pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
+    reject_link(node_dir)?;
+    let data = node_dir.join(DATA);
+    if data.is_symlink() {
+        check_linked_data(node_dir, cluster_id)?;
+    }
+    let mut dirs = vec![node_dir.to_owned()];
+    while let Some(dir) = dirs.pop() {
+        for path in fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
+            // The configuration file is only read, or replaced by a rename.
+            if path != data && path != node_dir.join(super::layout::CONFIG_FILE) {
+                reject_link(&path)?;
+            }
+            let Ok(metadata) = path.metadata() else { continue };
+            if metadata.is_dir() {
+                dirs.push(path);
+            } else if metadata.nlink() > 1 && path.extension().is_some_and(|extension| extension == "log") {
+                return Err(Failure::new(format!(
+                    "{} is a hard link, so appending to it changes another file",
+                    path.display()
+                ))
+                .next("Copy the cluster directory with `cp -r`, and start that copy."));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Records in a linked data directory that this node directory uses it. Call it after [`check_links`].
+pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
+    let data = node_dir.join(DATA);
+    if data.is_symlink() && owner(&data).as_deref() != Some(node_dir) {
+        replace_file(&data.join(OWNER_FILE), node_dir.as_os_str().as_encoded_bytes())?;
+    }
+    Ok(())
+}
+
+/// The target must be empty or hold this cluster's data, and no other cluster directory may use it.
+fn check_linked_data(node_dir: &Path, cluster_id: &str) -> Outcome {
+    let link = node_dir.join(DATA);
+    let target = link.canonicalize().doing(|| format!("cannot follow the symbolic link {}", link.display()))?;
+    let fail = |problem: String| {
+        Err(Failure::new(format!("{} is a symbolic link to {}, which {problem}", link.display(), target.display()))
+            .next("Replace the link with a copy of its target, or point it to an empty directory."))
+    };
+    let containing = target.parent().filter(|dir| dir.with_file_name(CLUSTER_FILE).exists()).map(Path::to_owned);
+    let recorded = recorded_dir(node_dir).filter(|dir| dir.is_absolute());
+    for other in [containing, owner(&target), recorded].into_iter().flatten() {
+        let is_other = other.canonicalize().is_ok_and(|other| other != node_dir);
+        if is_other && other.join(DATA).canonicalize().is_ok_and(|data| data == target) {
+            return fail(format!("is the data directory of {}", other.display()));
+        }
+    }
+    let entries = fs::read_dir(&target).doing(|| format!("cannot read {}", target.display()))?;
+    let is_empty = entries.flatten().all(|entry| entry.file_name() == OWNER_FILE || entry.file_name() == "lost+found");
+    if !is_empty && meta_properties(&target).is_none_or(|meta| meta.cluster_id != cluster_id) {
+        return fail(format!("is neither empty nor a data directory of cluster {cluster_id}"));
+    }
+    Ok(())
+}
+
+fn owner(data_dir: &Path) -> Option<PathBuf> {
+    fs::read(data_dir.join(OWNER_FILE)).ok().map(|path| OsString::from_vec(path).into())
+}

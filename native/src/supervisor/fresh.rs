@@ -1,0 +1,67 @@
+//! `up --fresh`: removes the cluster in a directory. It never follows a stored path or a symbolic link, and it works when
+//! `cluster.json` is damaged or missing.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use super::layout::{self, CLUSTER_FILE, CONFIG_FILE, Layout};
+use crate::{
+    failure::{Outcome, While},
+    node::{
+        DirLock,
+        config::{DATA, is_made_by_up, node_id_of},
+    },
+};
+
+/// The files of an earlier cluster.
+#[derive(Debug)]
+pub(crate) struct OldCluster {
+    dir: PathBuf,
+    /// `None` if `cluster.json` cannot be read.
+    pub(crate) cluster_id: Option<String>,
+    node_dirs: Vec<PathBuf>,
+}
+
+impl OldCluster {
+    /// Returns `None` if the directory holds no cluster.
+    pub(crate) fn find(dir: &Path) -> Option<Self> {
+        if let Ok(Some(file)) = layout::read(dir) {
+            let node_dirs = file.nodes.into_iter().map(|node| node.dir).collect();
+            return Some(Self { dir: dir.to_owned(), cluster_id: Some(file.cluster_id), node_dirs });
+        }
+        let has_file = dir.join(CLUSTER_FILE).symlink_metadata().is_ok();
+        // Without a list of nodes, a name alone is not enough evidence to delete a directory.
+        let is_node_dir = |path: &PathBuf| match fs::read(path.join(CONFIG_FILE)) {
+            Ok(bytes) if is_made_by_up(&bytes) => true,
+            config => has_file && config.is_ok() && path.join(DATA).exists(),
+        };
+        let paths = fs::read_dir(dir).ok()?.flatten().map(|entry| entry.path());
+        let node_dirs: Vec<_> = paths.filter(|path| node_id_of(path).is_some()).filter(is_node_dir).collect();
+        (has_file || !node_dirs.is_empty()).then(|| Self { dir: dir.to_owned(), cluster_id: None, node_dirs })
+    }
+
+    /// Fails without removing anything if the cluster or one of its nodes is running.
+    pub(crate) fn remove(self) -> Outcome {
+        let _cluster_lock = Layout::lock_for_removal(&self.dir)?;
+        let mut node_locks = Vec::new();
+        for node_dir in &self.node_dirs {
+            // The target of a link is not removed, so it does not matter whether it is in use.
+            let (data, lock) = (node_dir.join(DATA), node_dir.join(DATA).join(".lock"));
+            if ![node_dir, &data, &lock].iter().any(|path| path.is_symlink()) {
+                node_locks.push(DirLock::take_existing(&data)?);
+            }
+        }
+        // `cluster.json` goes last, so that an interrupted removal can be repeated.
+        for path in self.node_dirs.iter().chain([&self.dir.join(CLUSTER_FILE)]) {
+            let removed = match path.symlink_metadata() {
+                Ok(found) if found.is_dir() => fs::remove_dir_all(path),
+                Ok(_) => fs::remove_file(path),
+                Err(_) => Ok(()),
+            };
+            removed.doing(|| format!("cannot remove {}", path.display()))?;
+        }
+        Ok(())
+    }
+}
