@@ -27,6 +27,11 @@ impl Variables {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
 
+    /// Rejects an expression that exceeds the limit on evaluation, which [`Self::holds`] would report as false.
+    pub fn check_work(&self, expr: &Expr, evidence: &Evidence) -> Result<(), GoalError> {
+        expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
+    }
+
     /// The sentences of a text whose values are known. The others wait: a value is known from when it may be said.
     pub fn tell(&self, text: &str) -> String {
         let told = sentences(text).into_iter().filter(|sentence| self.knows(sentence));

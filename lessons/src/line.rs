@@ -39,6 +39,7 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
             _ => Err("write: answer QUIZ right, or: answer QUIZ wrong".into()),
         },
         "produce" => produce(&words).map(Line::Act),
+        "try" if words.first() == Some(&"try") => Err("write try only once, as in: try add-consumer 1102".into()),
         "try" => match read(rest, variables)? {
             Line::Act(action) => Ok(Line::Try(action)),
             _ => Err("only an action can be tried, as in: try add-consumer 1102".into()),

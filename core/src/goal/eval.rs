@@ -6,19 +6,24 @@ use super::{
     Evidence, Expr, Fact, GoalError, Value,
     expr::{Arg, Condition, Node, Op},
     functions::{Call, function_of},
+    limits::{Budget, weight},
     paths::{Asked, Thing},
 };
+
+/// The work of a function call or a property, many of which summarize the whole view.
+const CALL_WORK: usize = 20;
 
 /// What names mean while an expression is evaluated.
 #[derive(Clone)]
 pub struct Scope<'a> {
     pub(super) evidence: &'a Evidence,
     variables: Vec<(String, Value)>,
+    pub(super) budget: Budget,
 }
 
 impl<'a> Scope<'a> {
     pub fn new(evidence: &'a Evidence) -> Self {
-        Self { evidence, variables: Vec::new() }
+        Self { evidence, variables: Vec::new(), budget: Budget::default() }
     }
 
     #[must_use]
@@ -29,18 +34,23 @@ impl<'a> Scope<'a> {
 
     /// Those without a name.
     pub(super) fn values(&self, args: &[Arg]) -> Result<Vec<Value>, GoalError> {
-        args.iter().filter(|a| a.name.is_none()).map(|a| a.value.eval(self)).collect()
+        args.iter().filter(|a| a.name.is_none()).map(|a| a.value.value(self)).collect()
     }
 }
 
 impl Expr {
     pub fn eval(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
+        self.value(&Scope { budget: Budget::default(), ..scope.clone() })
+    }
+
+    /// Evaluates a part of an expression, within the budget that the scope has left.
+    pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
         thing(self, scope).map(Thing::plain)
     }
 
     /// Of a list; what is not there has none.
     pub(super) fn items(&self, scope: &Scope<'_>) -> Result<Vec<Value>, GoalError> {
-        match self.eval(scope)? {
+        match self.value(scope)? {
             Value::List(items) => Ok(items),
             Value::None => Ok(Vec::new()),
             other => Err(GoalError::new(self.at, format!("{} is no list", other.kind()), "give a list here")),
@@ -48,7 +58,17 @@ impl Expr {
     }
 }
 
+/// Evaluates one node and charges its result to the budget, which bounds both time and memory.
 pub(super) fn thing<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, GoalError> {
+    if matches!(expr.node, Node::Call { .. } | Node::Field(..)) {
+        scope.budget.spend(CALL_WORK)?;
+    }
+    let thing = node(expr, scope)?;
+    scope.budget.spend(if let Thing::Plain(value) = &thing { weight(value) } else { CALL_WORK })?;
+    Ok(thing)
+}
+
+fn node<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, GoalError> {
     let evidence = scope.evidence;
     let plain = |value: Value| Ok(Thing::Plain(value));
     match &expr.node {
@@ -57,7 +77,7 @@ pub(super) fn thing<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, Goa
         Node::Int(n) => plain((*n).into()),
         Node::Text(text) => plain(text.as_str().into()),
         Node::List(items) => {
-            let items: Result<Vec<Value>, GoalError> = items.iter().map(|e| e.eval(scope)).collect();
+            let items: Result<Vec<Value>, GoalError> = items.iter().map(|e| e.value(scope)).collect();
             plain(Value::List(items?))
         }
         Node::Name(name) => match scope.variables.iter().rev().find(|(variable, _)| variable == name) {
@@ -70,7 +90,7 @@ pub(super) fn thing<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, Goa
         }
         Node::Field(on, name) => Ok(thing(on, scope)?.property(name, &Asked { evidence, args: Vec::new() })),
         Node::Index(on, index) => {
-            let index = index.eval(scope)?;
+            let index = index.value(scope)?;
             Ok(thing(on, scope)?.at(&index))
         }
         Node::Call { on: Some(on), name, args } => {
@@ -89,16 +109,18 @@ pub(super) fn thing<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, Goa
         }
         Node::Each { each, item, list, only } => {
             let mut out = Vec::new();
+            scope.budget.spend(scope.variables.iter().map(|(_, value)| weight(value)).sum())?;
+            let mut inner = scope.clone().with(item, Value::None);
             for value in list.items(scope)? {
-                let inner = scope.clone().with(item, value);
-                if only.as_ref().map_or(Ok(true), |only| Ok(only.eval(&inner)?.is_true()))? {
-                    out.push(each.eval(&inner)?);
+                inner.variables.last_mut().expect("added above").1 = value;
+                if only.as_ref().map_or(Ok(true), |only| Ok(only.value(&inner)?.is_true()))? {
+                    out.push(each.value(&inner)?);
                 }
             }
             plain(Value::List(out))
         }
-        Node::Not(inner) => plain((!inner.eval(scope)?.is_true()).into()),
-        Node::Minus(inner) => plain(match inner.eval(scope)? {
+        Node::Not(inner) => plain((!inner.value(scope)?.is_true()).into()),
+        Node::Minus(inner) => plain(match inner.value(scope)? {
             Value::Int(n) => n.saturating_neg().into(),
             _ => Value::None,
         }),
@@ -107,14 +129,14 @@ pub(super) fn thing<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, Goa
 }
 
 fn binary(at: usize, op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>) -> Result<Value, GoalError> {
-    let left = a.eval(scope)?;
+    let left = a.value(scope)?;
     match op {
         Op::And if !left.is_true() => return Ok(false.into()),
         Op::Or if left.is_true() => return Ok(true.into()),
-        Op::And | Op::Or => return Ok(b.eval(scope)?.is_true().into()),
+        Op::And | Op::Or => return Ok(b.value(scope)?.is_true().into()),
         _ => {}
     }
-    let right = b.eval(scope)?;
+    let right = b.value(scope)?;
     if let Some(holds) = compare(op, &left, &right) {
         return Ok(holds.into());
     }

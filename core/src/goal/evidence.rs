@@ -72,10 +72,11 @@ impl Evidence {
             }
             self.seen += 1;
         }
-        let conditions: Vec<(String, Expr)> = self.held.iter().map(|(k, (e, _))| (k.clone(), e.clone())).collect();
-        for (key, condition) in conditions {
-            let holds = condition.eval(&Scope::new(self)).is_ok_and(|value| value.is_true());
-            let (_, changes) = self.held.get_mut(&key).expect("its own key");
+        // One budget for all conditions: a single expression may contain hundreds of them.
+        let scope = Scope::new(self);
+        let holds = |(condition, _): &(Expr, _)| condition.value(&scope).is_ok_and(|value| value.is_true());
+        let results: Vec<bool> = self.held.values().map(holds).collect();
+        for ((_, changes), holds) in self.held.values_mut().zip(results) {
             if changes.last().map(|(_, held)| *held) != Some(holds) {
                 changes.push((view.at, holds));
             }
@@ -185,9 +186,25 @@ pub(super) fn is(fact: &Fact, partition: &TopicPartition) -> bool {
 fn key(expr: &Expr) -> String {
     let mut key = String::new();
     expr.visit(&mut |e| {
-        let mut node = format!("{:?}", e.node);
-        node.truncate(node.find("Expr").unwrap_or(node.len()));
-        key.push_str(&node);
+        // Only the node itself: its children are visited next.
+        key += &match &e.node {
+            Node::List(items) => format!("List({})", items.len()),
+            Node::Field(_, name) => format!("Field({name})"),
+            Node::Index(..) => "Index".into(),
+            Node::Call { on, name, args } => {
+                let names: Vec<_> = args.iter().map(|arg| &arg.name).collect();
+                format!("Call({} {name} {names:?})", on.is_some())
+            }
+            Node::Event { name, conditions } => {
+                let fields: Vec<_> = conditions.iter().map(|c| (&c.field, c.op)).collect();
+                format!("Event({name} {fields:?})")
+            }
+            Node::Each { item, only, .. } => format!("Each({item} {})", only.is_some()),
+            Node::Not(_) => "Not".into(),
+            Node::Minus(_) => "Minus".into(),
+            Node::Binary(op, ..) => format!("{op:?}"),
+            leaf => format!("{leaf:?}"),
+        };
     });
     key
 }

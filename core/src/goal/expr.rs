@@ -105,23 +105,27 @@ impl Expr {
     /// Everything inside, outermost first.
     pub(super) fn visit<'a>(&'a self, see: &mut dyn FnMut(&'a Self)) {
         see(self);
+        self.for_each_child(&mut |child| child.visit(see));
+    }
+
+    pub(super) fn for_each_child<'a>(&'a self, see: &mut dyn FnMut(&'a Self)) {
         match &self.node {
             Node::None | Node::Bool(_) | Node::Int(_) | Node::Text(_) | Node::Name(_) | Node::Bare(_) => {}
-            Node::List(items) => items.iter().for_each(|e| e.visit(see)),
-            Node::Field(on, _) | Node::Not(on) | Node::Minus(on) => on.visit(see),
+            Node::List(items) => items.iter().for_each(see),
+            Node::Field(on, _) | Node::Not(on) | Node::Minus(on) => see(on),
             Node::Index(a, b) | Node::Binary(_, a, b) => {
-                a.visit(see);
-                b.visit(see);
+                see(a);
+                see(b);
             }
             Node::Call { on, args, .. } => {
-                on.iter().for_each(|e| e.visit(see));
-                args.iter().for_each(|a| a.value.visit(see));
+                on.iter().for_each(|e| see(e));
+                args.iter().for_each(|a| see(&a.value));
             }
-            Node::Event { conditions, .. } => conditions.iter().for_each(|c| c.value.visit(see)),
+            Node::Event { conditions, .. } => conditions.iter().for_each(|c| see(&c.value)),
             Node::Each { each, list, only, .. } => {
-                list.visit(see);
-                only.iter().for_each(|e| e.visit(see));
-                each.visit(see);
+                see(list);
+                only.iter().for_each(|e| see(e));
+                see(each);
             }
         }
     }

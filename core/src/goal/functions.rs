@@ -6,6 +6,7 @@ use super::{
     Evidence, Expr, Fact, GoalError, Scope, Value,
     eval::{fits, thing},
     expr::{Arg, Node},
+    limits::weight,
     paths::Thing,
     records::{self, Filter},
 };
@@ -78,6 +79,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     .about_events(2),
     function("held", "held(condition, 5s)", (2, 2), |c| {
         let wanted = c.value(1)?.as_int().unwrap_or(i64::MAX);
+        // The condition is looked up by its text.
+        let mut nodes = 0;
+        c.expr(0).visit(&mut |_| nodes += 1);
+        c.spend(nodes * 10)?;
         plain(c.evidence().held_ms(c.expr(0)).is_some_and(|ms| ms as i64 >= wanted))
     }),
     function("was", "was(start) or was(\"name of a step\")", (1, 1), was).gives(Gives::Cluster),
@@ -88,6 +93,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     .named(&["acks", "topic"]),
     function("dup", "dup(\"orders\"), a topic", (1, 1), |c| {
         let topic = c.value(0)?.to_string();
+        c.spend_on_facts()?;
         plain(records::dup(c.evidence(), &topic))
     }),
     function("order_inverted", "order_inverted(topic=\"orders\", key=\"ana\")", (0, 0), |c| {
@@ -108,16 +114,20 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     function("max", "max(list) or max(a, b)", (1, 9), |c| plain(c.present()?.into_iter().max_by(order))),
     function("min", "min(list) or min(a, b)", (1, 9), |c| plain(c.present()?.into_iter().min_by(order))),
-    function("sum", "sum(list)", (1, 1), |c| plain(c.list(0)?.iter().filter_map(Value::as_int).sum::<i64>())),
+    function("sum", "sum(list)", (1, 1), |c| {
+        plain(c.list(0)?.iter().filter_map(Value::as_int).fold(0, i64::saturating_add))
+    }),
     function("sort", "sort(list)", (1, 1), |c| {
         let mut all = c.list(0)?;
-        all.sort_by(order);
+        // Sorting needs a total order, also where numbers and words are mixed.
+        all.sort_by(|a, b| a.kind().cmp(b.kind()).then_with(|| order(a, b)));
         plain(all)
     }),
     function("reverse", "reverse(list)", (1, 1), |c| plain(c.list(0)?.into_iter().rev().collect::<Vec<_>>())),
     function("unique", "unique(list)", (1, 1), |c| {
         let mut seen = Vec::new();
         for item in c.list(0)? {
+            c.spend(seen.len().saturating_mul(weight(&item)) / 4)?;
             if !seen.contains(&item) {
                 seen.push(item);
             }
@@ -129,6 +139,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     function("join", "join(list, \", \")", (2, 2), |c| {
         let between = c.value(1)?.to_string();
         let texts: Vec<String> = c.list(0)?.iter().map(ToString::to_string).collect();
+        c.spend(texts.len().saturating_mul(between.len()) / 16)?;
         plain(texts.join(&between))
     }),
     function("range", "range(3), which is [0, 1, 2]", (1, 1), |c| {
@@ -141,7 +152,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     function("partition_of", "partition_of(\"key\", partitions)", (2, 2), |c| {
         let count = c.value(1)?.as_int().filter(|count| *count > 0);
         let key = c.value(0)?.to_string();
-        plain(count.map(|count| partition_for_key(key.as_bytes(), count as usize)))
+        plain(count.map(|count| partition_for_key(key.as_bytes(), usize::try_from(count).unwrap_or(usize::MAX))))
     }),
 ];
 
@@ -168,12 +179,21 @@ impl<'a> Call<'_, 'a> {
         self.scope.evidence
     }
 
+    fn spend(&self, work: usize) -> Result<(), GoalError> {
+        self.scope.budget.spend(work)
+    }
+
+    /// Charges one pass over all facts. The charge is low, so that a goal still holds late in a long session.
+    fn spend_on_facts(&self) -> Result<(), GoalError> {
+        self.spend(self.evidence().facts.len() / 64)
+    }
+
     fn expr(&self, i: usize) -> &Expr {
         &self.args[i].value
     }
 
     fn value(&self, i: usize) -> Result<Value, GoalError> {
-        self.expr(i).eval(self.scope)
+        self.expr(i).value(self.scope)
     }
 
     fn list(&self, i: usize) -> Result<Vec<Value>, GoalError> {
@@ -193,8 +213,10 @@ impl<'a> Call<'_, 'a> {
         let Node::Event { name, conditions } = &event.node else {
             return Err(GoalError::new(event.at, "this is no event", "write an event such as LeaderElected{}"));
         };
-        let wanted: Result<Vec<_>, GoalError> = conditions.iter().map(|c| Ok((c, c.value.eval(self.scope)?))).collect();
+        let wanted: Result<Vec<_>, GoalError> =
+            conditions.iter().map(|c| Ok((c, c.value.value(self.scope)?))).collect();
         let wanted = wanted?;
+        self.spend_on_facts()?;
         Ok(self.evidence().facts.iter().filter(|fact| fits(fact, name, &wanted)).collect())
     }
 
@@ -209,9 +231,10 @@ impl<'a> Call<'_, 'a> {
     }
 
     fn filter(&self) -> Result<Filter, GoalError> {
+        self.spend_on_facts()?;
         let mut filter = Filter::default();
         for arg in self.args {
-            let value = arg.value.eval(self.scope)?;
+            let value = arg.value.value(self.scope)?;
             match arg.name.as_deref() {
                 Some("topic") => filter.topic = Some(value),
                 Some("key") => filter.key = Some(value),

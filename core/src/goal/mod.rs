@@ -23,6 +23,7 @@ mod expr;
 mod facts;
 mod functions;
 mod groups;
+mod limits;
 mod names;
 mod parse;
 mod paths;

@@ -65,12 +65,12 @@ fn not_built(at: usize, name: &str) -> Result<(), GoalError> {
     found.map_or(Ok(()), |(_, problem, cure)| Err(GoalError::new(at, *problem, *cure)))
 }
 
-fn check_args(args: &[Arg], scope: &mut Vec<String>) -> Result<(), GoalError> {
-    args.iter().try_for_each(|arg| check(&arg.value, scope).map(|_| ()))
+fn check_args(args: &[Arg], scope: &mut Vec<String>) -> Result<Vec<Kind>, GoalError> {
+    args.iter().map(|arg| check(&arg.value, scope)).collect()
 }
 
 fn check_call(at: usize, name: &str, args: &[Arg], scope: &mut Vec<String>) -> Result<Kind, GoalError> {
-    check_args(args, scope)?;
+    let kinds = check_args(args, scope)?;
     if let Some(property) = property(Kind::Cluster, &format!("{name}(")) {
         return Ok(property.is);
     }
@@ -97,7 +97,7 @@ fn check_call(at: usize, name: &str, args: &[Arg], scope: &mut Vec<String>) -> R
     }
     Ok(match function.gives {
         Gives::Cluster => Kind::Cluster,
-        Gives::Same => check(&args[0].value, scope)?,
+        Gives::Same => kinds[0],
         Gives::EventOrValue if matches!(args[0].value.node, Node::Event { .. }) => Kind::Event,
         Gives::EventOrValue | Gives::Value => Kind::Value,
     })
@@ -182,8 +182,12 @@ fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str> + Clone) -> Stri
 
 /// The known name that somebody may have meant.
 pub(crate) fn closest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let close = known.map(|k| (distance(&name.to_lowercase(), &k.to_lowercase()), k)).min();
-    close.filter(|(d, _)| *d <= 1 + name.len() / 4).map(|(_, best)| best)
+    let (most, lower) = (1 + name.len() / 4, name.to_lowercase());
+    // The distance is at least the difference in length, so a very long name costs no comparisons.
+    let length = lower.chars().count();
+    let candidates = known.filter(|k| k.chars().count().abs_diff(length) <= most);
+    let close = candidates.map(|k| (distance(&lower, &k.to_lowercase()), k)).min();
+    close.filter(|(d, _)| *d <= most).map(|(_, best)| best)
 }
 
 /// How many letters must change (Levenshtein).

@@ -3,7 +3,7 @@
 use super::{
     GoalError,
     expr::{Arg, Condition, Expr, Node, Op},
-    names,
+    limits, names,
 };
 
 /// How deep parentheses may go: far beyond what people write, far within the stack of a browser.
@@ -12,12 +12,14 @@ const DEEP: usize = 40;
 impl Expr {
     /// Reads an expression that may use `variables`. Every name in it is known and used as what it is.
     pub fn parse(text: &str, variables: &[&str]) -> Result<Self, GoalError> {
+        limits::check_length(text)?;
         let mut parser = Parser { text, at: 0, depth: 0, scope: variables.iter().map(ToString::to_string).collect() };
         let expr = parser.expr(0)?;
         parser.blank();
         if parser.at < text.len() {
             return Err(parser.unexpected("an operator such as && or ==, or the end"));
         }
+        limits::check_depth(&expr)?;
         names::check(&expr, &mut parser.scope)?;
         Ok(expr)
     }

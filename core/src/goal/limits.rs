@@ -1,0 +1,68 @@
+//! Limits on the size of an expression and on the work of evaluating it (`docs/limits.md`).
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicUsize, Ordering},
+};
+
+use super::{Expr, GoalError, Value};
+
+/// The longest expression. This also bounds the recursion that drops a rejected tree.
+const MAX_TEXT_BYTES: usize = 10_000;
+/// The deepest syntax tree. Checking and evaluating recurse once per level, on a browser's small stack.
+const MAX_DEPTH: usize = 256;
+/// The work of one evaluation, in units of about one list item.
+const MAX_WORK: usize = 1_000_000;
+const TOO_MUCH_WORK: &str = "the expression takes more than 1,000,000 steps to evaluate";
+
+pub(super) fn check_length(text: &str) -> Result<(), GoalError> {
+    if text.len() <= MAX_TEXT_BYTES {
+        return Ok(());
+    }
+    let problem = format!("the expression is too long: {} bytes", text.len());
+    Err(GoalError::new(0, problem, format!("write at most {MAX_TEXT_BYTES}")))
+}
+
+/// Rejects long chains such as `1+1+...` or `x[0][0]...`, which deepen the tree without any nesting in the text.
+pub(super) fn check_depth(expr: &Expr) -> Result<(), GoalError> {
+    let mut pending = vec![(expr, 0)];
+    while let Some((expr, depth)) = pending.pop() {
+        if depth > MAX_DEPTH {
+            let problem = format!("the expression is too long: it chains more than {MAX_DEPTH} operations");
+            return Err(GoalError::new(expr.at, problem, "split it, or use a list as in sum([a, b, c])"));
+        }
+        expr.for_each_child(&mut |child| pending.push((child, depth + 1)));
+    }
+    Ok(())
+}
+
+/// The work done so far by one evaluation. Clones share the count.
+#[derive(Clone, Default)]
+pub(super) struct Budget(Arc<AtomicUsize>);
+
+impl Budget {
+    pub fn spend(&self, work: usize) -> Result<(), GoalError> {
+        let spent = self.0.load(Ordering::Relaxed).saturating_add(work);
+        self.0.store(spent, Ordering::Relaxed);
+        if spent > MAX_WORK {
+            return Err(GoalError::new(0, TOO_MUCH_WORK, "use shorter lists, or fewer nested loops"));
+        }
+        Ok(())
+    }
+}
+
+/// The work of building, copying or comparing a value.
+pub(super) fn weight(value: &Value) -> usize {
+    match value {
+        Value::Text(text) => 1 + text.len() / 16,
+        Value::List(items) => 1 + items.iter().map(weight).sum::<usize>(),
+        Value::None | Value::Bool(_) | Value::Int(_) => 1,
+    }
+}
+
+impl GoalError {
+    /// Whether evaluation was stopped because it exceeded its limit of work.
+    pub fn is_too_much_work(&self) -> bool {
+        self.problem == TOO_MUCH_WORK
+    }
+}
