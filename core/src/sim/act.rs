@@ -4,6 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
     World,
+    limits::{check_duration, check_load},
     network::NodeIndex,
     node::Node,
     process::{ADMIN, Role},
@@ -27,6 +28,9 @@ impl World {
     /// nothing has changed then.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         self.run_until(self.now);
+        if let Some(halt) = self.halted() {
+            return Err(halt.to_string());
+        }
         self.perform_action(action)?;
         self.actions.push((self.now, action.clone()));
         Ok(())
@@ -333,6 +337,9 @@ impl World {
         if self.nodes[ix].process.is_none() {
             return Err(format!("consumer {consumer} does not run"));
         }
+        if let ConsumerCommand::Processing { ms } = command {
+            check_duration("processing", *ms)?;
+        }
         if let (Some(checks), ConsumerCommand::Seek { partition, .. }) = (&mut self.checks, command) {
             checks.sought(partition);
         }
@@ -354,7 +361,22 @@ impl World {
                 first.ok_or("this world has no producer")?
             }
         };
+        if let Command::Load { topic, records_per_second, size_bytes, .. } = &command {
+            self.admit_load((ix, topic.clone()), (*records_per_second, *size_bytes))?;
+        }
         self.answer(ix, Input::Command(command));
+        Ok(())
+    }
+
+    /// Counts a load towards the limit on all loads. It replaces the producer's earlier load on the same topic.
+    fn admit_load(&mut self, key: (NodeIndex, String), load: (u32, u32)) -> Result<(), String> {
+        if load.0 == 0 || self.nodes[key.0].process.is_none() {
+            self.loads.remove(&key);
+            return Ok(());
+        }
+        let others = self.loads.iter().filter(|(other, _)| **other != key).map(|(_, load)| *load);
+        check_load(others.chain([load])).map_err(|why| format!("with this load the cluster {why}"))?;
+        self.loads.insert(key, load);
         Ok(())
     }
 }

@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use super::limits::check_load;
 use crate::{
     command::{AdminCommand, ConsumerCommand},
     id::NodeId,
@@ -170,13 +171,10 @@ impl<'a> Words<'a> {
     }
 
     fn load(&self) -> Result<Action, String> {
-        Ok(Action::Load {
-            producer: self.optional(0, "producer")?.map(NodeId),
-            topic: self.text(1, "topic")?,
-            records_per_second: self.parse(2, "rate")?,
-            size_bytes: self.parse(3, "size")?,
-            keys: self.parse(4, "number of keys")?,
-        })
+        let (producer, topic) = (self.optional(0, "producer")?.map(NodeId), self.text(1, "topic")?);
+        let (records_per_second, size_bytes) = (self.parse(2, "rate")?, self.parse(3, "size")?);
+        check_load([(records_per_second, size_bytes)])?;
+        Ok(Action::Load { producer, topic, records_per_second, size_bytes, keys: self.parse(4, "number of keys")? })
     }
 
     fn create_topic(&self) -> Result<Action, String> {

@@ -13,6 +13,7 @@ mod console;
 pub mod facts;
 pub mod fuzz;
 mod history;
+mod limits;
 mod network;
 mod node;
 mod outcome;
@@ -36,7 +37,7 @@ pub use scenario::{
 };
 pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
-pub use world::{Answer, World};
+pub use world::{Answer, Halt, World};
 
 use crate::trace::Event;
 

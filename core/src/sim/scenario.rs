@@ -14,7 +14,8 @@
 //! ```
 //!
 //! A first line that is a scenario's name stands for all that it says; without one, three brokers are empty. Later lines
-//! win. Numbers are milliseconds and bytes, as Kafka's are. `options.rs` and `parts.rs` have all that can be said.
+//! win. Spaces may surround `=`, and `#` after a space begins a comment. Numbers are milliseconds and bytes, as
+//! Kafka's are. `options.rs` and `parts.rs` have all that can be said.
 
 mod draft;
 mod forbidden;
@@ -23,10 +24,12 @@ mod lines;
 mod options;
 mod parts;
 mod text;
+mod totals;
 mod unlike;
 
 use std::collections::BTreeMap;
 
+pub(super) use self::text::normalize;
 use self::text::{Statement, statements};
 pub use self::{
     draft::Draft,
@@ -35,6 +38,7 @@ pub use self::{
     options::settings,
     text::Mistake,
 };
+use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 use crate::{
     client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig},
     command::OffsetReset,
@@ -123,26 +127,37 @@ impl Scenario {
 
     /// As [`Self::parse`], for who knows where the text stands.
     pub fn read(text: &str) -> Result<Self, Mistake> {
+        if text.len() > MAX_SCENARIO_BYTES {
+            let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
+            return Err(Mistake { line: 1, why });
+        }
         let mut said = statements(text);
-        let first = said.first().copied().unwrap_or(Statement { line: 1, text: "" });
-        let mut scenario = if is_name(first.text) {
-            let text = library::text_of(first.text).map_err(|why| first.wrong(why))?;
+        if let Some(surplus) = said.get(MAX_STATEMENTS) {
+            return Err(surplus.wrong(format!("the scenario is too long; write at most {MAX_STATEMENTS} statements")));
+        }
+        let first = said.first().cloned().unwrap_or(Statement { line: 1, text: String::new() });
+        let mut scenario = if is_name(&first.text) {
+            let text = library::text_of(&first.text).map_err(|why| first.wrong(why))?;
             said.remove(0);
-            Self { name: first.text.into(), ..Self::read(text)? }
+            Self { name: first.text.clone(), ..Self::read(text)? }
         } else {
             Self::cluster("", 3, 3)
         };
         let last: BTreeMap<_, _> = said.iter().enumerate().map(|(i, statement)| (statement.replaceable(), i)).collect();
+        // Totals count at the end, since a later statement may lower them. The error names the one that exceeded them.
+        let mut excess = None;
         for (i, statement) in said.iter().enumerate() {
             let kind = statement.replaceable();
             if kind.is_some() && last[&kind] != i {
                 continue;
             }
-            scenario.take(statement.text).map_err(|why| statement.wrong(why))?;
+            scenario.take(&statement.text).map_err(|why| statement.wrong(why))?;
             scenario.name.push_str(if scenario.name.is_empty() { "" } else { "," });
-            scenario.name.push_str(statement.text);
+            scenario.name.push_str(&statement.text);
+            let line = excess.as_ref().map_or(statement.line, |excess: &Mistake| excess.line);
+            excess = scenario.check_totals().err().map(|why| Mistake { line, why });
         }
-        Ok(scenario)
+        excess.map_or(Ok(scenario), Err)
     }
 
     /// A cluster without topics and clients: controllers 101.., brokers 1... Its settings are Kafka's own.

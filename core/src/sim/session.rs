@@ -9,6 +9,7 @@ use thiserror::Error;
 use super::{
     Scenario,
     action::{escape, parse_action, print_action, unescape},
+    limits::{MAX_LINK_ACTIONS, MAX_LINK_BYTES, excerpt},
 };
 use crate::{seam::Time, view::Action};
 
@@ -45,6 +46,8 @@ pub enum LinkError {
     TooFar,
     #[error("action {index} of the link, {text:?}, {why}")]
     Action { index: usize, text: String, why: String },
+    #[error("the link is too long: the limits are {MAX_LINK_BYTES} bytes and {MAX_LINK_ACTIONS} actions")]
+    TooLong,
 }
 
 impl Session {
@@ -68,6 +71,10 @@ impl Session {
         if link.is_empty() {
             return Err(LinkError::Empty);
         }
+        // Four parts precede the actions.
+        if link.len() > MAX_LINK_BYTES || link.split('/').count() > 4 + MAX_LINK_ACTIONS {
+            return Err(LinkError::TooLong);
+        }
         let version = link.split(['/', '~']).next().unwrap_or_default();
         if version != "1" {
             return Err(LinkError::Version(version.chars().take(20).collect()));
@@ -85,7 +92,8 @@ impl Session {
         let cursor = time("cursor", cursor.strip_prefix('c').unwrap_or(cursor))?;
         let mut actions: Vec<(Time, Action)> = Vec::new();
         for (index, text) in parts.enumerate() {
-            let wrong = |why: String| LinkError::Action { index: index + 1, text: text.into(), why };
+            let wrong =
+                |why: String| LinkError::Action { index: index + 1, text: excerpt(text, 80), why: excerpt(&why, 300) };
             let (at, action) = text.split_once(':').ok_or_else(|| wrong("has no time".into()))?;
             let at = time("time of an action", at)?;
             if actions.last().is_some_and(|(before, _)| *before > at) {

@@ -54,11 +54,16 @@ pub struct Timeline {
 impl Timeline {
     /// Opens a session and plays it to its cursor; a session without cursor, to where its scenario has something to show.
     pub fn new(session: &Session) -> Result<Self, String> {
-        let scenario = Scenario::parse(&session.scenario)?;
-        let cursor = if session.cursor == Time::ZERO { scenario.opens_at } else { session.cursor };
-        let mut timeline = Self::of(World::new(scenario, session.seed), session.actions.clone());
+        let (mut timeline, cursor) = Self::at_start(session)?;
         timeline.seek(cursor);
         Ok(timeline)
+    }
+
+    /// Opens a session without playing it, and returns the time to which [`Self::new`] would play.
+    pub fn at_start(session: &Session) -> Result<(Self, Time), String> {
+        let scenario = Scenario::parse(&session.scenario)?;
+        let cursor = if session.cursor == Time::ZERO { scenario.opens_at } else { session.cursor };
+        Ok((Self::of(World::new(scenario, session.seed), session.actions.clone()), cursor))
     }
 
     /// A timeline that begins with `world` and knows what will be done in it.
@@ -117,11 +122,12 @@ impl Timeline {
         self.world.recall(memory);
     }
 
-    /// Plays on towards `to` but handles at most `max_steps` steps, for a frame's budget. True when `to` was reached.
+    /// Plays on towards `to` but handles at most `max_steps` steps, for a frame's budget. True when `to` was reached
+    /// or the world has halted.
     pub fn play(&mut self, to: Time, max_steps: usize) -> bool {
         let mut budget = max_steps;
         self.run(to, &mut budget, None);
-        self.now() >= to && self.world.next_at().is_none_or(|at| at > to)
+        self.world.halted().is_some() || self.now() >= to && self.world.next_at().is_none_or(|at| at > to)
     }
 
     /// Does `action` at the cursor. In the past of the branch this forks: a new branch becomes current.
@@ -214,11 +220,12 @@ impl Timeline {
     }
 
     /// Moves to the next event for which `wanted` holds (see [`super::visible`], [`super::interesting`]), playing on
-    /// for at most `limit_ms` of simulated time. `None`: there was none, and the cursor is where it was.
+    /// for at most `limit_ms` of simulated time. `None`: there was none, and the cursor is where it was, unless the
+    /// world halted on the way.
     pub fn next_event(&mut self, wanted: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
         let (before, head) = (self.world.clone(), self.head());
         let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(wanted));
-        if found.is_none() {
+        if found.is_none() && self.world.halted().is_none() {
             self.world = before;
             self.branches[self.current].head = head;
         }
@@ -311,14 +318,14 @@ impl Timeline {
     /// Moves forward to `to`, doing the branch's actions on the way and taking keyframes. Stops early when the budget of
     /// steps is used up, or at the first instant after the present with an event that is `wanted`.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
-        loop {
+        while self.world.halted().is_none() {
             self.keep_keyframe();
             let seen = self.world.events().len();
             let action = self.branches[self.current].actions.get(self.world.actions().len()).cloned();
             if let Some((at, action)) = &action
                 && *at <= self.now()
             {
-                if self.world.act(action).is_err() {
+                if self.world.act(action).is_err() && self.world.halted().is_none() {
                     // A hand-made link may ask for what cannot be done. It is not done, and not asked for again.
                     let next = self.world.actions().len();
                     self.branches[self.current].actions.remove(next);

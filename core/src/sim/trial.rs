@@ -63,6 +63,9 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
                 return Err(Unserved::Somebody("More happens in this cluster than can be shown".into()));
             }
         }
+        if let Some(halt) = world.halted() {
+            return Err(Unserved::Somebody(format!("The simulation stops: {}", halt.why)));
+        }
         world.run_until(next);
         match unserved(&world.view(), scenario) {
             None => return Ok(next),

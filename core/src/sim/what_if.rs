@@ -1,6 +1,6 @@
 //! One change, tried on many seeds: is it the change, or was it luck?
 
-use super::{Outcome, Scenario, Session, World, timeline::Timeline};
+use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
 use crate::{
     command::AdminCommand,
     config::table::{self, Scope},
@@ -51,7 +51,8 @@ impl WhatIf {
 /// What was done, where the setting holds instead of what was said of it later: `kafka-configs --add-config KEY=VALUE` and its like
 /// say the new value.
 pub(super) fn overruled(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
-    let Some((key, new)) = setting.trim().split_once('=') else { return actions.to_vec() };
+    let setting = normalize(setting);
+    let Some((key, new)) = setting.split_once('=') else { return actions.to_vec() };
     // `orders.retention.ms` is of one topic; `log.retention.ms` is of brokers, and what a topic says goes before it.
     let of_topic = |name: &&str| table::key(Scope::Broker, key).is_none() && key.ends_with(name);
     let known = table::keys(Scope::Topic).iter().map(|known| known.name);

@@ -21,7 +21,7 @@ use crate::failure::{Failure, Outcome, While};
 
 #[derive(Debug, Args)]
 pub(super) struct SimArgs {
-    /// Name of a scenario
+    /// Name or text of a scenario
     #[arg(long, default_value = "three-brokers", value_name = "NAME")]
     scenario: String,
     #[arg(long, default_value_t = 1)]
@@ -43,8 +43,13 @@ pub(super) struct SimArgs {
 }
 
 pub(super) fn sim(args: &SimArgs) -> Outcome {
-    let linger = args.linger.map_or_else(String::new, |ms| format!(",linger={ms}"));
-    let scenario = Scenario::parse(&format!("{}{linger}", args.scenario)).map_err(Failure::usage)?;
+    let mut scenario = Scenario::parse(&args.scenario).map_err(Failure::usage)?;
+    if let Some(ms) = args.linger {
+        scenario = Scenario::parse(&format!("{},linger={ms}", scenario.name)).map_err(Failure::usage)?;
+    }
+    for warning in scenario.warnings() {
+        eprintln!("warning: {warning}");
+    }
     let began = Instant::now();
     let recording = args.record.is_some();
     let mut world = if recording { World::recorded(scenario, args.seed) } else { World::new(scenario, args.seed) };
@@ -62,6 +67,9 @@ pub(super) fn sim(args: &SimArgs) -> Outcome {
     }
     if let Some(dir) = &args.record {
         save_recordings(&world, dir)?;
+    }
+    if let Some(halt) = world.halted() {
+        return Err(Failure::new(halt.to_string()));
     }
     report(&world, &args.scenario, wall_ms, args.json);
     broken(&world)

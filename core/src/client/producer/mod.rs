@@ -196,6 +196,11 @@ impl Producer {
         self.next_handle
     }
 
+    /// The part of `buffer.memory` that is in use.
+    pub(crate) fn buffered_bytes(&self) -> usize {
+        self.buffered_bytes
+    }
+
     /// Records buffered or in flight.
     pub fn waiting(&self) -> u64 {
         self.next_handle - self.acked - self.failed

@@ -1,6 +1,6 @@
 //! What Kafka's clients refuse before they run: settings that do not go together. What brokers refuse they say themselves (`trial.rs`).
 
-use super::Scenario;
+use super::{Scenario, text};
 use crate::client::{Acks, ProducerConfig};
 
 impl Scenario {
@@ -13,9 +13,10 @@ impl Scenario {
     fn producers_settings(&self, text: &str) -> Option<String> {
         let default = ProducerConfig::default().delivery_timeout_ms;
         // By default it is on where it can be: only who asks for it is refused.
+        let statements: Vec<_> = text::statements(text).iter().map(|statement| text::words(&statement.text)).collect();
         let asks = |name: &str| {
-            let words = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
-            words.into_iter().any(|words| words.get(1) == Some(&name) && words.contains(&"enable.idempotence=true"))
+            let mut about = statements.iter().filter(|words| words.get(1).is_some_and(|word| word == name));
+            about.any(|words| words.iter().any(|word| word.eq_ignore_ascii_case("enable.idempotence=true")))
         };
         self.producers().find_map(|p| {
             let name = &p.name;

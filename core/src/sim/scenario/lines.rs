@@ -70,6 +70,13 @@ fn kafkas(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
 
+/// The spelling that `words.txt` has for a value written in any case, such as `true` for `True`.
+pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
+    let known =
+        own_words(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));
+    known.unwrap_or(value)
+}
+
 /// Values and sentence of what is not in Kafka's table of keys.
 fn own_words(key: &str) -> Option<(&'static str, &'static str)> {
     type Row = (&'static str, &'static str, &'static str);
@@ -112,10 +119,14 @@ pub fn write(lines: &[Line]) -> String {
     text
 }
 
-/// Blanks and commas would divide it.
+/// Blanks and commas would divide it, and a leading `#` would begin a comment.
 fn quoted(value: &str) -> String {
     let value = value.replace(['"', '\n'], "");
-    if value.contains(|c: char| c == ',' || c.is_whitespace()) { format!("\"{value}\"") } else { value }
+    if value.starts_with('#') || value.contains(|c: char| c == ',' || c.is_whitespace()) {
+        format!("\"{value}\"")
+    } else {
+        value
+    }
 }
 
 impl Scenario {

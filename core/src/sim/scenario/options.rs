@@ -1,6 +1,10 @@
 //! What one statement says: something of all (`rf=1`, `acks=0`, `quiet`), or that something or somebody is there.
 
-use super::{Scenario, parts::pair, text};
+use super::{
+    Scenario,
+    parts::{pair, set_of_client},
+    text,
+};
 use crate::{
     client::client_settings,
     config::{
@@ -9,6 +13,7 @@ use crate::{
     },
     goal::closest,
     id::NodeId,
+    sim::limits::MAX_TOPIC_PARTITIONS,
 };
 
 const KNOWN: [&str; 14] = [
@@ -73,20 +78,20 @@ impl Scenario {
             _ => Err(format!("{key}={value} is too much; write at most {most}")),
         };
         let us = || Ok::<_, String>(at_most("milliseconds", 10_000)? * 1000);
-        match (key, value) {
+        match (key, value.to_ascii_lowercase().as_str()) {
             ("linger", _) => return self.set_of_all("linger.ms", value),
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
             ("brokers", _) => self.set_brokers(at_most("brokers", 9)?.max(1) as i32),
             ("controllers", _) => self.set_controllers(at_most("controllers", 9)?.max(1) as i32),
-            ("without", name) => return self.remove_client(name),
+            ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,
             ("jitter", _) => self.jitter_us = us()?,
             ("fsync", _) => self.fsync_us = us()?,
             ("opens", _) => self.opens_at = crate::seam::Time::from_ms(at_most("milliseconds", 600_000)?),
             ("partitions" | "rf", _) => {
                 // Of all topics: as many as there can be.
-                let most = if key == "rf" { self.brokers.len() as u64 } else { 100 };
+                let most = if key == "rf" { self.brokers.len() as u64 } else { MAX_TOPIC_PARTITIONS };
                 let value = number(key)?.min(most).to_string();
                 return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, &value));
             }
@@ -111,7 +116,7 @@ impl Scenario {
         }
         if client_settings().any(|known| known == key) {
             let mut having = self.clients.iter_mut().filter(|client| client.settings().contains(&key));
-            return having.try_for_each(|client| client.set(key, value));
+            return having.try_for_each(|client| set_of_client(client, key, value));
         }
         let (value, field) = node_setting(key, value)?;
         let has_own = |id: &NodeId| self.of_one_broker.iter().any(|(broker, own, _)| broker == id && own == field.name);
@@ -142,7 +147,12 @@ impl Scenario {
 pub(super) fn node_setting(key: &str, value: &str) -> Result<(String, &'static crate::config::fields::Field), String> {
     let known = table::key(Scope::Broker, key).ok_or_else(|| unknown(key))?;
     let field = field(key).ok_or_else(|| format!("{key}: the lab does not act on it yet; leave it away"))?;
-    Ok((known.parse(value)?, field))
+    let value = known.parse(value)?;
+    // The default for new topics, and the sizes of the internal topics.
+    if key.ends_with("num.partitions") && value.parse().is_ok_and(|count: u64| count > MAX_TOPIC_PARTITIONS) {
+        return Err(format!("{key}={value} is too much; write at most {MAX_TOPIC_PARTITIONS}"));
+    }
+    Ok((value, field))
 }
 
 /// Kafka's names of all that a scenario can set and the lab acts on: of topics, of clients, of nodes.

@@ -2,13 +2,16 @@
 //!
 //! `producer P1 acks=0` says the same as `producer P1` and then `P1.acks=0`.
 
-use super::{Accident, Load, Scenario, TopicSpec, Traffic, options::node_setting};
+use super::{Accident, Load, Scenario, TopicSpec, Traffic, lines::canonical, options::node_setting};
 use crate::{
     client::{ClientConfig, ConsumerConfig},
     config::table::{self, Scope},
     id::NodeId,
     seam::Time,
-    sim::action::read_action,
+    sim::{
+        action::read_action,
+        limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
+    },
 };
 
 /// Something that has a name, and its index; of a broker its id.
@@ -99,14 +102,14 @@ impl Scenario {
             Part::Client(i) if key == "runs" && self.clients[i].kind().reads() => {
                 let id = self.clients[i].id();
                 self.spare.retain(|spare| *spare != id);
-                match value {
+                match canonical(key, value) {
                     "now" => {}
                     "later" => self.spare.push(id),
                     _ => return Err(format!("runs={value}: now or later is wanted")),
                 }
                 Ok(())
             }
-            Part::Client(i) => self.clients[i].set(key, value),
+            Part::Client(i) => set_of_client(&mut self.clients[i], key, value),
             Part::Broker(id) => {
                 let (value, field) = node_setting(key, value)?;
                 self.of_one_broker.push((id, field.name.into(), value));
@@ -121,8 +124,8 @@ impl Scenario {
         let topic = &mut self.topics[topic];
         match key {
             "partitions" | "rf" if number("them")? == 0 => return Err(format!("{key}=0: write at least 1")),
-            "partitions" if number("partitions")? > 100 => {
-                return Err(format!("{key}={value}: at most 100 can be drawn"));
+            "partitions" if number("partitions")? > MAX_TOPIC_PARTITIONS => {
+                return Err(format!("{key}={value}: at most {MAX_TOPIC_PARTITIONS} can be drawn"));
             }
             "partitions" => topic.partitions = number("partitions")? as i32,
             "rf" if number("replicas")? > most => {
@@ -159,6 +162,9 @@ impl Scenario {
 
     /// `traffic orders every=400 keys="ana,bob" by="P1,P2"`.
     pub(super) fn add_traffic(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
+        if self.traffic.len() == MAX_TRAFFIC_STATEMENTS {
+            return Err(format!("there is too much traffic; write at most {MAX_TRAFFIC_STATEMENTS} such statements"));
+        }
         let mut traffic = Traffic {
             from: TRAFFIC_FROM,
             every_ms: 1000,
@@ -242,6 +248,13 @@ impl Scenario {
         };
         names.split(',').map(id).collect()
     }
+}
+
+pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -> Result<(), String> {
+    client.set(key, canonical(key, value))?;
+    // Read back, because the client clamps most durations itself.
+    let is_duration = key.ends_with(".ms") || ["processing", "transaction"].contains(&key);
+    client.get(key).parse().ok().filter(|_| is_duration).map_or(Ok(()), |ms| check_duration(key, ms))
 }
 
 const NOBODY: &str = "there is nobody to produce; write a line as producer P1 above";

@@ -2,6 +2,8 @@
 
 use thiserror::Error;
 
+use crate::sim::limits::excerpt;
+
 /// What is wrong in the text of a scenario, and on which of its lines.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("line {line}: {why}")]
@@ -11,47 +13,81 @@ pub struct Mistake {
     pub why: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Statement<'a> {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Statement {
     pub line: usize,
-    pub text: &'a str,
+    pub text: String,
 }
 
-impl Statement<'_> {
+impl Statement {
     pub fn wrong(&self, why: String) -> Mistake {
-        Mistake { line: self.line, why }
+        Mistake { line: self.line, why: excerpt(&why, 1000) }
     }
 
     /// What a later statement of the same kind says instead: `rf=1` takes the place of `rf=3`. `None`: it stays.
     pub fn replaceable(&self) -> Option<&str> {
         match self.text.split_once('=') {
-            Some(("without", _)) => Some(self.text),
+            Some(("without", _)) => Some(&self.text),
             Some((key, _)) => Some(key).filter(|key| !key.contains(char::is_whitespace)),
-            None => Some(self.text),
+            None => Some(&self.text),
         }
     }
 }
 
-/// Ends of lines and commas divide statements. Between double quotes a comma is a comma. `#` begins a comment.
-pub(super) fn statements(text: &str) -> Vec<Statement<'_>> {
+/// Splits a text at line ends and commas, and drops comments and a byte order mark. Double quotes protect `,` and `#`.
+pub(super) fn statements(text: &str) -> Vec<Statement> {
+    let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.split('\r'));
     let mut found = Vec::new();
-    let (mut begin, mut line, mut quoted) = (0, 1, false);
-    for (at, c) in text.char_indices().chain([(text.len(), '\n')]) {
-        let said = &text[begin..at];
-        let is_comment = said.trim_start().starts_with('#');
-        quoted ^= c == '"' && !is_comment;
-        let ends_line = c == '\n';
-        if !ends_line && (c != ',' || quoted || is_comment) {
-            continue;
+    for (index, line) in lines.enumerate() {
+        for part in split_unquoted(line, |c| c == ',') {
+            // A `#` inside a word, as in `keys=a#1`, belongs to the word.
+            let words: Vec<&str> = split_unquoted(part, char::is_whitespace).collect();
+            let comment = words.iter().position(|word| word.starts_with('#'));
+            let words: Vec<&str> = words[..comment.unwrap_or(words.len())].to_vec();
+            let joined = join_settings(&words);
+            if !joined.is_empty() {
+                // Saved sessions are matched by this text, so it keeps its spacing wherever possible.
+                let text = if comment.is_none() && joined == words { part.trim().into() } else { joined.join(" ") };
+                found.push(Statement { line: index + 1, text });
+            }
+            if comment.is_some() {
+                break;
+            }
         }
-        if !is_comment && !said.trim().is_empty() {
-            found.push(Statement { line, text: said.trim() });
-        }
-        begin = at + 1;
-        line += usize::from(ends_line);
-        quoted &= !ends_line;
     }
     found
+}
+
+/// A text without comments and without spaces around `=`, on one line.
+pub(in crate::sim) fn normalize(text: &str) -> String {
+    statements(text).into_iter().map(|statement| statement.text).collect::<Vec<_>>().join(",")
+}
+
+/// The non-empty parts between separators that are outside double quotes.
+fn split_unquoted(text: &str, is_separator: fn(char) -> bool) -> impl Iterator<Item = &str> {
+    let mut quoted = false;
+    let parts = text.split(move |c| {
+        quoted ^= c == '"';
+        !quoted && is_separator(c)
+    });
+    parts.filter(|part| !part.is_empty())
+}
+
+/// Joins `key = value` into one word. In `group.id= acks=1` the first value is empty, and the words stay apart.
+fn join_settings(words: &[&str]) -> Vec<String> {
+    let mut joined: Vec<String> = Vec::new();
+    for (i, word) in words.iter().enumerate() {
+        let has_equals = word.split('"').next().is_some_and(|unquoted| unquoted.contains('='));
+        let is_key = has_equals || words.get(i + 1).is_some_and(|next| next.starts_with('='));
+        let lacks_value = |last: &str| last.split_once('=').is_some_and(|(_, value)| value.is_empty());
+        match joined.last_mut() {
+            Some(last) if word.starts_with('=') && !last.contains('=') || lacks_value(last) && !is_key => {
+                last.push_str(word);
+            }
+            _ => joined.push((*word).into()),
+        }
+    }
+    joined
 }
 
 /// Blanks divide words, but not between double quotes, which are taken away.
@@ -76,7 +112,8 @@ mod tests {
     #[test]
     fn lines_and_commas_divide() {
         let text = "# One, two.\nsandbox, quiet\n\ntopic a keys=\"x,y\" ,rf=1\n  # end";
-        let found: Vec<(usize, &str)> = statements(text).iter().map(|s| (s.line, s.text)).collect();
+        let found = statements(text);
+        let found: Vec<(usize, &str)> = found.iter().map(|s| (s.line, s.text.as_str())).collect();
         assert_eq!(found, [(2, "sandbox"), (2, "quiet"), (4, "topic a keys=\"x,y\""), (4, "rf=1")]);
         assert_eq!(words("topic  a keys=\"x, y\""), ["topic", "a", "keys=x, y"]);
         assert_eq!((statements(""), words("\"\"")), (Vec::new(), Vec::new()));

@@ -40,6 +40,7 @@ impl World {
             return;
         };
         let Some(side) = self.side_of(key, ix, conn) else { return };
+        self.guard.count_frame(&bytes, side == 0);
         let (from, to) = self.net.conns[&key].path(side);
         let latency = self.now_plus_latency(from, to, bytes.len());
         let c = self.net.conns.get_mut(&key).expect("looked up above");

@@ -2,7 +2,7 @@
 //!
 //! Here is what a world is made of and what can be asked of it. `queue` moves it, `processes` and `connections` are what
 //! moves, `traffic` is what its clients are told to do, `outputs` what machines ask for, `promises` what is checked on
-//! the way, and `fold` the hash of it all.
+//! the way, `guard` what stops a runaway, and `fold` the hash of it all.
 
 mod queue;
 
@@ -14,6 +14,7 @@ mod outside;
 
 mod traffic;
 
+mod guard;
 mod promises;
 
 mod fold;
@@ -21,11 +22,16 @@ mod fold;
 #[cfg(test)]
 mod tests;
 
-use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BinaryHeap},
+    sync::Arc,
+};
 
 use bytes::Bytes;
 
 use self::queue::{Entry, What};
+pub use guard::Halt;
 pub use outside::Answer;
 
 use super::{
@@ -99,6 +105,9 @@ pub struct World {
     pub(in crate::sim) reach: Option<Box<Reach>>,
     /// Inputs that were looked at.
     checked: u64,
+    guard: guard::Guard,
+    /// Records per second and record size of the loads that run, by producer and topic.
+    pub(in crate::sim) loads: BTreeMap<(NodeIndex, String), (u32, u32)>,
     /// Reused between steps.
     outputs: Vec<Output>,
 }
@@ -132,6 +141,7 @@ impl World {
 
     /// Logs grow, and none of their bytes can be given up. So they take their room from old events, which replay brings back.
     pub(in crate::sim) fn make_room(&mut self) {
+        self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
         let taken = self.nodes.iter().map(|node| node.disk.used()).sum::<u64>() / DISK_BYTES_PER_EVENT;
         let events = (KEPT_EVENTS as u64).saturating_sub(taken).max(FEWEST_EVENTS as u64) as usize;
@@ -212,6 +222,8 @@ impl World {
             records_lost: 0,
             reach: None,
             checked: 0,
+            guard: guard::Guard::default(),
+            loads: BTreeMap::new(),
             outputs: Vec::new(),
             scenario: Arc::new(scenario),
         };
@@ -238,7 +250,7 @@ impl World {
         world
     }
 
-    /// A world at the session's cursor, its actions done up to there.
+    /// A world at the session's cursor, its actions done up to there. A world that halts earlier is an error.
     pub fn from_session(session: &Session) -> Result<Self, String> {
         let mut world = Self::new(Scenario::parse(&session.scenario)?, session.seed);
         for (at, action) in session.actions.iter().filter(|(at, _)| *at <= session.cursor) {
@@ -247,6 +259,7 @@ impl World {
             let _ = world.act(action);
         }
         world.run_until(session.cursor);
+        world.halted().map_or(Ok(()), |halt| Err(halt.to_string()))?;
         Ok(world)
     }
 

@@ -16,6 +16,9 @@ use crate::{
     view::ProcessState,
 };
 
+/// Consecutive inputs after which a node may still ask to be woken immediately.
+const MAX_IDLE_WAKES: u32 = 10_000;
+
 impl World {
     pub(in crate::sim) fn start_process(&mut self, ix: NodeIndex) -> Result<(), String> {
         let now = self.clock();
@@ -115,8 +118,13 @@ impl World {
         let Some(deadline) = node.process.as_ref().and_then(Machine::deadline) else { return };
         if deadline <= now {
             node.idle_wakes += 1;
-            let ms = now.as_ms();
-            assert!(node.idle_wakes < 10_000, "node {} wants to be woken in the past for ever at {ms} ms", node.id);
+            if node.idle_wakes >= MAX_IDLE_WAKES {
+                let id = node.id;
+                return self.halt(format!(
+                    "simulated time makes no progress, because a timer of node {id} is always due; \
+                     raise the interval or timeout that is set to 0"
+                ));
+            }
         } else {
             node.idle_wakes = 0;
         }
@@ -156,6 +164,7 @@ impl World {
     /// The process is gone: its files are closed, its connections end, its beliefs become its last ones.
     pub(in crate::sim) fn end_process(&mut self, ix: NodeIndex, cause: EventId) {
         self.remember_view(ix);
+        self.loads.retain(|(producer, _), _| *producer != ix);
         let now = self.clock();
         let node = &mut self.nodes[ix];
         if let Some(checks) = &mut self.checks {

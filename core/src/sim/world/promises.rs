@@ -138,6 +138,9 @@ impl World {
     /// Looks at everything that is cheap to look at only now and then: every leader has all that was acknowledged, and
     /// no request has waited for its answer for more than `limit_ms`.
     pub fn check_at_rest(&mut self, limit_ms: u64) {
+        if let Some(halt) = self.halted().map(ToString::to_string) {
+            self.break_promise(0, None, "a run stays within the simulator's limits", halt);
+        }
         let Some(mut checks) = self.checks.take() else { return };
         let mut broken = Vec::new();
         for (ix, node) in self.nodes.iter().enumerate() {

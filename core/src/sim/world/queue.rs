@@ -89,6 +89,9 @@ impl Ord for Entry {
 impl World {
     /// Handles the next thing that happens. False: nothing ever will.
     pub fn step(&mut self) -> bool {
+        if self.halted().is_some() {
+            return false;
+        }
         let Some(Reverse(Entry { at, what, .. })) = self.queue.pop() else { return false };
         debug_assert!(at >= self.now, "nothing happens in the past");
         self.now = self.now.max(at);
@@ -133,16 +136,18 @@ impl World {
                     keys: load.keys,
                 };
                 if let Some(node) = self.index(load.producer) {
+                    self.loads.insert((node, load.topic.clone()), (load.records_per_second, load.size_bytes));
                     self.answer(node, Input::Command(command));
                 }
             }
         }
+        self.guard_step();
         true
     }
 
     /// When the next thing happens.
     pub fn next_at(&self) -> Option<Time> {
-        self.queue.peek().map(|Reverse(entry)| entry.at)
+        self.queue.peek().filter(|_| self.halted().is_none()).map(|Reverse(entry)| entry.at)
     }
 
     /// Everything up to and including `to` happens.

@@ -1,0 +1,47 @@
+//! Limits on scenarios, actions and links, checked before anything runs (`docs/limits.md`). The limits that apply
+//! while a world runs are in `world/guard.rs`.
+
+pub(super) const MAX_SCENARIO_BYTES: usize = 64 * 1024;
+pub(super) const MAX_STATEMENTS: usize = 1000;
+/// Each may generate 10,000 keys.
+pub(super) const MAX_TRAFFIC_STATEMENTS: usize = 200;
+pub(super) const MAX_TOPIC_PARTITIONS: u64 = 100;
+/// Over all topics that a scenario declares.
+pub(super) const MAX_PARTITIONS: i64 = 2000;
+/// About the longest URL that Chromium opens.
+pub(super) const MAX_LINK_BYTES: usize = 2_000_000;
+pub(super) const MAX_LINK_ACTIONS: usize = 10_000;
+
+const MAX_RECORDS_PER_SECOND: u64 = 100_000;
+const MAX_BYTES_PER_SECOND: u64 = 50_000_000;
+
+/// Checks the sum of streams of records, each given as records per second and bytes per record. The error is a phrase
+/// without a subject.
+pub(super) fn check_load(streams: impl IntoIterator<Item = (u32, u32)>) -> Result<(), String> {
+    let (mut records, mut bytes) = (0_u64, 0_u64);
+    for (rate, size) in streams {
+        records += u64::from(rate);
+        bytes = bytes.saturating_add(u64::from(rate) * u64::from(size));
+    }
+    if records > MAX_RECORDS_PER_SECOND {
+        return Err(format!(
+            "produces {records} records per second, and the limit is {MAX_RECORDS_PER_SECOND}; lower the rate"
+        ));
+    }
+    if bytes > MAX_BYTES_PER_SECOND {
+        return Err(format!(
+            "produces {bytes} bytes per second, and the limit is {MAX_BYTES_PER_SECOND}; lower the rate or the size"
+        ));
+    }
+    Ok(())
+}
+
+/// Rejects a client's duration that would overflow its clock. Kafka's own durations end at Java's `Long.MAX_VALUE`.
+pub(super) fn check_duration(name: &str, ms: u64) -> Result<(), String> {
+    i64::try_from(ms).map(drop).map_err(|_| format!("{name}={ms} is too much; write at most {}", i64::MAX))
+}
+
+/// Shortens user input for an error message.
+pub(super) fn excerpt(text: &str, chars: usize) -> String {
+    text.char_indices().nth(chars).map_or_else(|| text.into(), |(end, _)| format!("{}...", &text[..end]))
+}

@@ -1,0 +1,150 @@
+//! Halts a world that makes no progress in simulated time or outgrows its memory (`docs/limits.md`).
+//!
+//! The guard counts steps and bytes, never wall-clock time, so a run halts at the same step on every machine. It changes
+//! nothing that a machine can observe, so a run that does not halt keeps its hash.
+
+use std::collections::BTreeMap;
+
+use thiserror::Error;
+
+use super::World;
+use crate::{
+    disk::MemDisk,
+    program::Process,
+    seam::Time,
+    sim::{network::Item, node::Node},
+};
+
+/// Steps that a world may take per simulated millisecond in the long run, and in a burst on top of that. A cluster under
+/// 1,000 records per second takes about five.
+const STEPS_PER_MS: u64 = 500;
+const BURST_STEPS: u64 = 20_000;
+/// Logs and queued records. A timeline has less, because it runs in a browser.
+const MAX_MIB: u64 = 1024;
+const MAX_TIMELINE_MIB: u64 = 512;
+/// Files on all disks. A replica has about four, and so has each further segment.
+const MAX_FILES: usize = 100_000;
+/// The frames kept for inspection are dropped beyond this size. Replay restores them.
+const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
+/// The estimated memory of a queued input or record, without its payload.
+const ITEM_BYTES: usize = 200;
+/// Memory is measured after this many steps or bytes sent, whichever comes first.
+const MEASURE_STEPS: u64 = 4096;
+const MEASURE_BYTES: u64 = 8 << 20;
+/// Replicas share their bytes each time the disks have grown by this much.
+const SHARE_BYTES: u64 = 64 << 20;
+
+/// The reason why a world stopped for good.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("the simulation stopped at {} ms: {why}", at.as_ms())]
+pub struct Halt {
+    pub at: Time,
+    pub why: String,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Guard {
+    pub halt: Option<Halt>,
+    /// Whether keyframes hold on to old segments, so that retention frees no memory.
+    pub has_keyframes: bool,
+    /// Steps taken beyond [`STEPS_PER_MS`], as of `counted_ms`.
+    excess_steps: u64,
+    counted_ms: u64,
+    unmeasured_steps: u64,
+    unmeasured_bytes: u64,
+    /// Bytes of all Produce requests so far.
+    produced_bytes: u64,
+    /// The size of all disks when their bytes were last shared.
+    shared_at_bytes: u64,
+}
+
+impl Guard {
+    pub fn count_frame(&mut self, frame: &[u8], is_request: bool) {
+        self.unmeasured_bytes += frame.len() as u64;
+        // A request begins with its API key, and Produce is key 0.
+        if is_request && frame.starts_with(&[0, 0]) {
+            self.produced_bytes += frame.len() as u64;
+        }
+    }
+}
+
+impl World {
+    /// Why this world stopped, if it exceeded a limit. Nothing happens in it from then on, and actions are rejected.
+    pub fn halted(&self) -> Option<&Halt> {
+        self.guard.halt.as_ref()
+    }
+
+    pub(super) fn halt(&mut self, why: String) {
+        self.guard.halt.get_or_insert(Halt { at: self.now, why });
+    }
+
+    /// Accounts for the step that was just taken.
+    pub(super) fn guard_step(&mut self) {
+        let (guard, ms) = (&mut self.guard, self.now.as_ms());
+        let allowed = (ms - guard.counted_ms).saturating_mul(STEPS_PER_MS);
+        (guard.excess_steps, guard.counted_ms) = (guard.excess_steps.saturating_sub(allowed) + 1, ms);
+        guard.unmeasured_steps += 1;
+        if guard.excess_steps > BURST_STEPS {
+            self.halt(format!(
+                "simulated time makes no progress, with more than {STEPS_PER_MS} steps per millisecond; \
+                 raise latency, or a wait or interval that is set to 0"
+            ));
+        } else if guard.unmeasured_steps >= MEASURE_STEPS || guard.unmeasured_bytes >= MEASURE_BYTES {
+            (guard.unmeasured_steps, guard.unmeasured_bytes) = (0, 0);
+            self.guard_memory();
+        }
+    }
+
+    fn guard_memory(&mut self) {
+        if self.frames.iter().map(|(_, frame)| frame.len()).sum::<usize>() > MAX_KEPT_FRAME_BYTES {
+            self.frames = self.frames.forgotten();
+        }
+        let on_disks: u64 = self.nodes.iter().map(|node| node.disk.used()).sum();
+        self.guard.shared_at_bytes = self.guard.shared_at_bytes.min(on_disks);
+        if on_disks >= self.guard.shared_at_bytes + SHARE_BYTES {
+            MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
+            self.guard.shared_at_bytes = on_disks;
+        }
+        let logs = if on_disks < SHARE_BYTES { on_disks } else { self.distinct_disk_bytes() };
+        let (logs, max_mib) = match self.guard.has_keyframes {
+            true => (logs.max(self.guard.produced_bytes), MAX_TIMELINE_MIB),
+            false => (logs, MAX_MIB),
+        };
+        let queued = self.in_flight_bytes() + self.nodes.iter().map(queued_bytes).sum::<u64>();
+        if logs + queued > max_mib << 20 {
+            self.halt(format!(
+                "logs and queued records take more than {max_mib} MiB; lower the load or simulate a shorter time"
+            ));
+        } else if self.nodes.iter().map(|node| node.disk.files().count()).sum::<usize>() > MAX_FILES {
+            self.halt(format!("the disks hold more than {MAX_FILES} files; use fewer partitions or larger segments"));
+        }
+    }
+
+    /// The size of all files, with the replicas of a file counted once.
+    fn distinct_disk_bytes(&self) -> u64 {
+        let mut longest: BTreeMap<&str, u64> = BTreeMap::new();
+        for (path, len) in self.nodes.iter().flat_map(|node| node.disk.files()) {
+            let known = longest.entry(path).or_default();
+            *known = len.max(*known);
+        }
+        longest.values().sum()
+    }
+
+    fn in_flight_bytes(&self) -> u64 {
+        let items = self.net.conns.values().flat_map(|conn| &conn.flows).flat_map(|flow| &flow.queue);
+        let payload = |item: &Item| if let Item::Frame { bytes, .. } = item { bytes.len() } else { 0 };
+        items.map(|queued| (ITEM_BYTES + payload(&queued.item)) as u64).sum()
+    }
+}
+
+/// The inputs that wait for a paused node, the records that wait in a producer, and the node's recording.
+fn queued_bytes(node: &Node) -> u64 {
+    let producer = match &node.process {
+        Some(Process::Producer(producer)) => Some(&**producer),
+        Some(Process::Application(application)) => Some(application.producer()),
+        _ => None,
+    };
+    let buffered = producer.map_or(0, |producer| producer.buffered_bytes() + producer.waiting() as usize * ITEM_BYTES);
+    let recorded = node.recorder.as_ref().map_or(0, |recorder| recorder.sink().len());
+    (node.parked.len() * ITEM_BYTES + buffered + recorded) as u64
+}
