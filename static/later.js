@@ -4,7 +4,10 @@
 const LATER = new URL("lab-web_later.wasm", import.meta.url);
 
 export async function rest() {
-    const program = await WebAssembly.compileStreaming(fetch(LATER));
+    const response = await fetch(LATER);
+    // Streaming requires this media type, which some static hosts do not send.
+    const streams = response.headers.get("content-type") === "application/wasm";
+    const program = await (streams ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer()));
     await WebAssembly.instantiate(program, { first: wasm });
     wasm.later_is_here.value = 1;
 }

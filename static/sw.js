@@ -1,8 +1,10 @@
 // Keeps the page for times without a network. The page that a server sends is always taken before the one that is kept, so a
 // new binary is there at the next load. Only files of the page are kept: whatever a running cluster says goes past this worker.
 
-const KEPT = "kafka-lab-page";
 const HOME = new URL("./", self.location).href;
+const PATH = new URL(HOME).pathname;
+// One cache per path, because copies of the page on one host would evict each other's files.
+const KEPT = PATH === "/" ? "kafka-lab-page" : `kafka-lab-page ${PATH}`;
 
 // What belongs to a page stands in it, under names that change with their content.
 const NAMED = /[\w./-]+-[0-9a-f]{16}(?:_bg)?\.\w+/g;
@@ -49,8 +51,10 @@ self.addEventListener("fetch", (event) => {
   if (method !== "GET" || origin !== self.location.origin) return;
   if (mode === "navigate") {
     // A running cluster is there, or it is not.
-    if (pathname === new URL(HOME).pathname && !hash.startsWith("#live")) event.respondWith(open(event));
+    if ([PATH, `${PATH}index.html`].includes(pathname) && !hash.startsWith("#live")) event.respondWith(open(event));
   } else if (pathname.match(NAMED)) {
-    event.respondWith(caches.match(url, { cacheName: KEPT }).then((kept) => kept ?? fetch(event.request)));
+    // The cache rejects the lookup when storage is blocked.
+    const cached = caches.match(url, { cacheName: KEPT }).catch(() => undefined);
+    event.respondWith(cached.then((kept) => kept ?? fetch(event.request)));
   }
 });

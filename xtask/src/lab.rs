@@ -101,8 +101,10 @@ fn check_page(binary: &Path) -> Result<()> {
     let page = get(&address, "/")?;
     let assets: Vec<&str> = page
         .split(['"', '\''])
+        .filter_map(|part| part.strip_prefix('.'))
         .filter(|part| part.starts_with('/') && (part.ends_with(".js") || part.ends_with(".wasm")))
         .collect();
+    ensure!(!page.contains("=\"/"), "the page has an absolute address and fails below a path");
     ensure!(assets.iter().any(|a| a.ends_with(".wasm")), "the page names no WASM file");
     for asset in &assets {
         let body = get(&address, asset)?;

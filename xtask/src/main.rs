@@ -29,6 +29,7 @@ use anyhow::{Result, bail};
 const HELP: &str = "\
 cargo xtask lab [--check] [--http HOST:PORT]   set up what is missing, build, serve the lab
 cargo xtask up [ARGS]                          the same build, then `kafka-lab up ARGS`: a real cluster
+cargo xtask page                               build only the page, into target/page, and check its size
 cargo xtask test [STAGE]...                    set up what is missing, then run every check (or the named stages)
 cargo xtask pictures [--rewrite]               hold twelve screens of the page against their pictures, or take these anew
 cargo xtask tools                              only set up
@@ -60,6 +61,7 @@ fn run() -> Result<()> {
     match args.first().map(String::as_str) {
         Some("lab") => lab::lab(rest),
         Some("up") => lab::up(rest),
+        Some("page") => page::build(&tools::shell()?, lab::Build::Quick).and_then(|()| page::check_first_load()),
         Some("test") => test::test(rest),
         Some("pictures") => test::pictures(rest),
         Some("tools") => tools::ensure_all().map(drop),

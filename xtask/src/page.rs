@@ -68,6 +68,7 @@ pub fn check_first_load() -> Result<()> {
 }
 
 /// Puts what each `<link data-trunk>` of `index.html` names into the folder, under a name that changes with its content.
+/// Addresses are relative, so that the page works below any path of a static host.
 fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
     let web = crate::root().join("web");
     let source = std::fs::read_to_string(web.join("index.html"))?;
@@ -90,7 +91,7 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
                 let content = std::fs::read(&path).with_context(|| path.display().to_string())?;
                 let name = named(&path, &content)?;
                 let kind = if rel == "css" { r#"rel="stylesheet""# } else { r#"rel="icon" type="image/svg+xml""# };
-                page.push_str(&format!(r#"<link {kind} href="/{name}">"#));
+                page.push_str(&format!(r#"<link {kind} href="./{name}">"#));
                 files.push((name, content));
             }
             // These are looked for under the name that they have.
@@ -105,7 +106,7 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
                 let [script, first, later] = program(sh, value("data-bin")?, profile)?;
                 // The second name is there for `static/sw.js`, which keeps what the page names.
                 page.push_str(&format!(
-                    "<meta name=\"later\" content=\"/{}\"><script type=\"module\">\n      import init, {{ rest, failed }} from \"/{}\";\n      init({{ module_or_path: \"/{}\" }}).then(rest, failed);\n    </script>",
+                    "<meta name=\"later\" content=\"./{}\"><script type=\"module\">\n      import init, {{ rest, failed }} from \"./{}\";\n      init({{ module_or_path: \"./{}\" }}).then(rest, failed);\n    </script>",
                     later.0, script.0, first.0
                 ));
                 files.extend([script, first, later]);

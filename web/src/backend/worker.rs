@@ -80,7 +80,7 @@ fn start() -> Option<Worker> {
     let mut files = script.split(['"', '\'']).filter(|text| text.ends_with(".js") || text.ends_with(".wasm"));
     let address = |file: &str| Url::new_with_base(file, &window.location().href().ok()?).ok().map(|url| url.href());
     let (program, wasm) = (address(files.next()?)?, address(files.find(|file| file.ends_with(".wasm"))?)?);
-    let text = format!("import init from '{program}'; init({{ module_or_path: '{wasm}' }});");
+    let text = format!("import init from {program:?}; init({{ module_or_path: {wasm:?} }});");
     let kind = BlobPropertyBag::new();
     kind.set_type("text/javascript");
     let blob = Blob::new_with_str_sequence_and_options(&Array::of1(&text.into()), &kind).ok()?;

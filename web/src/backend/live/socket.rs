@@ -19,7 +19,7 @@ use super::{FLYING_MOST, KEPT_EVENTS, LiveState, SHOWN_MS, Shared};
 pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> Result<(), String> {
     let none = "There is no running cluster behind this page. Start one with: kafka-lab up";
     let window = web_sys::window().ok_or("no window")?;
-    let response = JsFuture::from(window.fetch_with_str("/api/session")).await.map_err(|_| none)?;
+    let response = JsFuture::from(window.fetch_with_str("api/session")).await.map_err(|_| none)?;
     let response: web_sys::Response = response.dyn_into().map_err(|_| none)?;
     let text = JsFuture::from(response.text().map_err(|_| none)?).await.map_err(|_| none)?;
     let info: SessionInfo = serde_json::from_str(&text.as_string().unwrap_or_default()).map_err(|_| none)?;
@@ -29,7 +29,9 @@ pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> 
     let location = window.location();
     let scheme = if location.protocol().as_deref() == Ok("https:") { "wss" } else { "ws" };
     let host = location.host().map_err(|_| none)?;
-    let url = format!("{scheme}://{host}/api/live?token={}", info.token);
+    let path = location.pathname().map_err(|_| none)?;
+    let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
+    let url = format!("{scheme}://{host}{directory}/api/live?token={}", info.token);
     let socket = WebSocket::new(&url).map_err(|error| format!("The live connection cannot be opened: {error:?}"))?;
     listen(&socket, shared, changed);
     Ok(())
