@@ -2,6 +2,8 @@
 //!
 //! Without chromium or chromedriver these tests say so and pass; `cargo xtask test` installs both on Debian.
 
+#[path = "browser/hosting.rs"]
+mod hosting;
 #[path = "browser/page.rs"]
 #[allow(dead_code, reason = "other tests of the page use the rest")]
 mod page;
@@ -210,6 +212,10 @@ async fn browser_live_page_shows_and_makes_a_real_kill() {
         )
     };
     page.until("broker 2 alive", &process(2), |v| v == "alive").await;
+    let create = "kafka-lab topics create orders --partitions 3 --replication-factor 3 --bootstrap 127.0.0.1:";
+    let tour = "document.querySelector('[aria-label=Lesson]').innerText";
+    page.until("the tour to ask for a topic", tour, |v| v.as_str().is_some_and(|text| text.contains(create))).await;
+    page.screenshot("live-without-topic").await;
     // What cannot be done says why to whoever asked.
     let refused = "window.lab.act({ action: 'kill', node: 9 })";
     page.until("a refusal", refused, |v| v.as_str().is_some_and(|why| why.contains("there is no node 9"))).await;

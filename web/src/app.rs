@@ -18,9 +18,11 @@ use crate::{
     keys,
     lab::{Lab, Said, Snapshot},
     lesson::Lesson,
-    library, model,
+    library,
+    memory::Memory,
+    model,
     phone::Phone,
-    shell::{Announcer, Dialogs, LaterWords, OneTab, TopBar, WordCard},
+    shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
     stage::{Stage, WholeMirror},
     timeline::Timeline,
     ui::{Choose, Layout, Selection, Ui, UiHandle},
@@ -155,10 +157,7 @@ fn Cluster(props: &ClusterProps) -> Html {
             <Announcer snapshot={snapshot.clone()} />
             <WordCard />
             if let Some(course) = &snapshot.course { <LaterWords lesson={course.number} /> }
-            if let Some(Said { text, is_trouble }) = &*said {
-                <div class={classes!("say", (!is_trouble).then_some("plain"))} role="alert"><span>{ text }</span>
-                    <button class="btn low push" onclick={dismiss}>{ "Dismiss" }</button></div>
-            }
+            if let Some(said) = &*said { <Message said={said.clone()} {dismiss} /> }
             <Dialogs ui={state} snapshot={snapshot} />
         </ContextProvider<Marked>>
         </ContextProvider<Handles>>
@@ -182,13 +181,16 @@ fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     });
 }
 
-/// A message to the person, which leaves by itself.
+/// A message to the person, which leaves by itself unless it has a link to copy.
 #[hook]
 fn use_said() -> UseStateHandle<Option<Said>> {
     let said = use_state(|| None::<Said>);
     let leaving = said.clone();
     use_effect_with(said.clone(), move |text| {
-        let timer = text.is_some().then(|| Timeout::new(SAID_MS, move || leaving.set(None)));
+        let timer = text
+            .as_ref()
+            .is_some_and(|said| said.link.is_none())
+            .then(|| Timeout::new(SAID_MS, move || leaving.set(None)));
         move || drop(timer)
     });
     said
@@ -200,9 +202,11 @@ fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab
     let lab = {
         let (address, said) = (address.clone(), said.clone());
         use_memo((), move |()| {
+            let unreadable = Memory::set_aside_unreadable();
             let (lab, trouble) = Lab::open(&address);
-            if let Some(text) = trouble {
-                said.set(Some(Said { text, is_trouble: true }));
+            let messages: Vec<String> = trouble.into_iter().chain(unreadable).collect();
+            if !messages.is_empty() {
+                said.set(Some(Said { text: messages.join(" "), is_trouble: true, link: None }));
             }
             lab
         })

@@ -1,19 +1,22 @@
 //! What the page remembers of a learner between visits: one value in local storage, read and written here only. `file` takes
-//! it out of the browser and brings it back, `recall` says what should be asked again.
+//! it out of the browser and brings it back, `read` parses it, `recall` says what should be asked again.
 
 mod file;
+mod read;
 mod recall;
 pub mod run;
 
-use std::collections::BTreeMap;
+use std::{cell::Cell, collections::BTreeMap};
 
-use gloo::{
-    events::EventListener,
-    storage::{LocalStorage, Storage},
-};
+use gloo::events::EventListener;
 use lab_lessons::{LIST, interview::Round};
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
+
+use crate::{
+    lenient::{Object, to_json},
+    storage::Storage,
+};
 
 const KEY: &str = "kafka-lab.learner";
 /// What browsers tell other tabs when storage has changed. This tab tells itself.
@@ -23,8 +26,7 @@ const ANSWERS: usize = 400;
 /// As are places in lessons: each holds all that was done there.
 const PLACES: usize = 12;
 
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Memory {
     /// By name of the lesson.
     pub lessons: BTreeMap<String, Taken>,
@@ -34,13 +36,25 @@ pub struct Memory {
     pub places: BTreeMap<String, Left>,
     /// The interview that somebody is in.
     pub sitting: Option<Sitting>,
-    /// The one place that earlier versions kept.
-    #[serde(skip_serializing)]
-    left: Option<Left>,
+    /// Stored entries that could not be read. They stay in storage and in saved files, so that they can be repaired.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unreadable: Vec<Unreadable>,
+    /// Fields of a newer release, written back unchanged.
+    #[serde(flatten)]
+    unknown: Object,
+}
+
+/// An entry that could not be read, as it was stored.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Unreadable {
+    /// Its position, such as `lessons.keys` or `answers[3]`.
+    pub path: String,
+    pub text: String,
 }
 
 /// An interview that has not ended.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Sitting {
     pub rounds: Vec<Round>,
     /// The round that is asked, and whether its follow-up is.
@@ -110,15 +124,39 @@ impl Left {
 
 impl Memory {
     pub fn load() -> Self {
-        LocalStorage::get::<Self>(KEY).unwrap_or_default().moved()
+        let (mut memory, mut unreadable) = Self::read_stored();
+        memory.unreadable.append(&mut unreadable);
+        memory
     }
 
-    /// What an earlier version kept, where this one looks for it.
-    fn moved(mut self) -> Self {
-        if let Some(left) = self.left.take() {
-            self.places.entry(left.lesson.clone()).or_insert(left);
+    fn read_stored() -> (Self, Vec<Unreadable>) {
+        Storage::Local.get(KEY).map(|text| Self::read(&text)).unwrap_or_default()
+    }
+
+    /// Whether the browser stores progress. If not, it lasts until the tab closes.
+    pub fn persists() -> bool {
+        Storage::Local.persists(KEY)
+    }
+
+    /// Sets unreadable entries aside, and returns a message if there were any.
+    pub fn set_aside_unreadable() -> Option<String> {
+        let (_, unreadable) = Self::read_stored();
+        if unreadable.is_empty() {
+            return None;
         }
-        self
+        Self::load().store();
+        Some(format!(
+            "Some stored progress could not be read ({}). The rest is intact, and \"Save as a file\" in Settings includes the unreadable part.",
+            read::paths(&unreadable)
+        ))
+    }
+
+    /// A message, once per visit, if the browser does not store progress.
+    pub fn warn_if_unsaved() -> Option<String> {
+        thread_local!(static HAS_WARNED: Cell<bool> = const { Cell::new(false) });
+        let warning = "This browser's storage is blocked or full, so your progress lasts until you leave this page. \
+                       To keep it, use \"Save as a file\" in Settings.";
+        (!Self::persists() && !HAS_WARNED.replace(true)).then(|| warning.into())
     }
 
     /// Keeps the interview that somebody is in, or that there is none any more.
@@ -129,9 +167,8 @@ impl Memory {
         }
     }
 
-    /// A browser that refuses storage forgets.
     fn store(&self) {
-        let _ = LocalStorage::set(KEY, self);
+        Storage::Local.set(KEY, to_json(self));
     }
 
     /// Adds what another browser remembers. Nothing that is known here is lost by it.
@@ -156,9 +193,9 @@ impl Memory {
         let surplus = self.answers.len().saturating_sub(ANSWERS);
         self.answers.drain(..surplus);
         while self.places.len() > PLACES {
-            let oldest =
-                self.places.values().min_by(|a, b| a.at_ms.total_cmp(&b.at_ms)).map(|left| left.lesson.clone());
-            self.places.remove(&oldest.unwrap_or_default());
+            let oldest = self.places.iter().min_by(|(_, a), (_, b)| a.at_ms.total_cmp(&b.at_ms));
+            let Some(lesson) = oldest.map(|(lesson, _)| lesson.clone()) else { break };
+            self.places.remove(&lesson);
         }
     }
 
@@ -209,7 +246,7 @@ impl Memory {
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {
-        let mut memory: Memory = text(field).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+        let (mut memory, _) = text(field).map(|text| Memory::read(&text)).unwrap_or_default();
         let left = address.strip_prefix("#lesson=").and_then(|lesson| memory.places.remove(lesson));
         (left.map(|left| Left { at_ms: 0.0, ..left }), memory.sitting.filter(|_| address == "#interview"))
     };

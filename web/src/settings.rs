@@ -1,7 +1,11 @@
 //! What the page remembers between visits: one object in local storage, read and written here only.
 
-use gloo::storage::{LocalStorage, Storage};
 use serde::{Deserialize, Serialize};
+
+use crate::{
+    lenient::{Object, parse, salvage, to_json},
+    storage::Storage,
+};
 
 /// index.html reads the theme from the same key before the first paint.
 const KEY: &str = "kafka-lab.settings";
@@ -54,12 +58,19 @@ impl Default for Settings {
 
 impl Settings {
     pub fn load() -> Self {
-        LocalStorage::get(KEY).unwrap_or_default()
+        Storage::Local.get(KEY).and_then(|text| salvage(&text, |_| true)).unwrap_or_default()
     }
 
-    /// A browser that refuses storage still shows the page.
+    /// Writes the fields that changed, and leaves unknown and unreadable ones as they are.
     pub fn store(&self) {
-        let _ = LocalStorage::set(KEY, self);
+        let fields = |settings: &Self| parse::<Object>(&to_json(settings)).unwrap_or_default();
+        let (before, mut changed) = (fields(&Self::load()), fields(self));
+        changed.retain(|name, value| before.get(name) != Some(value));
+        if !changed.is_empty() {
+            let mut stored: Object = Storage::Local.get(KEY).and_then(|text| parse(&text)).unwrap_or_default();
+            stored.append(&mut changed);
+            Storage::Local.set(KEY, to_json(&stored));
+        }
     }
 
     /// Writes theme and motion where the styles read them.

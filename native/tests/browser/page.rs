@@ -42,6 +42,11 @@ pub struct Element<'a> {
 
 impl Page {
     pub async fn open(url: &str, width: u32, height: u32) -> Self {
+        Self::open_with(url, width, height, json!({})).await
+    }
+
+    /// Opens the page in a Chromium with these preferences.
+    pub async fn open_with(url: &str, width: u32, height: u32, preferences: Value) -> Self {
         let port = free_ports();
         let process = Command::new("chromedriver")
             .arg(format!("--port={port}"))
@@ -53,7 +58,9 @@ impl Page {
         let profile = tempfile::tempdir().expect("a folder for the profile");
         let capabilities = json!({
             "goog:loggingPrefs": { "browser": "ALL" },
-            "goog:chromeOptions": { "args": [
+            "goog:chromeOptions": { "prefs": preferences, "args": [
+                // A name for the test's own server that is no secure context, like a host on another machine.
+                "--host-resolver-rules=MAP lab.test 127.0.0.1", "--no-proxy-server",
                 "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
                 "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-lcd-text",
                 format!("--window-size={width},{height}"),

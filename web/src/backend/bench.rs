@@ -36,13 +36,16 @@ pub struct Outcome {
 
 /// Runs it in one go: the page stands still meanwhile. `clock_ms` is the browser's clock.
 pub fn bench(run: &Run, clock_ms: impl Fn() -> f64) -> Result<Outcome, String> {
-    let linger = run.linger.map_or_else(String::new, |ms| format!(",linger={ms}"));
-    let scenario = Scenario::parse(&format!("{}{linger}", run.scenario))?;
+    let mut scenario = Scenario::parse(&run.scenario)?;
+    if let Some(ms) = run.linger {
+        scenario = Scenario::parse(&format!("{},linger={ms}", scenario.name))?;
+    }
     let name = scenario.name.clone();
     let began = clock_ms();
     let mut world = World::new(scenario, run.seed);
     world.set_tracing(false);
     world.run_for(run.seconds.saturating_mul(1000));
+    world.halted().map_or(Ok(()), |halt| Err(halt.to_string()))?;
     Ok(Outcome {
         scenario: name,
         seed: run.seed,

@@ -185,6 +185,12 @@ impl Backend {
         }
     }
 
+    /// A message for the user if the simulation exceeded a limit and stopped.
+    pub fn halted(&self) -> Option<String> {
+        let halt = self.world()?.halted()?;
+        Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
+    }
+
     /// What has to be so before this can be asked. What stands in for a real cluster is always ready for it.
     pub fn not_now(
         &self,
@@ -326,7 +332,7 @@ impl Backend {
     /// The fragment of an address that shows this again.
     pub fn share(&self) -> Result<String, String> {
         match self {
-            Self::Sim(sim) => Ok(format!("s={}", sim.link())),
+            Self::Sim(sim) => Ok(format!("s={}", sim.shareable_link()?)),
             Self::Live(live) => Err(live.cannot(Ability::Share).unwrap_or_default()),
         }
     }

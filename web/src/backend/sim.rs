@@ -23,6 +23,10 @@ use crate::luck;
 const LOOK_AHEAD_MS: u64 = 30_000;
 /// Steps handled in one go; a frame asks again, so the page stays responsive whatever happens in a millisecond.
 const STEPS: usize = 20_000;
+/// Steps replayed before a link is shown, a few seconds of work. A longer session plays on while the page responds.
+const OPENING_STEPS: usize = 200_000;
+/// Steps of a session that has to be replayed in one go: a saved place, or a link that compares two runs.
+const MAX_REPLAY_STEPS: usize = 2_000_000;
 /// What was sent before so many events has arrived, or is held back for long.
 const LOOKED_BACK: usize = 600;
 /// So many letters of an act stand in the name of its branch.
@@ -32,6 +36,8 @@ pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: Flying,
+    /// The cursor of a session that was too long to replay before it was shown.
+    unreached: Option<Time>,
 }
 
 /// Messages under way, so that no event is looked at twice: a frame of the screen asks hundreds of times.
@@ -61,7 +67,7 @@ impl Sim {
     /// The beginning of a scenario: a name, or all that a text says, as it stands in an address.
     pub fn scenario(text: &str, seed: u64) -> Result<Self, String> {
         let text = sim::unescape(text).map_err(|why| format!("its scenario {why}"))?;
-        Self::session(&Session::new(&text, seed))
+        Self::open(&Session::new(&text, seed), OPENING_STEPS)
     }
 
     /// Where a lesson begins.
@@ -86,7 +92,32 @@ impl Sim {
 
     /// What was done in a session, at its cursor.
     pub fn session(session: &Session) -> Result<Self, String> {
-        Ok(Self { timeline: Timeline::new(session)?, original: None, flying: Flying::default() })
+        let sim = Self::open(session, MAX_REPLAY_STEPS)?;
+        match sim.unreached {
+            None => Ok(sim),
+            Some(_) => Err(format!("replaying it takes more than {MAX_REPLAY_STEPS} steps")),
+        }
+    }
+
+    /// Replays a session towards its cursor, for at most `max_steps`.
+    fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
+        let (mut timeline, cursor) = Timeline::at_start(session)?;
+        let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
+        Ok(Self { timeline, original: None, flying: Flying::default(), unreached })
+    }
+
+    /// The time to which the caller still has to play a session that was just opened.
+    pub fn unreached(&self) -> Option<Time> {
+        self.unreached
+    }
+
+    /// Plays on to `head` as far as an opening may, and returns to the cursor.
+    pub fn restore_head(&mut self, head: Time) {
+        let now = self.now();
+        if head > now && self.unreached.is_none() {
+            self.timeline.play(head, OPENING_STEPS);
+            self.timeline.seek(now);
+        }
     }
 
     /// Computes a question in a copy of the world.
@@ -109,15 +140,23 @@ impl Sim {
     /// that run before the first.
     pub fn from_link(link: &str) -> Result<Self, String> {
         let (link, setting) = link.split_once("&if=").map_or((link, None), |(link, setting)| (link, Some(setting)));
-        let mut sim = Self::session(&Session::from_link(link).map_err(|error| error.to_string())?)?;
-        if let Some(setting) = setting {
-            sim.timeline.vary(&sim::unescape(setting)?)?;
-        }
+        let session = Session::from_link(link).map_err(|error| error.to_string())?;
+        let Some(setting) = setting else { return Self::open(&session, OPENING_STEPS) };
+        let mut sim = Self::session(&session)?;
+        let cursor = sim.timeline.vary_from_start(&sim::unescape(setting)?)?;
+        sim.unreached = (!sim.timeline.play(cursor, OPENING_STEPS)).then_some(cursor);
         Ok(sim)
     }
 
     pub fn link(&self) -> String {
         self.timeline.session().to_link()
+    }
+
+    /// The link, unless it exceeds the limits and could not be opened.
+    pub fn shareable_link(&self) -> Result<String, String> {
+        let link = self.link();
+        Session::from_link(&link).map_err(|error| format!("This session cannot be shared: {error}."))?;
+        Ok(link)
     }
 
     pub fn seed(&self) -> u64 {

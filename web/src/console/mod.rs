@@ -10,6 +10,8 @@ mod vary;
 use std::rc::Rc;
 
 use lab_core::id::TopicPartition;
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use crate::{
@@ -35,6 +37,13 @@ pub struct DockProps {
 #[component]
 pub fn DockBar(props: &DockProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
+    // Without the focus, typing a setting would fire shortcuts.
+    use_effect_with(props.dock, |dock| {
+        let field = gloo::utils::document().get_element_by_id("setting").filter(|_| *dock == Some(Dock::Compare));
+        if let Some(field) = field.and_then(|field| field.dyn_into::<HtmlElement>().ok()) {
+            let _ = field.focus();
+        }
+    });
     let button = |dock: Dock, label: Html| {
         let open = props.dock == Some(dock);
         let choose = choose.clone();

@@ -58,6 +58,7 @@ impl Lab {
             return Err("the time of a real cluster runs by itself".into());
         }
         self.change(|state| {
+            state.backend.halted().map_or(Ok(()), Err)?;
             let (variables, mut evidence) = match &state.course {
                 Some(course) => (course.progress.variables(&course.lesson), course.progress.evidence.clone()),
                 // All that happened counts.
@@ -67,6 +68,7 @@ impl Lab {
             let now = state.backend.now();
             let (condition, last) = match read_line(line, &names)? {
                 Line::Until(condition) => {
+                    variables.check_work(&condition, &evidence).map_err(|error| error.to_string())?;
                     evidence.watch(&condition);
                     (Some(condition), now.plus_ms(MOST_MS))
                 }
@@ -88,7 +90,7 @@ impl Lab {
         let time = || clock.as_ref().map_or(0.0, web_sys::Performance::now);
         let begun = time();
         let given_up = self.change(|state| {
-            while state.backend.now() < awaited.last && time() - begun < most_ms {
+            while state.backend.now() < awaited.last && time() - begun < most_ms && state.backend.halted().is_none() {
                 let next = state.backend.now().plus_ms(LOOK_MS).min(awaited.last);
                 let before = state.backend.event_count();
                 state.backend.run_until(next);

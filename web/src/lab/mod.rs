@@ -39,7 +39,7 @@ pub use mystery::{Fault, Mystery};
 pub use self::replay::replay;
 use crate::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
-    memory::run,
+    memory::{Memory, run},
     model, pace,
     story::Story,
 };
@@ -119,6 +119,8 @@ struct State {
     /// Where the browser keeps what is done without a lesson, and what it keeps there.
     kept: Option<(String, String)>,
     kept_at: Time,
+    /// Whether the halt of the simulation has been reported.
+    was_halted: bool,
 }
 
 impl State {
@@ -136,11 +138,21 @@ impl State {
         branches
     }
 
+    fn stop_if_halted(&mut self) {
+        if self.backend.halted().is_some() {
+            (self.playing, self.for_tool, self.awaited) = (false, false, None);
+        }
+    }
+
     /// Keeps a run that is nobody's lesson.
     fn keep(&mut self) {
         let now = self.backend.now();
         // While it plays once in a second is enough.
         if self.playing && now.ms_since(self.kept_at) <= 1000 {
+            return;
+        }
+        // A session that is still being replayed would be stored with an earlier cursor.
+        if matches!(&self.backend, Backend::Sim(sim) if sim.unreached().is_some_and(|to| now < to)) && self.playing {
             return;
         }
         self.kept_at = now;
@@ -188,6 +200,8 @@ pub struct Said {
     pub text: String,
     /// Something was refused or went wrong.
     pub is_trouble: bool,
+    /// A link for the user to copy.
+    pub link: Option<String>,
 }
 
 struct Inner {
@@ -196,6 +210,7 @@ struct Inner {
     say: RefCell<Callback<Said>>,
     /// Set while a live message is handled, to publish once.
     pending: Cell<bool>,
+    is_heard: Cell<bool>,
 }
 
 #[derive(Clone)]
@@ -235,28 +250,49 @@ impl Lab {
             mystery: None,
             kept: None,
             kept_at: Time::ZERO,
+            was_halted: false,
         };
         Self(Rc::new(Inner {
             state: RefCell::new(state),
             publish: RefCell::default(),
             say: RefCell::default(),
             pending: Cell::new(false),
+            is_heard: Cell::new(false),
         }))
     }
 
     pub fn listen(&self, publish: Callback<Rc<Snapshot>>, say: Callback<Said>) {
         *self.0.publish.borrow_mut() = publish;
         *self.0.say.borrow_mut() = say;
+        self.0.is_heard.set(true);
+        self.report_trouble();
     }
 
     /// Says what was refused or went wrong.
     pub fn say(&self, text: impl Into<String>) {
-        self.emit(Said { text: text.into(), is_trouble: true });
+        self.emit(Said { text: text.into(), is_trouble: true, link: None });
     }
 
     /// Says what somebody asked for.
     pub fn tell(&self, text: impl Into<String>) {
-        self.emit(Said { text: text.into(), is_trouble: false });
+        self.emit(Said { text: text.into(), is_trouble: false, link: None });
+    }
+
+    pub fn show_link(&self, link: String) {
+        self.emit(Said { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
+    }
+
+    /// Reports a simulation that has just halted, and progress that the browser does not store.
+    fn report_trouble(&self) {
+        let (halt, has_course) = {
+            let state = &mut *self.0.state.borrow_mut();
+            let halt = state.backend.halted();
+            let is_new = std::mem::replace(&mut state.was_halted, halt.is_some()) != halt.is_some();
+            (halt.filter(|_| is_new), state.course.is_some())
+        };
+        if let Some(message) = halt.or_else(|| has_course.then(Memory::warn_if_unsaved).flatten()) {
+            self.say(message);
+        }
     }
 
     fn emit(&self, said: Said) {
@@ -266,6 +302,7 @@ impl Lab {
 
     pub fn snapshot(&self) -> Rc<Snapshot> {
         let state = &mut *self.0.state.borrow_mut();
+        state.stop_if_halted();
         let count = state.backend.event_count();
         let taken = state.story.taken();
         if count > taken {
@@ -330,6 +367,10 @@ impl Lab {
         let snapshot = self.snapshot();
         let publish = self.0.publish.borrow().clone();
         publish.emit(snapshot);
+        // Before the page listens, a message would be lost.
+        if self.0.is_heard.get() {
+            self.report_trouble();
+        }
     }
 
     /// Changes the state, then publishes what came of it.

@@ -37,7 +37,10 @@ impl Lab {
                 }
             },
             Some(("scenario", name)) => match Sim::scenario(name, SEED) {
-                Ok(sim) => (Backend::Sim(Box::new(sim)), None),
+                Ok(sim) => {
+                    let warning = sim.world().scenario().warnings().first().map(|text| format!("Warning: {text}"));
+                    (Backend::Sim(Box::new(sim)), warning)
+                }
                 Err(error) => {
                     (sandbox(), Some(format!("The address is no use: {error}. Here is the sandbox instead.")))
                 }
@@ -88,8 +91,12 @@ impl Lab {
     /// A cluster that the browser keeps as it is left.
     fn kept(backend: Backend, address: &str) -> Self {
         let session = backend.session().unwrap_or_default();
+        let unreached = if let Backend::Sim(sim) = &backend { sim.unreached() } else { None };
         let lab = Self::new(backend);
         lab.0.state.borrow_mut().kept = Some((address.into(), session));
+        if let Some(cursor) = unreached {
+            lab.0.state.borrow_mut().run_to(cursor);
+        }
         lab
     }
 
@@ -163,10 +170,6 @@ impl Lab {
 /// Who had gone back still has what came later, up to `head`.
 fn as_left(session: &str, head: Time) -> Option<Sim> {
     let mut sim = Sim::from_link(session).ok()?;
-    let now = sim.now();
-    if head > now {
-        sim.seek(head);
-        sim.seek(now);
-    }
+    sim.restore_head(head);
     Some(sim)
 }

@@ -77,6 +77,9 @@ impl Lab {
             let now = state.backend.now();
             let most = now.plus_ms(if state.playing { ANSWERED_PLAYING_MS } else { ANSWERED_MS });
             while state.backend.typed().is_some_and(|typed| typed.runs) && state.backend.now() < most {
+                if state.backend.halted().is_some() {
+                    return;
+                }
                 state.backend.run_until(state.backend.now().plus_ms(1));
             }
             if !state.playing && state.backend.typed().is_some_and(|typed| typed.runs) {
@@ -91,6 +94,8 @@ impl Lab {
             return self.say(why);
         }
         self.change(|state| {
+            // Play cannot resume a halted simulation, so the reason is shown again.
+            state.was_halted &= !playing;
             (state.playing, state.for_tool, state.awaited) = (playing, false, None);
             state.busy_at = state.backend.now();
             state.attention_until = state.backend.now().plus_ms(pace::ATTENTION_MS);
@@ -127,7 +132,10 @@ impl Lab {
             }
             state.step(step)
         });
-        if found.is_none() {
+        let halt = self.0.state.borrow().backend.halted();
+        if let Some(halt) = halt {
+            self.say(halt);
+        } else if found.is_none() {
             self.say(match step {
                 Step::Next | Step::NextInteresting => "Nothing more happens in the next 30 seconds of simulated time.",
                 Step::Previous | Step::PreviousInteresting => "There is no earlier event.",

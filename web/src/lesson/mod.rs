@@ -23,7 +23,7 @@ use crate::{
 pub use list::LessonLinks;
 pub use map::CourseMap;
 use pane::Pane;
-use tour::{STEPS, done, perform};
+use tour::{STEPS, done, missing_topic, perform};
 pub use words::filled;
 
 #[derive(Clone, Properties, PartialEq)]
@@ -80,6 +80,7 @@ fn Tour(props: &LessonProps) -> Html {
                 <p class="over">{ format!("Free tour, step {} of {}", step + 1, STEPS.len()) }</p>
                 <h1>{ current.title }</h1>
                 <p class="text">{ words::explained(&current.words(&props.snapshot), &mut Vec::new()) }</p>
+                if let Some(command) = missing_topic(&props.snapshot) { { create_topic(&command) } }
                 <section>
                     <h2>{ "Steps" }</h2>
                     <ol class="steps">
@@ -116,6 +117,15 @@ fn Tour(props: &LessonProps) -> Html {
                 <span class="small dim push" role="status">{ if met { "done" } else { "" } }</span>
             </div>
         </aside>
+    }
+}
+
+fn create_topic(command: &str) -> Html {
+    html! {
+        <p class="text">
+            { "This cluster has no topic yet, so there is no partition leader to elect. Create a replicated topic while all brokers run: " }
+            <code>{ command }</code>
+        </p>
     }
 }
 

@@ -79,6 +79,18 @@ impl TourStep {
     }
 }
 
+/// The command that creates a replicated topic, while a live cluster has no partition whose leader could fail over.
+pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
+    let live = snapshot.live.as_ref().filter(|live| live.connected)?;
+    let brokers = model::brokers(&snapshot.view).count();
+    if brokers == 0 || model::headlines(&snapshot.view).iter().any(|h| !model::is_internal(&h.partition)) {
+        return None;
+    }
+    let address = live.bootstrap.split(',').next().filter(|first| !["", "127.0.0.1:9092"].contains(first));
+    let bootstrap = address.map(|address| format!(" --bootstrap {address}")).unwrap_or_default();
+    Some(format!("kafka-lab topics create orders --partitions 3 --replication-factor {}{bootstrap}", brokers.min(3)))
+}
+
 /// Whether a step has been done, by the events of this branch.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
     let any = |wanted: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(wanted));

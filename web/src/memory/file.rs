@@ -3,12 +3,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CHANGED, Memory};
+use super::{CHANGED, Memory, Unreadable, read::paths};
 
 /// The form of these files. One of another number is refused: guessing would spoil what is there.
 const FORM: u32 = 1;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize)]
 struct File {
     kafka_lab_progress: u32,
     #[serde(flatten)]
@@ -27,7 +27,9 @@ impl Memory {
         serde_json::to_string_pretty(&file).expect("names and numbers can be written")
     }
 
-    pub fn from_file(text: &str) -> Result<Self, String> {
+    /// The progress in a file, and its entries that are unreadable or beyond the limits.
+    pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
+        let text = text.trim_start_matches('\u{feff}');
         let mark: Mark =
             serde_json::from_str(text).map_err(|why| format!("it holds no progress of Kafka Lab ({why})"))?;
         match mark.kafka_lab_progress {
@@ -39,23 +41,27 @@ impl Memory {
                 ));
             }
         }
-        let file: File = serde_json::from_str(text).map_err(|why| format!("it is damaged: {why}"))?;
-        Ok(file.memory.moved())
+        let (mut memory, unreadable) = Self::read(text);
+        memory.unknown.clear();
+        if memory == Self::default() && !unreadable.is_empty() {
+            return Err(format!("it is damaged or exceeds the limits: {} cannot be read", paths(&unreadable)));
+        }
+        Ok((memory, unreadable))
     }
 
     /// Adds a file's progress to this browser's, and says what is there now.
     pub fn import(text: &str) -> Result<String, String> {
-        let file = Self::from_file(text)?;
+        let (file, unreadable) = Self::from_file(text)?;
         let mut memory = Self::load();
         memory.add(file);
         memory.store();
-        if Self::load() != memory {
-            return Err("this browser has no room left, or keeps nothing for this page: nothing was added".into());
-        }
         if let (Some(window), Ok(changed)) = (web_sys::window(), web_sys::Event::new(CHANGED)) {
             let _ = window.dispatch_event(&changed);
         }
-        Ok(memory.says())
+        if unreadable.is_empty() {
+            return Ok(memory.says());
+        }
+        Ok(format!("{}. Skipped as unreadable or beyond the limits: {}", memory.says(), paths(&unreadable)))
     }
 }
 
@@ -81,7 +87,7 @@ mod tests {
     #[test]
     fn a_file_brings_back_what_was_written() {
         let memory = memory("keys", Taken { step: 2, passed: true }, 5.0);
-        assert_eq!(Memory::from_file(&memory.to_file()), Ok(memory));
+        assert_eq!(Memory::from_file(&memory.to_file()), Ok((memory, Vec::new())));
     }
 
     #[test]
@@ -98,7 +104,7 @@ mod tests {
     #[test]
     fn the_place_that_an_earlier_version_kept_is_found() {
         let text = r#"{"kafka_lab_progress": 1, "left": {"at_ms": 3, "lesson": "keys", "session": "", "step": 2}}"#;
-        assert_eq!(Memory::from_file(text).map(|memory| memory.places["keys"].step), Ok(2));
+        assert_eq!(Memory::from_file(text).map(|(memory, _)| memory.places["keys"].step), Ok(2));
     }
 
     #[test]

@@ -12,7 +12,10 @@ impl Memory {
     /// not so comes before who was not sure, and both before what one may only have forgotten by now.
     pub fn due(&self, now_ms: f64) -> BTreeMap<String, u32> {
         let (fsrs, mut cards) = (FSRS::default(), BTreeMap::<&str, (Card, &Answer)>::new());
-        for answer in &self.answers {
+        // A clock that was set back leaves answers out of order, and the model expects time to advance.
+        let mut answers: Vec<&Answer> = self.answers.iter().collect();
+        answers.sort_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
+        for answer in answers {
             let Some(at) = DateTime::from_timestamp_millis(answer.at_ms as i64) else { continue };
             let rating = match (answer.right, answer.sure) {
                 (true, true) => Rating::Good,

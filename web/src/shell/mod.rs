@@ -3,6 +3,7 @@
 mod announcer;
 mod dialogs;
 mod elsewhere;
+mod message;
 mod progress;
 mod topbar;
 mod word;
@@ -10,5 +11,6 @@ mod word;
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
 pub use elsewhere::OneTab;
+pub use message::Message;
 pub use topbar::{TopBar, share};
 pub use word::{LaterWords, WordCard};

@@ -24,7 +24,8 @@ pub fn Progress() -> Html {
             let said = said.clone();
             spawn_local(async move {
                 let name = file.name();
-                let read = if file.size() > MOST_BYTES { Err("it is too large".into()) } else { read(&file).await };
+                let read =
+                    if file.size() > MOST_BYTES { Err("it is larger than 5 MB".into()) } else { read(&file).await };
                 said.set(Some(match read.and_then(|text| Memory::import(&text)) {
                     Ok(says) => format!("Added. There is now: {says}."),
                     Err(why) => format!("{name} was not taken: {why}. Nothing has changed here."),
@@ -34,10 +35,17 @@ pub fn Progress() -> Html {
             });
         })
     };
+    let kept = match Memory::persists() {
+        true => "It is kept in this browser only.",
+        false => "This browser's storage is blocked or full: save it as a file before you leave this page.",
+    };
     html! {
         <>
             <h2>{ "Your progress" }</h2>
-            <p class="small">{ format!("{}. It is kept in this browser only.", memory.says()) }</p>
+            <p class="small">{ format!("{}. {kept}", memory.says()) }</p>
+            if !memory.unreadable.is_empty() {
+                <p class="small">{ "Some stored entries could not be read. The saved file lists them under \"unreadable\"." }</p>
+            }
             <p class="files">
                 <a class="btn" download={NAME} href={address}>{ "Save as a file" }</a>
                 <label class="btn file"><input type="file" accept=".json,application/json" {onchange} />{ "Add from a file" }</label>

@@ -76,16 +76,16 @@ pub fn share(lab: &Lab) {
         Err(why) => return lab.say(why),
     };
     let Some(window) = web_sys::window() else { return };
-    let location = window.location();
-    let address =
-        format!("{}{}#{fragment}", location.origin().unwrap_or_default(), location.pathname().unwrap_or_default());
+    let page = window.location().href().unwrap_or_default();
+    let address = format!("{}#{fragment}", page.split('#').next().unwrap_or_default());
     let lab = lab.clone();
     spawn_local(async move {
+        // Outside a secure context, as on plain http from another machine, `navigator.clipboard` is undefined.
         let clipboard = window.navigator().clipboard();
-        // The clipboard is refused on plain http from elsewhere; then the address itself is shown.
-        match JsFuture::from(clipboard.write_text(&address)).await {
-            Ok(_) => lab.tell("A link to this instant is in your clipboard: scenario, seed and everything you did."),
-            Err(_) => lab.tell(format!("Copy this link: {address}")),
+        if !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(&address)).await.is_ok() {
+            lab.tell("A link to this instant is in your clipboard: scenario, seed and everything you did.");
+        } else {
+            lab.show_link(address);
         }
     });
 }

@@ -1,0 +1,220 @@
+//! The page below a path, on plain http, without storage, with old or damaged progress, and
+//! with input beyond its limits.
+
+use std::{
+    io::{BufRead, BufReader, Write},
+    net::{TcpListener, TcpStream},
+    path::Path,
+    sync::{Arc, Mutex},
+};
+
+use serde_json::{Value, json};
+
+use super::{page::Page, server::Server};
+
+const STORED: &str = "JSON.parse(localStorage['kafka-lab.learner'])";
+const ALERT: &str = "document.querySelector('.say')?.innerText ?? ''";
+const TITLE: &str = "document.querySelector('[aria-label=Lesson] h1')?.innerText ?? ''";
+const PREFIX: &str = "/kafka's/lab";
+
+/// Serves the page below [`PREFIX`] only. Returns the port, and the paths outside of it that were requested.
+fn below_a_path(server: &Server) -> (u16, Arc<Mutex<Vec<String>>>) {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = listener.local_addr().expect("an address").port();
+    let upstream = server.url("").replace("http://", "");
+    let outside = Arc::new(Mutex::new(Vec::new()));
+    let missed = Arc::clone(&outside);
+    let forward = move |mut client: TcpStream| -> std::io::Result<()> {
+        let lines = BufReader::new(&client).lines().map_while(Result::ok);
+        let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+        let Some(path) = head.first().and_then(|line| line.split(' ').nth(1)) else { return Ok(()) };
+        let Some(path) = path.strip_prefix(PREFIX) else {
+            missed.lock().expect("no panic").push(path.to_owned());
+            return client.write_all(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+        };
+        let mut server = TcpStream::connect(&upstream)?;
+        write!(server, "GET {path} HTTP/1.1\r\nHost: {upstream}\r\nConnection: close\r\n\r\n")?;
+        std::io::copy(&mut server, &mut client).map(drop)
+    };
+    std::thread::spawn(move || {
+        for client in listener.incoming().flatten() {
+            let forward = forward.clone();
+            std::thread::spawn(move || forward(client));
+        }
+    });
+    (port, outside)
+}
+
+async fn until_shown(page: &Page, expression: &str, text: &str) -> String {
+    let shown = page.until(text, expression, |shown| shown.as_str().is_some_and(|shown| shown.contains(text))).await;
+    shown.as_str().unwrap_or_default().to_owned()
+}
+
+/// What "Save as a file" downloads. Leaves the settings open.
+async fn saved_file(page: &Page) -> Value {
+    if page.try_find("dialog", "Settings").await.is_none() {
+        page.press_button("Settings").await;
+    }
+    let link = page.find("link", "Save as a file").await;
+    let text = link.call("function() { return decodeURIComponent(this.href.split(',')[1]); }").await;
+    serde_json::from_str(text.as_str().expect("text")).expect("JSON")
+}
+
+async fn store(page: &Page, key: &str, text: &str) {
+    page.eval(&format!("localStorage['kafka-lab.{key}'] = {}", json!(text))).await;
+}
+
+#[tokio::test]
+async fn browser_works_below_a_path_on_plain_http_with_storage_blocked() {
+    let Some(server) = Server::serve() else { return };
+    let (port, outside) = below_a_path(&server);
+    let home = format!("http://lab.test:{port}{PREFIX}/");
+    let page = Page::open_with(&home, 1440, 900, json!({ "profile.default_content_setting_values.cookies": 2 })).await;
+    let blocked = "(() => { try { localStorage; } catch { return true; } })()";
+    assert_eq!(page.eval(&format!("[isSecureContext, {blocked}]")).await, json!([false, true]));
+
+    page.act("kill 1").await;
+    page.press_button("Share").await;
+    until_shown(&page, ALERT, "Copy this link").await;
+    page.screenshot("share-without-clipboard").await;
+    let link = page.eval("getSelection().toString()").await;
+    let link = link.as_str().expect("text").trim();
+    assert!(link.starts_with(&format!("{home}#s=1/sandbox/")) && link.contains(":kill:1~"), "{link}");
+    page.goto(link).await;
+    assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 1).process").await, "down");
+
+    // The keys go to the field, and the worker finds its files.
+    page.press("c").await;
+    for key in "acks=1".chars() {
+        page.press(&key.to_string()).await;
+    }
+    assert_eq!(page.eval("document.querySelector('#setting').value").await, "acks=1");
+    page.eval(
+        "{ const Real = Worker; Worker = function (...args) { const worker = new Real(...args); \
+        worker.addEventListener('message', () => (window.workerRuns = true)); return worker; } }",
+    )
+    .await;
+    page.press_button("Try 50 seeds").await;
+    page.until("the worker", "window.workerRuns", |runs| runs == true).await;
+
+    page.goto(&format!("{home}#lesson=keys")).await;
+    until_shown(&page, TITLE, "Keys decide the partition").await;
+    until_shown(&page, ALERT, "storage is blocked or full").await;
+    page.screenshot("storage-blocked").await;
+    assert_eq!(saved_file(&page).await["lessons"], json!({ "keys": { "step": 0, "passed": false } }));
+
+    // A secure context has a service worker, which caches the page under its path.
+    page.close().await;
+    let page = Page::open(&format!("http://127.0.0.1:{port}{PREFIX}/"), 1440, 900).await;
+    page.until("the cached page", "caches.match('./').then(page => !!page)", |cached| cached == true).await;
+    assert_eq!(*outside.lock().expect("no panic"), Vec::<String>::new());
+    page.close().await;
+}
+
+/// The fixtures are described in `web/testdata/README.md`.
+#[tokio::test]
+async fn browser_progress_of_releases_opens_whole() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/testdata");
+    let read = |name: &str| std::fs::read_to_string(fixtures.join(name)).expect(name);
+    let has_all_of = async |text: &str| {
+        let saved = saved_file(&page).await;
+        for (field, value) in serde_json::from_str::<Value>(text).expect("JSON").as_object().expect("an object") {
+            assert_eq!(&saved[field], value, "{field}");
+        }
+        assert_eq!(saved["unreadable"], Value::Null);
+    };
+
+    page.press_button("Settings").await;
+    page.choose_file("input[type=file]", &fixtures.join("0.2.0-file.json")).await;
+    until_shown(&page, "document.querySelector('.dialog').innerText", "Added.").await;
+    has_all_of(&read("0.2.0-file.json")).await;
+    for name in ["0.1.0-storage.json", "0.2.0-storage.json"] {
+        store(&page, "learner", &read(name)).await;
+        page.reload().await;
+        has_all_of(&read(name)).await;
+    }
+    // The saved place has a broker killed, which the lesson's start does not.
+    page.goto(&server.url("/#lesson=isr")).await;
+    assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
+    page.goto(&server.url("/#interview")).await;
+    until_shown(&page, "document.querySelector('[aria-label=Lesson] .over')?.textContent ?? ''", "Question ").await;
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_unreadable_progress_erases_nothing() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let answer = |at_ms: f64| {
+        json!({ "at_ms": at_ms, "lesson": "keys", "quiz": "q", "concept": "keys", "level": "B",
+                "follow": false, "right": true, "sure": true })
+    };
+    let damaged = json!({
+        "lessons": { "isr": { "step": 2, "passed": true }, "partitions": { "step": "two", "passed": true } },
+        "answers": [answer(5.0), answer(8_210_266_876_799_000.0)],
+        "sitting": { "rounds": 7 },
+        "badges": ["from a newer release"],
+    });
+    store(&page, "learner", &damaged.to_string()).await;
+    store(&page, "settings", r#"{"theme": "sepia", "less_motion": true}"#).await;
+    page.goto(&server.url("/#lesson=keys")).await;
+    until_shown(&page, ALERT, "could not be read (answers[1], lessons.partitions, sitting)").await;
+    let stored = page.eval(STORED).await;
+    let passed = ["isr", "partitions", "keys"].map(|lesson| stored["lessons"][lesson]["passed"].clone());
+    assert_eq!(passed, [true, true, false]);
+    assert_eq!((stored["answers"].as_array().map(Vec::len), &stored["badges"]), (Some(1), &damaged["badges"]));
+    assert_eq!(stored["unreadable"][2], json!({ "path": "sitting", "text": "{\"rounds\":7}" }));
+    let settings = "[document.documentElement.dataset.motion, JSON.parse(localStorage['kafka-lab.settings']).theme]";
+    assert_eq!(page.eval(settings).await, json!(["less", "sepia"]));
+
+    store(&page, "learner", "{\"lessons\": {\"isr\"").await;
+    page.reload().await;
+    assert_eq!(page.eval(&format!("{STORED}.unreadable[0].text")).await, "{\"lessons\": {\"isr\"");
+
+    // With a full quota the stored value stays, and a file is added for this visit. Its places do not name their lessons.
+    let before = page.eval(STORED).await;
+    page.eval("for (let size = 1 << 22, i = 0; size > 0; i++) try { localStorage[i] = 'x'.repeat(size) } catch { size >>= 1 }")
+        .await;
+    let places: serde_json::Map<_, _> = (0..13).map(|i| (format!("p{i}"), json!({ "at_ms": i }))).collect();
+    let directory = tempfile::tempdir().expect("a directory");
+    let file = directory.path().join("progress.json");
+    let text = json!({ "kafka_lab_progress": 1, "places": places, "answers": [answer(-1.0)] }).to_string();
+    std::fs::write(&file, text).expect("it is written");
+    page.press_button("Settings").await;
+    page.choose_file("input[type=file]", &file).await;
+    let dialog = until_shown(&page, "document.querySelector('.dialog').innerText", "the limits: answers[0]").await;
+    assert!(dialog.contains("storage is blocked or full"), "{dialog}");
+    page.screenshot("storage-full").await;
+    assert_eq!(saved_file(&page).await["places"].as_object().map(serde_json::Map::len), Some(12));
+    assert_eq!(page.eval(STORED).await, before);
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_input_beyond_the_limits_is_rejected_with_a_reason() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let act = |line: String| format!("lab.act({}) ?? 'done'", json!(line));
+    until_shown(&page, &act(format!("until 1{}", "+1".repeat(4000))), "more than 256 operations").await;
+    until_shown(&page, &act(format!("until 1{} == 256", "+1".repeat(255))), "done").await;
+    let loops = "until len([[range(1000) for a in range(1000)] for b in range(1000)]) > 0";
+    until_shown(&page, &act(loops.into()), "more than 1,000,000 steps").await;
+    until_shown(&page, &act("load orders 4000000000".into()), "records per second").await;
+    for (scenario, reason) in [
+        ("sandbox,load%20orders%20rate=10000%20size=1000000", "bytes per second"),
+        ("sandbox,traffic%20ordres", "did you mean \"orders\"?"),
+        ("sandbox,replica.fetch.wait.max.ms=0,latency=0,jitter=0", "simulated time makes no progress"),
+    ] {
+        page.goto(&server.url(&format!("/#scenario={scenario}"))).await;
+        until_shown(&page, ALERT, reason).await;
+    }
+    page.screenshot("halted").await;
+    for line in ["wait 5s", "kill 1"] {
+        until_shown(&page, &act(line.into()), "no progress").await;
+    }
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}

@@ -1,0 +1,42 @@
+//! Reading stored JSON field by field, so that one unreadable field does not take the others with it.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::value::RawValue;
+
+/// A JSON value that has not been interpreted yet.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Raw(Box<RawValue>);
+
+pub type Object = BTreeMap<String, Raw>;
+
+impl Raw {
+    pub fn text(&self) -> &str {
+        self.0.get()
+    }
+}
+
+impl PartialEq for Raw {
+    fn eq(&self, other: &Self) -> bool {
+        self.text() == other.text()
+    }
+}
+
+pub fn parse<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_str(text).ok()
+}
+
+pub fn to_json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("names and numbers can be written")
+}
+
+/// Reads a struct whose fields all have defaults from those fields that are readable and valid by themselves.
+pub fn salvage<T: DeserializeOwned>(text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
+    let mut fields: Object = parse(text)?;
+    fields.retain(|name, raw| {
+        let alone = Object::from([(name.clone(), raw.clone())]);
+        parse(&to_json(&alone)).is_some_and(|value| is_valid(&value))
+    });
+    parse(&to_json(&fields))
+}

@@ -1,0 +1,49 @@
+//! Web storage that may be blocked or full. A value that the browser rejects is held in memory until the tab closes.
+
+use std::{cell::RefCell, collections::BTreeMap};
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Storage {
+    Local,
+    Session,
+}
+
+thread_local! {
+    static UNSAVED: RefCell<BTreeMap<(Storage, String), String>> = const { RefCell::new(BTreeMap::new()) };
+}
+
+impl Storage {
+    pub fn get(self, key: &str) -> Option<String> {
+        let unsaved = UNSAVED.with_borrow(|unsaved| unsaved.get(&(self, key.into())).cloned());
+        unsaved.or_else(|| self.area()?.get_item(key).ok()?)
+    }
+
+    pub fn set(self, key: &str, value: String) {
+        let is_saved = self.area().is_some_and(|area| area.set_item(key, &value).is_ok());
+        UNSAVED.with_borrow_mut(|unsaved| match is_saved {
+            true => unsaved.remove(&(self, key.into())),
+            false => unsaved.insert((self, key.into()), value),
+        });
+    }
+
+    pub fn remove(self, key: &str) {
+        UNSAVED.with_borrow_mut(|unsaved| unsaved.remove(&(self, key.into())));
+        if let Some(area) = self.area() {
+            let _ = area.remove_item(key);
+        }
+    }
+
+    /// Whether the value under this key outlives the page.
+    pub fn persists(self, key: &str) -> bool {
+        self.area().is_some() && UNSAVED.with_borrow(|unsaved| !unsaved.contains_key(&(self, key.into())))
+    }
+
+    /// With site data blocked, even the window's getter throws.
+    fn area(self) -> Option<web_sys::Storage> {
+        let window = web_sys::window()?;
+        match self {
+            Self::Local => window.local_storage().ok()?,
+            Self::Session => window.session_storage().ok()?,
+        }
+    }
+}
