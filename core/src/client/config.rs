@@ -73,6 +73,9 @@ pub struct ProducerConfig {
     pub aborts: u64,
     /// Of so many records of its load one deletes its key; 0: none.
     pub deletes: u64,
+    /// Records without a timestamp of their own are sent with -1 instead of the current time, as by some older clients.
+    #[serde(default)]
+    pub omits_timestamps: bool,
     pub batch_size: usize,
     pub linger_ms: u64,
     pub buffer_memory: usize,
@@ -107,6 +110,7 @@ impl Default for ProducerConfig {
             transaction_ms: 1000,
             aborts: 0,
             deletes: 0,
+            omits_timestamps: false,
             batch_size: 16_384,
             linger_ms: 5,
             buffer_memory: 32 << 20,

@@ -3,8 +3,8 @@
 use super::{Acks, ConsumerConfig, OffsetCommits, PollingConfig, ProducerConfig};
 use crate::{assign::Assignor, command::OffsetReset};
 
-/// Names that [`ProducerConfig::set`] knows. The last three are the lab's own and of a simulated application.
-pub const PRODUCER_SETTINGS: [&str; 13] = [
+/// Names that [`ProducerConfig::set`] knows. The last four are the lab's own and of a simulated application.
+pub const PRODUCER_SETTINGS: [&str; 14] = [
     "acks",
     "batch.size",
     "delivery.timeout.ms",
@@ -18,6 +18,7 @@ pub const PRODUCER_SETTINGS: [&str; 13] = [
     "transaction",
     "aborts",
     "deletes",
+    "timestamps",
 ];
 
 /// Names that [`ConsumerConfig::set`] knows. The last three are the lab's own and of a simulated application.
@@ -60,6 +61,7 @@ impl ProducerConfig {
             "transaction" => self.transaction_ms.to_string(),
             "aborts" => self.aborts.to_string(),
             "deletes" => self.deletes.to_string(),
+            "timestamps" => if self.omits_timestamps { "off" } else { "on" }.into(),
             _ => String::new(),
         }
     }
@@ -87,6 +89,8 @@ impl ProducerConfig {
             "transaction" => self.transaction_ms = number()?,
             "aborts" => self.aborts = number()?,
             "deletes" => self.deletes = number()?,
+            "timestamps" if matches!(value, "on" | "off") => self.omits_timestamps = value == "off",
+            "timestamps" => return Err(wrong("on or off")),
             _ => return Err(format!("a producer has no setting {name}; known are {}", PRODUCER_SETTINGS.join(", "))),
         }
         Ok(())

@@ -41,7 +41,7 @@ impl Producer {
             }
         };
         let is_sticky = record.partition.is_none() && record.key.is_none();
-        let timestamp = record.timestamp.unwrap_or(ctx.now.wall_ms);
+        let timestamp = record.timestamp.unwrap_or(if self.config.omits_timestamps { -1 } else { ctx.now.wall_ms });
         let queue = &mut topic.partitions[partition];
         let grown = queue.push(&record, handle, created_ms, timestamp, batch_size, self.next_serial);
         self.next_serial += 1;
