@@ -8,7 +8,7 @@ use std::{
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::Arc,
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
 use bytes::Bytes;
@@ -361,6 +361,19 @@ impl Disk for FileDisk {
 
     fn generation(&self, file: FileId) -> u32 {
         self.file(file).map_or(u32::MAX, |file| file.generation)
+    }
+
+    fn modified_ms(&self, file: FileId) -> Option<i64> {
+        let modified = self.opened(file).ok()?.1.metadata().ok()?.modified().ok()?;
+        i64::try_from(modified.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis()).ok()
+    }
+
+    fn set_modified_ms(&mut self, file: FileId, ms: i64) {
+        let time = u64::try_from(ms).ok().and_then(|ms| UNIX_EPOCH.checked_add(Duration::from_millis(ms)));
+        if let (Ok((_, handle)), Some(time)) = (self.opened(file), time) {
+            // On failure the file looks newer than it is, which only delays retention.
+            let _ = handle.set_modified(time);
+        }
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

@@ -99,6 +99,13 @@ pub trait Disk {
         Ok(())
     }
     fn generation(&self, file: FileId) -> u32;
+    /// Returns when the file was created or last written, in Unix milliseconds. Renames and restarts preserve this time.
+    /// `None` if the disk keeps no times or cannot read this one.
+    fn modified_ms(&self, _file: FileId) -> Option<i64> {
+        None
+    }
+    /// Sets the modification time. If that fails, the file keeps the time of its last write.
+    fn set_modified_ms(&mut self, _file: FileId, _ms: i64) {}
     /// Whole content of a small file.
     fn read(&self, path: &str) -> DiskResult<Bytes>;
     /// Replaces a small file in one step (write aside, rename). With `durable`, the bytes reach the platter before the

@@ -7,6 +7,21 @@ pub fn check(disk: &mut dyn Disk) {
     files_grow_and_shrink(disk);
     small_files_are_replaced_whole(disk);
     names(disk);
+    modification_times(disk);
+}
+
+fn modification_times(disk: &mut dyn Disk) {
+    const LONG_AGO_MS: i64 = 1_000_000_000_123;
+    let file = disk.open("times/00.log.cleaned").expect("a new file");
+    disk.set_modified_ms(file, LONG_AGO_MS);
+    let keeps_times = disk.modified_ms(file).is_some();
+    disk.close(file);
+    disk.rename("times/00.log.cleaned", "times/00.log").expect("a file");
+    let file = disk.open("times/00.log").expect("exists");
+    assert_eq!(disk.modified_ms(file), keeps_times.then_some(LONG_AGO_MS), "renaming and opening keep the time");
+    disk.append(file, &[b"x"]).expect("space");
+    assert_ne!(disk.modified_ms(file), Some(LONG_AGO_MS), "a write updates the time");
+    disk.close(file);
 }
 
 fn files_grow_and_shrink(disk: &mut dyn Disk) {

@@ -48,6 +48,8 @@ pub(super) enum Entry<I> {
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// It ended cleanly.
     End,
+    /// The file modification times that the machine read while it handled one input, in order. Precedes that input's `Did`.
+    FileTimes(Vec<Option<i64>>),
 }
 
 /// The bytes before the first entry.

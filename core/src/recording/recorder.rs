@@ -61,6 +61,10 @@ impl<S: Sink> Recorder<S> {
         let mut disk = WatchedDisk { disk: &mut *ctx.disk, watch: &mut self.watch };
         let result = run(&mut Ctx { now: ctx.now, disk: &mut disk, out: &mut *ctx.out });
         let (errors, hash) = self.watch.end_step(ctx.disk, &ctx.out.written()[written..]);
+        let times = self.watch.take_times();
+        if !times.is_empty() {
+            self.write(&Entry::FileTimes(times));
+        }
         self.write(&Entry::Did { errors, hash: hash.to_le_bytes() });
         result
     }

@@ -81,7 +81,12 @@ impl Recording {
             if now.mono < replay.done.at {
                 return Err(damaged("its time goes backwards"));
             }
-            let did = match entries.next()? {
+            let (times, outcome) = match entries.next()? {
+                Some(Entry::FileTimes(times)) => (times, entries.next()?),
+                outcome => (Vec::new(), outcome),
+            };
+            replay.watch.plan_times(times);
+            let did = match outcome {
                 Some(Entry::Did { errors, hash }) => Some((errors, u64::from_le_bytes(hash))),
                 None => None,
                 Some(_) => return Err(ReplayError::Damaged { at: entries.at(), what: "an outcome is missing".into() }),

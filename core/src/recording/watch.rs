@@ -26,6 +26,10 @@ pub(super) struct Watch {
     errors: RefCell<Vec<(u32, DiskError)>>,
     /// Replay: the errors to give in this step.
     planned: RefCell<VecDeque<(u32, DiskError)>>,
+    /// Modification times read in this step.
+    times: RefCell<Vec<Option<i64>>>,
+    /// Replay: the modification times to return in this step.
+    planned_times: RefCell<VecDeque<Option<i64>>>,
     pub(super) outputs: u64,
 }
 
@@ -33,6 +37,17 @@ impl Watch {
     /// A step begins, in which these calls fail whatever the disk says.
     pub(super) fn plan(&mut self, errors: Vec<(u32, DiskError)>) {
         self.planned = RefCell::new(errors.into());
+    }
+
+    /// Sets the modification times that the next step reads, in place of the disk's own.
+    pub(super) fn plan_times(&mut self, times: Vec<Option<i64>>) {
+        self.times.take();
+        self.planned_times = RefCell::new(times.into());
+    }
+
+    /// Returns the modification times that the last step read.
+    pub(super) fn take_times(&mut self) -> Vec<Option<i64>> {
+        self.times.take()
     }
 
     /// The step is over: `outputs` is what the machine asked for in it. Gives the errors of the disk and the hash so far.
@@ -174,6 +189,19 @@ impl Disk for WatchedDisk<'_> {
 
     fn generation(&self, file: FileId) -> u32 {
         self.disk.generation(file)
+    }
+
+    // Times come from the file system's clock, so they are recorded as inputs are. Neither call is counted or hashed, which
+    // keeps the hashes of recordings from versions that did not read times.
+    fn modified_ms(&self, file: FileId) -> Option<i64> {
+        let planned = self.watch.planned_times.borrow_mut().pop_front();
+        let time = planned.unwrap_or_else(|| self.disk.modified_ms(file));
+        self.watch.times.borrow_mut().push(time);
+        time
+    }
+
+    fn set_modified_ms(&mut self, file: FileId, ms: i64) {
+        self.disk.set_modified_ms(file, ms);
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

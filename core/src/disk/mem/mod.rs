@@ -35,6 +35,8 @@ pub struct MemDisk {
     capacity: Option<u64>,
     full: bool,
     broken: BTreeMap<String, String>,
+    /// The modification time that writes receive, in Unix milliseconds.
+    clock_ms: Option<i64>,
 }
 
 /// A path leads to a file from now on, or to none.
@@ -62,6 +64,7 @@ struct MemFile {
     /// loss may bring the old bytes back.
     safe: usize,
     generation: u32,
+    modified_ms: Option<i64>,
     /// Names and handles that lead to it now, and names that may lead to it after a loss of power. Without either it is
     /// gone; counted, so that no change walks all files.
     present: u32,
@@ -92,6 +95,11 @@ impl MemDisk {
         disk.sync_names(usize::MAX);
         disk.recount();
         disk
+    }
+
+    /// Sets the modification time for subsequent writes. Files written before the first call have none.
+    pub fn set_clock(&mut self, wall_ms: i64) {
+        self.clock_ms = Some(wall_ms);
     }
 
     /// Path and content of every file, in order of the paths.
@@ -173,7 +181,7 @@ impl MemDisk {
 
     fn new_file(&mut self, path: &str) -> u64 {
         self.next_file += 1;
-        self.files.insert(self.next_file, MemFile::default());
+        self.files.insert(self.next_file, MemFile { modified_ms: self.clock_ms, ..MemFile::default() });
         let file = self.next_file;
         self.link(path.into(), file);
         file
@@ -306,7 +314,8 @@ impl Disk for MemDisk {
         let more: usize = parts.iter().map(|part| part.len()).sum();
         self.check_space(more as u64)?;
         self.used += more as u64;
-        let content = &mut self.files.get_mut(&file).expect("handles point at files").content;
+        let MemFile { content, modified_ms, .. } = self.files.get_mut(&file).expect("handles point at files");
+        *modified_ms = self.clock_ms;
         let position = content.len() as u64;
         for part in parts {
             content.append(part);
@@ -331,12 +340,23 @@ impl Disk for MemDisk {
         file.content.truncate(len as usize);
         file.safe = file.safe.min(len as usize);
         file.generation = generation;
+        file.modified_ms = self.clock_ms;
         self.used -= (before - file.content.len()) as u64;
         Ok(())
     }
 
     fn generation(&self, file: FileId) -> u32 {
         self.handles.get(&file).map_or(u32::MAX, |file| self.files[file].generation)
+    }
+
+    fn modified_ms(&self, file: FileId) -> Option<i64> {
+        self.file(file).ok()?.modified_ms
+    }
+
+    fn set_modified_ms(&mut self, file: FileId, ms: i64) {
+        if let Some(file) = self.handles.get(&file).and_then(|file| self.files.get_mut(file)) {
+            file.modified_ms = Some(ms);
+        }
     }
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {

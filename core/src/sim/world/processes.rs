@@ -24,6 +24,7 @@ impl World {
         let now = self.clock();
         let tool = if let Role::Tool(line) = self.nodes[ix].role { Some(self.tool(ix, line)) } else { None };
         let node = &mut self.nodes[ix];
+        node.disk.set_clock(now.wall_ms);
         node.incarnation += 1;
         node.wake_at = None;
         node.parked.clear();
@@ -78,6 +79,7 @@ impl World {
         // Whatever a tool does comes of what was typed.
         let typed = if let Role::Tool(_) = node.role { node.ended_by } else { None };
         node.out.begin(cause.or(typed));
+        node.disk.set_clock(now.wall_ms);
         let mut ctx = Ctx { now, disk: &mut node.disk, out: &mut node.out };
         match &mut node.recorder {
             None => process.handle(&mut ctx, input),
