@@ -133,6 +133,10 @@ bugs! {
         IndexOneLate,
         /// Retention deletes what is not committed yet.
         RetentionOfUncommitted,
+        /// Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset and skip live records. The lab had it.
+        EmptiedSegmentExpires,
+        /// A segment without timestamps never expires, and blocks retention of all later segments. The lab had it.
+        UntimedSegmentStays,
         /// Only the last batch of a producer is known again instead of five (KIP-98).
         OneBatchRemembered,
         /// A producer's sequence may have gaps.
@@ -195,6 +199,8 @@ bugs! {
         MarkerCountsEarly,
         /// Offsets of a transaction that was aborted are committed with it.
         AbortedOffsetsCount,
+        /// Deleting a group or an offset spares offsets in open transactions, which return with the commit (KAFKA-14505). The lab had it.
+        DeletedOffsetsReturn,
         /// A member is told where to begin while a transaction may yet move that offset (KIP-447).
         UnstableOffsetsTold,
         /// A leader takes the first batch of a transaction whatever its coordinator says: nobody may ever end it (KIP-890).

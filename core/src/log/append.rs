@@ -36,7 +36,18 @@ impl Log {
         batch: &ValidBatch,
         leader_epoch: i32,
     ) -> Result<Appended, AppendError> {
-        self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin())
+        self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), None)
+    }
+
+    /// As [`Self::append_as_leader`], with the current time, which `segment.ms` needs for segments without timestamps.
+    pub fn append_as_leader_at(
+        &mut self,
+        disk: &mut dyn Disk,
+        batch: &ValidBatch,
+        leader_epoch: i32,
+        now_ms: i64,
+    ) -> Result<Appended, AppendError> {
+        self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), Some(now_ms))
     }
 
     /// Checks the batch and appends it as [`Self::append_as_leader`] does.
@@ -48,7 +59,7 @@ impl Log {
         now_ms: i64,
     ) -> Result<Appended, AppendError> {
         let valid = validate(&one_batch(batch)?.bytes, &RecordRules::new(&self.config, now_ms))?;
-        self.append_as_leader(disk, &valid, leader_epoch)
+        self.append_as_leader_at(disk, &valid, leader_epoch, now_ms)
     }
 
     /// A leader appends a batch of its own making: the quorum's records and control records.
@@ -60,7 +71,14 @@ impl Log {
     ) -> Result<Appended, AppendError> {
         let batch = one_batch(batch)?;
         batch.check_crc()?;
-        self.append_stamped(disk, batch.header, &batch.bytes.slice(HEADER_LEN..), leader_epoch, Origin::Coordinator)
+        self.append_stamped(
+            disk,
+            batch.header,
+            &batch.bytes.slice(HEADER_LEN..),
+            leader_epoch,
+            Origin::Coordinator,
+            None,
+        )
     }
 
     /// A follower appends what it fetched: offsets and epochs stay as the leader made them. A batch cut short at the end
@@ -69,6 +87,25 @@ impl Log {
         &mut self,
         disk: &mut dyn Disk,
         fetched: &Bytes,
+    ) -> Result<Option<Appended>, AppendError> {
+        self.append_fetched(disk, fetched, None)
+    }
+
+    /// As [`Self::append_as_follower`], with the current time, which `segment.ms` needs for segments without timestamps.
+    pub fn append_as_follower_at(
+        &mut self,
+        disk: &mut dyn Disk,
+        fetched: &Bytes,
+        now_ms: i64,
+    ) -> Result<Option<Appended>, AppendError> {
+        self.append_fetched(disk, fetched, Some(now_ms))
+    }
+
+    fn append_fetched(
+        &mut self,
+        disk: &mut dyn Disk,
+        fetched: &Bytes,
+        now_ms: Option<i64>,
     ) -> Result<Option<Appended>, AppendError> {
         let found = self.continuing(disk, fetched)?;
         let (Some(first), Some(last)) = (found.first(), found.last()) else { return Ok(None) };
@@ -84,7 +121,7 @@ impl Log {
         // One write for as many batches as fit the segment: nearly always all.
         let (mut rest, mut bytes) = (&found[..], &fetched[..appended.bytes]);
         while let Some(first) = rest.first() {
-            self.maybe_roll(disk, &first.header)?;
+            self.maybe_roll(disk, &first.header, now_ms)?;
             let room = u64::from(self.config.segment_bytes).saturating_sub(self.active().size) as usize;
             let mut run = 1;
             let mut run_bytes = first.bytes.len();
@@ -147,6 +184,7 @@ impl Log {
         records: &Bytes,
         leader_epoch: i32,
         origin: Origin,
+        now_ms: Option<i64>,
     ) -> Result<Appended, AppendError> {
         let size = header.total_len();
         assert_eq!(size, HEADER_LEN + records.len(), "a header and its records");
@@ -157,7 +195,7 @@ impl Log {
         (header.base_offset, header.partition_leader_epoch) = (base_offset, leader_epoch);
         self.producers.check(&header, records, origin)?;
         self.make_files(disk)?;
-        self.maybe_roll(disk, &header)?;
+        self.maybe_roll(disk, &header, now_ms)?;
         self.epochs.assign(disk, leader_epoch, base_offset)?;
         let interval = self.config.index_interval_bytes;
         self.active_mut().append(disk, &[&header.encode(), records], &[header], interval)?;
@@ -181,8 +219,8 @@ impl Log {
         }
     }
 
-    fn maybe_roll(&mut self, disk: &mut dyn Disk, batch: &BatchHeader) -> DiskResult<()> {
-        if self.active().should_roll(&self.dir, &self.config, batch) {
+    fn maybe_roll(&mut self, disk: &mut dyn Disk, batch: &BatchHeader, now_ms: Option<i64>) -> DiskResult<()> {
+        if self.active().should_roll(&self.dir, &self.config, batch, now_ms) {
             self.roll(disk)?;
         }
         let LogConfig { preallocate, segment_bytes, .. } = self.config;

@@ -153,6 +153,11 @@ impl Log {
         entry.is_some_and(|entry| entry.current_txn_first_offset.is_some())
     }
 
+    /// Whether this log has seen a newer epoch of the producer.
+    pub(crate) fn is_stale_producer_epoch(&self, producer_id: i64, producer_epoch: i16) -> bool {
+        self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
+    }
+
     /// A coordinator is about to be asked whether this partition is in the transaction that begins with such a batch (KIP-890). What
     /// is returned is to be shown to [`Self::is_verified`] before it is appended.
     pub fn verify_transaction(

@@ -30,7 +30,30 @@ pub struct TimestampOffset {
     pub leader_epoch: i32,
 }
 
+/// What lies between a waiting fetch and the end of what it may read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Backlog {
+    Bytes(u64),
+    /// The end is in a later segment. One read stays within one segment, so waiting cannot make the response larger.
+    SpansSegments,
+}
+
 impl Log {
+    /// Measures the log from `offset` to `end` by position, without reading records (`DelayedFetch.tryComplete`). A fetch that
+    /// `was_at_end` when it began to wait is positioned behind the record before `offset`, even if the log has rolled there.
+    pub(crate) fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
+        let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
+            return Ok(Backlog::Bytes(0));
+        };
+        let waits_in = if was_at_end { &self.segments[self.segment_at(offset - 1)] } else { segment };
+        let last = &self.segments[self.segment_at(end)];
+        if waits_in.base_offset < last.base_offset || offset < self.segments[0].base_offset {
+            return Ok(Backlog::SpansSegments);
+        }
+        let bound = segment.position_of(disk, end)?.unwrap_or(segment.size);
+        Ok(Backlog::Bytes(bound.saturating_sub(start)))
+    }
+
     /// From the batch that holds `offset`, as slices of one segment file: at most `max_bytes`, cut there and not between
     /// batches, as Kafka does; nothing at or after `upper_bound_offset` (high watermark for consumers, log end for
     /// followers). With `min_one` the first batch comes whole even when it is larger than `max_bytes` (KIP-74).

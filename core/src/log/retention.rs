@@ -27,17 +27,18 @@ impl Log {
         let mut gone = 0;
         while let Some(segment) = self.segments.first() {
             let next = self.segments.get(1).map(|next| next.base_offset);
-            // Compaction may have emptied it, and then it has no time of its own.
-            let is_old = segment.size == 0
-                || (segment.max_timestamp >= 0
-                    && now_ms.saturating_sub(segment.max_timestamp) > self.config.retention_ms);
-            let expired = self.config.retention_ms >= 0 && is_old;
+            let committed = next.unwrap_or(segment.next_offset) <= high_watermark || bug!(RetentionOfUncommitted);
+            let is_empty_log = segment.size == 0 && next.is_none();
+            if is_empty_log || !committed {
+                break;
+            }
+            // `UnifiedLog.deleteRetentionMsBreachedSegments`.
+            let is_old = |time: i64| now_ms.saturating_sub(time) > self.config.retention_ms;
+            let expired = self.config.retention_ms >= 0 && segment.largest_timestamp(disk).is_some_and(is_old);
             let crowded = u64::try_from(self.config.retention_bytes)
                 .is_ok_and(|limit| size.checked_sub(segment.size).is_some_and(|left| left >= limit));
             let passed = next.is_some_and(|next| next <= self.log_start_offset);
-            let committed = next.unwrap_or(segment.next_offset) <= high_watermark || bug!(RetentionOfUncommitted);
-            let is_empty_log = segment.size == 0 && next.is_none();
-            if is_empty_log || !committed || !(expired || crowded || passed) {
+            if !(expired || crowded || passed) {
                 break;
             }
             size -= segment.size;

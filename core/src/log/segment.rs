@@ -31,6 +31,8 @@ pub(super) struct Segment {
     pub(super) offset_of_max_timestamp: i64,
     /// Of the first batch: the age of the segment counts from here.
     pub(super) first_timestamp: Option<i64>,
+    /// The file's modification time when it was opened or emptied. Replaces `first_timestamp` if the first batch has none.
+    created_ms: Option<i64>,
     bytes_since_index: u64,
     /// Its file may be longer than its batches.
     is_preallocated: bool,
@@ -55,6 +57,7 @@ impl Segment {
         Ok(Self {
             file,
             size: disk.len(file)?,
+            created_ms: disk.modified_ms(file),
             offsets: OffsetIndex::open(disk, path(files::OFFSET_INDEX))?,
             times: TimeIndex::open(disk, path(files::TIME_INDEX))?,
             aborted: AbortedTxns::open(disk, path(files::ABORTED))?,
@@ -76,6 +79,7 @@ impl Segment {
             max_timestamp: -1,
             offset_of_max_timestamp: -1,
             first_timestamp: None,
+            created_ms: None,
             bytes_since_index: 0,
             is_preallocated: false,
             name_synced: false,
@@ -97,10 +101,33 @@ impl Segment {
         [self.file, self.offsets.file(), self.times.file()].into_iter().for_each(|file| disk.close(file));
     }
 
-    /// Whether a batch has to begin a new segment: by size, by age (counted in the records' own time), because an index is
-    /// full, or because its offset is too far from the base (`LogSegment.shouldRoll`). A segment that begins without a time
-    /// has no age here; Kafka counts from when its file was made.
-    pub(super) fn should_roll(&self, dir: &str, config: &LogConfig, batch: &BatchHeader) -> bool {
+    /// The time from which retention and the cleaner measure this segment's age: its newest timestamp or, if it has none or
+    /// compaction has emptied it, the modification time of its file (`LogSegment.largestTimestamp`).
+    pub(super) fn largest_timestamp(&self, disk: &dyn Disk) -> Option<i64> {
+        if self.max_timestamp >= 0 {
+            return Some(self.max_timestamp);
+        }
+        if bug!(EmptiedSegmentExpires) && self.size == 0 {
+            return Some(0);
+        }
+        if bug!(UntimedSegmentStays) && self.size > 0 {
+            return None;
+        }
+        disk.modified_ms(self.file)
+    }
+
+    /// The segment's age when `batch` arrives: in record time if its first batch has a timestamp, otherwise by the clock
+    /// (`LogSegment.timeWaitedForRoll`).
+    fn time_waited_for_roll(&self, batch: &BatchHeader, now_ms: Option<i64>) -> Option<i64> {
+        match self.first_timestamp? {
+            first @ 0.. => Some(batch.max_timestamp.saturating_sub(first)),
+            _ => Some(now_ms?.saturating_sub(self.created_ms?)),
+        }
+    }
+
+    /// Whether a batch has to begin a new segment: by size, by age, because an index is full, or because its offset is too far
+    /// from the base (`LogSegment.shouldRoll`).
+    pub(super) fn should_roll(&self, dir: &str, config: &LogConfig, batch: &BatchHeader, now_ms: Option<i64>) -> bool {
         let too_large = self.size + batch.total_len() as u64 > u64::from(config.segment_bytes);
         // `LogConfig.randomSegmentJitter`, drawn from the segment's name.
         let jitter_ms = match config.segment_jitter_ms.min(config.segment_ms) {
@@ -109,9 +136,9 @@ impl Segment {
         };
         // What is to be compacted soon must leave the active segment by then (`LogConfig.maxSegmentMs`).
         let lag_ms = if config.compacted { config.max_compaction_lag_ms } else { u64::MAX };
-        let segment_ms = i64::try_from(config.segment_ms.min(lag_ms).saturating_sub(jitter_ms)).unwrap_or(i64::MAX);
-        let first = self.first_timestamp.filter(|&first| first >= 0);
-        let too_old = first.is_some_and(|first| batch.max_timestamp.saturating_sub(first) > segment_ms);
+        // Negative if the jitter exceeds `max.compaction.lag.ms`: then even a batch with the same timestamp rolls the segment.
+        let limit_ms = i128::from(config.segment_ms.min(lag_ms)) - i128::from(jitter_ms);
+        let too_old = self.time_waited_for_roll(batch, now_ms).is_some_and(|waited| i128::from(waited) > limit_ms);
         // The time index keeps a place for the entry that is written at the roll (`TimeIndex.isFull`).
         let index_full = self.offsets.bytes() + 8 > config.segment_index_bytes as usize
             || self.times.bytes() + 2 * 12 > config.segment_index_bytes as usize;
@@ -332,7 +359,7 @@ impl Segment {
         (self.max_timestamp, self.offset_of_max_timestamp) = (-1, -1);
         self.load(disk).map_err(|error| error.broken("segment"))?;
         if position == 0 {
-            self.first_timestamp = None;
+            (self.first_timestamp, self.created_ms) = (None, disk.modified_ms(self.file));
         }
         Ok(())
     }

@@ -52,6 +52,7 @@ impl World {
 
     fn run(&mut self, command: &str) -> String {
         let (verb, words) = Words::of(command);
+        self.disk.set_clock(self.now_ms);
         match self.act(verb, &words) {
             Ok(said) => said,
             Err(error) => format!("disk error: {error}"),
@@ -164,6 +165,11 @@ impl World {
                     Err(error) => writeln!(out, "{error}").unwrap(),
                 }
             }
+            "backlog" => {
+                let (log, disk) = self.parts();
+                let (from, to) = (words.number("from").unwrap(), words.number("to").unwrap());
+                writeln!(out, "{:?}", log.backlog(disk, from, to, words.flag("was-at-end"))?).unwrap();
+            }
             "producers" => out = self.producers(),
             "stable" => out = self.stable(words)?,
             "dump" => out = self.dump()?,
@@ -188,6 +194,7 @@ impl World {
         config.retention_ms = words.number("retention.ms").unwrap_or(config.retention_ms);
         config.retention_bytes = words.number("retention.bytes").unwrap_or(config.retention_bytes);
         let set = |field: &mut u64, key: &str| *field = words.number(key).unwrap_or(*field);
+        set(&mut config.segment_jitter_ms, "segment.jitter.ms");
         set(&mut config.delete_retention_ms, "delete.retention.ms");
         set(&mut config.min_compaction_lag_ms, "min.compaction.lag.ms");
         set(&mut config.max_compaction_lag_ms, "max.compaction.lag.ms");
@@ -228,13 +235,13 @@ impl World {
     /// Copies from another log as a follower does, one fetch after another.
     fn follow(&mut self, words: &Words<'_>) -> String {
         let leader = self.logs[words.0[0]].clone();
-        let max = words.number("max").unwrap_or(1000);
+        let (max, now_ms) = (words.number("max").unwrap_or(1000), self.now_ms);
         let (log, disk) = self.parts();
         let mut out = String::new();
         while log.log_end_offset() < leader.log_end_offset() {
             let fetched = leader.read(disk, log.log_end_offset(), max, leader.log_end_offset(), true).unwrap();
             let bytes = bytes_of(disk, &fetched.parts);
-            let appended = log.append_as_follower(disk, &bytes).unwrap().unwrap();
+            let appended = log.append_as_follower_at(disk, &bytes, now_ms).unwrap().unwrap();
             writeln!(out, "{}-{}", appended.base_offset, appended.last_offset).unwrap();
             assert_eq!(log.log_end_offset(), fetched.next_offset);
         }

@@ -78,6 +78,15 @@ impl ValidBatch {
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
     }
 
+    /// Applies `message.timestamp.type=LogAppendTime` to a marker or a coordinator's batch, which skips [`validate`] here
+    /// but passes through `LogValidator` in Kafka.
+    pub(crate) fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
+        if rules.log_append_time && self.origin != Origin::Client {
+            self.header.set_max_timestamp(true, rules.now_ms, &self.records);
+        }
+        self
+    }
+
     pub fn origin(&self) -> Origin {
         self.origin
     }

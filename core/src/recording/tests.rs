@@ -65,6 +65,7 @@ fn rewritten(bytes: &Bytes, mut change: impl FnMut(&mut Entry<Input>)) -> Bytes 
             Entry::Told { now, input } => Entry::Told { now: *now, input: input.as_ref() },
             Entry::Did { errors, hash } => Entry::Did { errors: errors.clone(), hash: *hash },
             Entry::End => Entry::End,
+            Entry::FileTimes(times) => Entry::FileTimes(times.clone()),
         };
         file::write(&entry, &mut out);
     }
@@ -89,6 +90,32 @@ fn every_machine_of_a_faulty_session_replays() {
         }
     }
     assert!(failures > 0, "the full disk was felt");
+}
+
+#[test]
+fn a_replay_reads_the_recorded_file_times() {
+    let text = "one-broker,timestamps=off,enable.idempotence=false,retention.ms=1000,segment.ms=500,\
+                log.retention.check.interval.ms=500";
+    let mut world = World::recorded(Scenario::parse(text).unwrap(), 7);
+    for (ms, action) in [(9000, Action::Kill { node: NodeId(1) }), (9500, Action::Start { node: NodeId(1) })] {
+        world.run_until(Time::from_ms(ms));
+        world.act(&action).unwrap();
+    }
+    world.run_until(Time::from_ms(25_000));
+    let is_broker =
+        |bytes: &Bytes| matches!(Recording::open(bytes.clone()).unwrap().header.program, Program::Broker(_));
+    let brokers: Vec<Bytes> = world.recordings().into_iter().filter(is_broker).collect();
+    assert_eq!(brokers.len(), 2, "before and after the restart");
+    for bytes in &brokers {
+        replayed(bytes);
+        let without_times = rewritten(bytes, |entry| {
+            if let Entry::FileTimes(times) = entry {
+                times.clear();
+            }
+        });
+        let replay = Recording::open(without_times).unwrap().replay();
+        assert!(matches!(replay, Err(ReplayError::Differs { .. })), "{replay:?}");
+    }
 }
 
 #[test]

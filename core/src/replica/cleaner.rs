@@ -32,6 +32,10 @@ pub(super) struct LogCleaner {
     /// The log that is to be cleaned as soon as it is durable.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
+    /// `log.cleaner.backoff.ms`, and the metadata offset at which it was read.
+    backoff_ms: u64,
+    backoff_read_at: Option<i64>,
+    is_closed: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -46,7 +50,16 @@ struct Running {
 impl LogCleaner {
     pub(super) fn new(config: &NodeConfig, now: Time) -> Self {
         let first = if config.log_cleaner_enable { now.plus_ms(config.log_cleaner_backoff_ms) } else { Time::MAX };
-        Self { compacted: BTreeSet::new(), walk: Walk::new(first), dirtiest: None, awaited: None, running: None }
+        Self {
+            compacted: BTreeSet::new(),
+            walk: Walk::new(first),
+            dirtiest: None,
+            awaited: None,
+            running: None,
+            backoff_ms: config.log_cleaner_backoff_ms,
+            backoff_read_at: None,
+            is_closed: false,
+        }
     }
 
     /// Whether the topic of a replica is compacted was found out, or has changed.
@@ -55,6 +68,20 @@ impl LogCleaner {
             self.compacted.insert(key);
         } else {
             self.compacted.remove(&key);
+        }
+    }
+
+    /// Applies a change of `log.cleaner.backoff.ms` immediately, as Kafka does by restarting its cleaner threads
+    /// (`LogCleaner.reconfigure`).
+    fn update_backoff(&mut self, image: &MetadataImage, config: &NodeConfig, now: Time) {
+        if self.backoff_read_at.replace(image.offset()) == Some(image.offset()) {
+            return;
+        }
+        let backoff_ms = Layers::of(image, config).number("log.cleaner.backoff.ms");
+        let backoff_ms = backoff_ms.and_then(|ms| u64::try_from(ms).ok()).unwrap_or(config.log_cleaner_backoff_ms);
+        let is_stopped = self.is_closed || !config.log_cleaner_enable;
+        if std::mem::replace(&mut self.backoff_ms, backoff_ms) != backoff_ms && !is_stopped {
+            self.walk.next = now;
         }
     }
 
@@ -79,6 +106,7 @@ impl ReplicaManager {
     /// Looks for the dirtiest log, and begins to clean it (`LogCleanerManager.grabFilthiestCompactedLog`).
     pub(super) fn tick_cleaner(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
+        self.cleaner.update_backoff(image, &self.config, now);
         if now < self.cleaner.deadline() {
             return;
         }
@@ -88,9 +116,7 @@ impl ReplicaManager {
             self.delete_old_segments(ctx, key);
             self.look_for_dirt(ctx, key);
         }
-        let backoff_ms = Layers::of(image, &self.config).number("log.cleaner.backoff.ms");
-        let backoff_ms = backoff_ms.and_then(|ms| u64::try_from(ms).ok()).unwrap_or(self.config.log_cleaner_backoff_ms);
-        self.cleaner.walk.stepped(keys.last().copied(), keys.len(), now, backoff_ms.max(1));
+        self.cleaner.walk.stepped(keys.last().copied(), keys.len(), now, self.cleaner.backoff_ms.max(1));
         if self.cleaner.walk.after.is_none()
             && let Some((key, cleanable)) = self.cleaner.dirtiest.take()
         {
@@ -98,9 +124,20 @@ impl ReplicaManager {
         }
     }
 
+    /// The time between two retention checks of a log, whether the cleaner or the retention task runs them.
+    pub(crate) fn retention_check_interval_ms(&self, is_compacted: bool) -> u64 {
+        match is_compacted && self.config.log_cleaner_enable {
+            true => self.cleaner.backoff_ms,
+            false => self.config.log_retention_check_interval_ms,
+        }
+    }
+
     fn look_for_dirt(&mut self, ctx: &Ctx, key: PartitionKey) {
         let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return };
-        let Some(found) = partition.log.cleanable(partition.last_stable_offset(), ctx.now.wall_ms) else { return };
+        let Some(found) = partition.log.cleanable_range(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms)
+        else {
+            return;
+        };
         if self.cleaner.dirtiest.is_none_or(|(_, dirtiest)| dirtiest.dirty_ratio() < found.dirty_ratio()) {
             self.cleaner.dirtiest = Some((key, found));
         }
@@ -223,7 +260,7 @@ impl ReplicaManager {
         if let Some(key) = self.cleaner.running.as_ref().map(|running| running.key) {
             self.stop_cleaning(disk, key);
         }
-        self.cleaner.walk.next = Time::MAX;
+        (self.cleaner.walk.next, self.cleaner.is_closed) = (Time::MAX, true);
     }
 
     /// `cleaner-offset-checkpoint`: how far each log was cleaned, of those that ever were.

@@ -1,6 +1,9 @@
 //! How dirty a log is, and which part of it may be cleaned (`LogCleanerManager.cleanableOffsets`, `LogToClean`).
 
-use crate::log::{partition_log::Log, segment::Segment};
+use crate::{
+    disk::{Disk, MemDisk},
+    log::{partition_log::Log, segment::Segment},
+};
 
 /// The part of a log that may be cleaned now.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -34,16 +37,22 @@ impl Log {
         self.cleaned_to = offset;
     }
 
+    /// As [`Self::cleanable_range`], but `min.compaction.lag.ms` does not protect segments without timestamps.
+    #[deprecated(note = "use `cleanable_range`, which can read the modification times of segments")]
+    pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
+        self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)
+    }
+
     /// What may be cleaned, if that is worth it: never the active segment, nothing behind the last stable offset, and nothing
     /// that is younger than `min.compaction.lag.ms`.
-    pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
+    pub fn cleanable_range(&self, disk: &dyn Disk, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         if !self.config.compacted || self.segments.len() < 2 {
             return None;
         }
         // A checkpoint that does not fit the log any more says nothing (KAFKA-8764).
         let known = self.cleaned_to.filter(|offset| (self.log_start_offset..=self.log_end_offset()).contains(offset));
         let first_dirty_offset = known.unwrap_or(self.log_start_offset);
-        let first_uncleanable_offset = self.first_uncleanable(first_dirty_offset, last_stable_offset, now_ms);
+        let first_uncleanable_offset = self.first_uncleanable(disk, first_dirty_offset, last_stable_offset, now_ms);
         let size = |segments: &[Segment]| segments.iter().map(|segment| segment.size).sum();
         let dirty = self.between(first_dirty_offset.min(first_uncleanable_offset), first_uncleanable_offset);
         let active = self.active().base_offset;
@@ -62,10 +71,12 @@ impl Log {
     }
 
     /// Where the segment begins that holds the first offset that may not be cleaned.
-    fn first_uncleanable(&self, first_dirty_offset: i64, last_stable_offset: i64, now_ms: i64) -> i64 {
+    fn first_uncleanable(&self, disk: &dyn Disk, first_dirty_offset: i64, last_stable_offset: i64, now_ms: i64) -> i64 {
         let active = self.active().base_offset;
         let lag_ms = i64::try_from(self.config.min_compaction_lag_ms).unwrap_or(i64::MAX);
-        let is_young = |segment: &&Segment| lag_ms > 0 && segment.max_timestamp > now_ms.saturating_sub(lag_ms);
+        let is_young = |segment: &&Segment| {
+            lag_ms > 0 && segment.largest_timestamp(disk).is_some_and(|time| time > now_ms.saturating_sub(lag_ms))
+        };
         let young = self.between(first_dirty_offset.min(active), active).iter().find(is_young);
         let offset = young.map_or(active, |segment| segment.base_offset).min(last_stable_offset);
         let offset = if bug!(UndecidedCleaned) { active } else { offset };

@@ -110,6 +110,10 @@ impl Copying {
     /// Completes the segment, and says what of it has to be durable.
     pub fn finish(&mut self, disk: &mut dyn Disk) -> DiskResult<Vec<SyncTarget>> {
         self.into.seal(disk)?;
+        // Cleaning must not make a segment younger (`Cleaner.cleanSegments`).
+        if let Some(modified_ms) = self.sources.last().and_then(|last| disk.modified_ms(last.file)) {
+            disk.set_modified_ms(self.into.file, modified_ms);
+        }
         let files = [self.into.file, self.into.offsets.file(), self.into.times.file()].map(SyncTarget::File);
         let aborted = Some(&self.into.aborted).filter(|aborted| !aborted.entries().is_empty());
         Ok(files.into_iter().chain(aborted.map(|aborted| SyncTarget::Path(aborted.path().into()))).collect())

@@ -57,6 +57,14 @@ impl Disk for Dying {
         self.disk.generation(file)
     }
 
+    fn modified_ms(&self, file: FileId) -> Option<i64> {
+        self.disk.modified_ms(file)
+    }
+
+    fn set_modified_ms(&mut self, file: FileId, ms: i64) {
+        self.disk.set_modified_ms(file, ms);
+    }
+
     fn read(&self, path: &str) -> DiskResult<Bytes> {
         self.disk.read(path)
     }
@@ -86,7 +94,7 @@ pub fn clean(
     map: OffsetMap,
     now_ms: i64,
 ) -> DiskResult<Option<Cleaned>> {
-    let Some(cleanable) = log.cleanable(last_stable_offset, now_ms) else { return Ok(None) };
+    let Some(cleanable) = log.cleanable_range(disk, last_stable_offset, now_ms) else { return Ok(None) };
     let mut cleaning = Cleaning::new(log, cleanable, map, now_ms);
     loop {
         match cleaning.step(log, disk)? {

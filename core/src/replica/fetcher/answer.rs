@@ -126,7 +126,8 @@ impl ReplicaManager {
     fn append_fetched(&mut self, ctx: &mut Ctx, key: PartitionKey, data: &PartitionData) -> Result<(), AppendError> {
         let partition = self.partitions.get_mut(&key).expect("its caller found it");
         if !data.records.is_empty()
-            && let Some(appended) = partition.log.append_as_follower(ctx.disk, &data.records.bytes())?
+            && let Some(appended) =
+                partition.log.append_as_follower_at(ctx.disk, &data.records.bytes(), ctx.now.wall_ms)?
         {
             let name = &partition.name;
             ctx.out.trace(|| EventKind::Appended {
