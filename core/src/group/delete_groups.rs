@@ -11,7 +11,7 @@ impl Shard {
             let error = match self.groups.get(&group_id).map(|g| g.state) {
                 None | Some(State::Dead) => ErrorCode::GroupIdNotFound,
                 Some(State::Empty) => {
-                    records.extend(self.offsets.of(&group_id, true).map(|(p, _)| tombstone(&group_id, p)));
+                    records.extend(self.offsets.partitions_of(&group_id).into_iter().map(|p| tombstone(&group_id, p)));
                     records.push(group_tombstone(&group_id));
                     ErrorCode::None
                 }

@@ -1,6 +1,8 @@
 //! Forgetting offsets that nobody has used for `offsets.retention.minutes`, and groups that have neither members nor
 //! offsets (KIP-211; `OffsetMetadataManager.cleanupExpiredOffsets`, `ClassicGroup.offsetExpirationCondition`).
 
+use std::collections::BTreeSet;
+
 use super::{
     Env, Then,
     classic::{ClassicGroup, State},
@@ -46,13 +48,9 @@ impl Shard {
     /// A topic was deleted: what was read of it is of no more use (`onTopicsDeleted`).
     pub(super) fn topic_deleted(&mut self, env: &mut Env, topic: &str, topic_id: Uuid) {
         assert!(env.image.topic_by_id(topic_id).is_none(), "offsets of {topic} are still of use");
-        let mut records = Vec::new();
-        for group in self.offsets.groups() {
-            let gone = self.offsets.of(group, true).filter(|(partition, offset)| {
-                partition.topic == topic && (offset.topic_id.is_zero() || offset.topic_id == topic_id)
-            });
-            records.extend(gone.map(|(partition, _)| tombstone(group, partition)));
-        }
+        let gone = self.offsets.deletable().filter(|(_, p, id)| p.topic == topic && (id.is_zero() || *id == topic_id));
+        let gone: BTreeSet<_> = gone.map(|(group, partition, _)| (group, partition)).collect();
+        let records: Vec<_> = gone.into_iter().map(|(group, partition)| tombstone(group, partition)).collect();
         if !records.is_empty() {
             env.append(records, Then::Nothing);
         }

@@ -37,14 +37,14 @@ impl Shard {
                 return env.answer(reply, OffsetDeleteResponse { error_code, ..Default::default() });
             }
         };
-        let mut records = Vec::new();
+        let (mut records, known) = (Vec::new(), self.offsets.partitions_of(&request.group_id));
         for (topic, answered) in request.topics.iter().zip(&mut response.topics) {
             let subscribed = group.is_subscribed_to(&topic.name);
             for part in answered.partitions.iter_mut().filter(|p| p.error_code == 0) {
                 let partition = TopicPartition::new(topic.name.as_str(), part.partition_index);
                 if subscribed {
                     part.error_code = ErrorCode::GroupSubscribedToTopic.code();
-                } else if self.offsets.get(&request.group_id, &partition, true).is_some() {
+                } else if known.contains(&partition) {
                     records.push(tombstone(&request.group_id, &partition));
                 }
             }

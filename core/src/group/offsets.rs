@@ -1,7 +1,7 @@
 //! How far groups have read (`OffsetMetadataManager.Offsets`). Writers see what was appended last, readers only what is on
 //! every in-sync replica: an offset that a failover could take back is told to nobody.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::txn_offset_commit::Waiting;
 use crate::{
@@ -48,8 +48,22 @@ impl Offsets {
     pub fn replay(&mut self, at: i64, key: &OffsetCommitKey, value: Option<&OffsetCommitValue>) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         let value = value.map(|value| OffsetAndMetadata::of_record(at, value));
+        // A tombstone also removes the offset from open transactions (`OffsetMetadataManager.replay`).
+        if value.is_none() && !self.transactional.is_empty() {
+            self.remove_transactional(&(key.group.clone(), partition.clone()));
+        }
         set(&mut self.latest, &key.group, partition.clone(), value.clone());
         self.pending.push_back(Pending { at, group: key.group.clone(), partition, value });
+    }
+
+    fn remove_transactional(&mut self, key: &(String, TopicPartition)) {
+        if bug!(DeletedOffsetsReturn) {
+            return;
+        }
+        self.transactional.retain(|_, waiting| {
+            waiting.remove(key);
+            !waiting.is_empty()
+        });
     }
 
     /// An offset that counts when the transaction of `producer_id` is committed.
@@ -81,6 +95,25 @@ impl Offsets {
     /// Whether an open transaction may yet change any of the group's.
     pub fn has_unstable(&self, group: &str) -> bool {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
+    }
+
+    /// Every offset that a deletion must cover, with its group and topic id: those written, then those in open transactions.
+    pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
+        let written = self.latest.iter().flat_map(|(group, offsets)| {
+            offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))
+        });
+        written.chain(self.in_transactions())
+    }
+
+    /// The partitions for which a group has an offset, written or in an open transaction.
+    pub(super) fn partitions_of(&self, group: &str) -> BTreeSet<&TopicPartition> {
+        let pending = self.in_transactions().filter(|(of, ..)| *of == group).map(|(_, partition, _)| partition);
+        self.latest.get(group).into_iter().flat_map(BTreeMap::keys).chain(pending).collect()
+    }
+
+    fn in_transactions(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
+        let waiting = self.transactional.values().flatten();
+        waiting.map(|((group, partition), (_, value))| (group.as_str(), partition, value.topic_id))
     }
 
     /// Every in-sync replica has what is before `high_watermark`.

@@ -40,6 +40,16 @@ impl Shard {
     pub fn offsets(&self) -> &Offsets {
         &self.offsets
     }
+
+    /// Removes a group. If it still has offsets, a simple group takes its place, because expiration and DeleteGroups find
+    /// offsets only through their group. Release 0.2.0 wrote such logs when a deleted group had offsets in an open transaction.
+    fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
+        if self.offsets.partitions_of(id).is_empty() {
+            self.groups.remove(id)
+        } else {
+            self.groups.insert(id.to_owned(), ClassicGroup::new(id, now_ms))
+        }
+    }
 }
 
 impl CoordinatorShard for Shard {
@@ -61,7 +71,7 @@ impl CoordinatorShard for Shard {
                 self.groups.insert(key.group, group);
             }
             GroupRecord::Group(key, None) => {
-                self.groups.remove(&key.group);
+                self.remove_group(&key.group, now_ms);
             }
             GroupRecord::Offset(key, value) => {
                 if value.is_some() {
@@ -131,7 +141,7 @@ impl CoordinatorShard for Shard {
             }
             Then::NewGroup { group } => {
                 if let Err(error) = result
-                    && let Some(mut group) = self.groups.remove(&group)
+                    && let Some(mut group) = self.remove_group(&group, env.ctx.now.wall_ms)
                 {
                     group.unload(env, error);
                     env.cancel_timers(|timer| timer.group == group.id);

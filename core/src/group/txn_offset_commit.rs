@@ -98,7 +98,7 @@ impl Shard {
                     leader_epoch: part.committed_leader_epoch,
                     metadata: part.committed_metadata.clone().unwrap_or_default(),
                     commit_timestamp: now_ms,
-                    topic_id: env.image.topic_id(&topic.name).unwrap_or_default(),
+                    // No topic id: Kafka stores one only for OffsetCommit.
                     ..Default::default()
                 };
                 records.push(GroupRecord::Offset(key, Some(value)));

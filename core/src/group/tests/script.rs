@@ -5,11 +5,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::{
-    super::{Caller, GroupCoordinator, MarkerPart},
+    super::{Caller, GroupCoordinator, MarkerPart, Then, delete_groups::group_tombstone},
     World, name,
 };
 use crate::{
-    id::{ConnId, TopicPartition},
+    id::{ConnId, TopicPartition, Uuid},
     metadata::image::MetadataImage,
     reply::Reply,
     seam::Time,
@@ -95,6 +95,15 @@ impl World {
                 let groups = line.words.0[1..].iter().map(|&group| group.to_owned()).collect();
                 self.with(|c, ctx, image| c.delete_groups(ctx, image, line.reply(ApiKey::DeleteGroups, 2), groups));
             }
+            "topic-deleted" => {
+                let deleted = [(line.who.to_owned(), Uuid([7; 16]))];
+                self.with(|c, ctx, image| c.topics_deleted(ctx, image, &deleted));
+            }
+            // A group's tombstone without those of its offsets.
+            "tombstone" => self.with(|c, ctx, image| {
+                let records = vec![group_tombstone(&line.group_id)];
+                c.runtime.serve(ctx, image, 0, |_, env| env.append(records, Then::Nothing)).unwrap();
+            }),
             "describe" => self.describe(&line),
             "list" => self.list(&line),
             "wait" => self.wait(line.who),
