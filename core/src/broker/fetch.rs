@@ -68,8 +68,17 @@ impl Api for FetchRequest {
                     client.fetches(session.id, &partitions);
                 }
                 let by_id = version >= BY_ID_SINCE;
-                let plan =
-                    FetchPlan { replica, min_bytes, max_bytes, read_committed, by_id, version, partitions, session };
+                let plan = FetchPlan {
+                    replica,
+                    min_bytes,
+                    max_bytes,
+                    read_committed,
+                    by_id,
+                    version,
+                    partitions,
+                    session,
+                    behind: Vec::new(),
+                };
                 broker.replicas.fetch(ctx, &broker.image, plan, reply, max_wait_ms);
             }
             Err(error) => broker.fetch_failed(ctx, &reply, error, 0, Vec::new()),

@@ -1,6 +1,6 @@
 //! Serving fetches, of consumers and of followers: read what there is, or wait for it (`ReplicaManager.fetchMessages`).
 
-use std::sync::Arc;
+use std::{cmp::Ordering, sync::Arc};
 
 use super::{
     PartitionKey,
@@ -13,7 +13,7 @@ use super::{
 use crate::{
     disk::Disk,
     id::{NodeId, Uuid},
-    log::{AbortedTxn, ReadError},
+    log::{AbortedTxn, Backlog, ReadError},
     metadata::image::MetadataImage,
     reply::Reply,
     seam::{Ctx, Time},
@@ -30,6 +30,10 @@ use crate::{
 /// From this version on consumers tell their rack, or that they have none (KIP-392).
 const RACK_SINCE: i16 = 11;
 
+/// The longest wait of a fetch from beyond the readable end. Kafka responds immediately and the consumer retries immediately,
+/// which on a simulated link without latency would stop time.
+const AHEAD_WAIT_MS: u64 = 10;
+
 /// A fetch request with its topics looked up and its session unfolded.
 #[derive(Clone, Debug)]
 pub struct FetchPlan {
@@ -45,6 +49,8 @@ pub struct FetchPlan {
     pub version: i16,
     pub partitions: Vec<PlannedPartition>,
     pub session: SessionAnswer,
+    /// Sorted indexes of the partitions that had records to read when the fetch began to wait.
+    pub(crate) behind: Vec<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,6 +103,8 @@ struct Slice {
     urgent: bool,
     /// The fetcher has all there is, so that only a change of the partition can bring more.
     is_level: bool,
+    /// The fetch offset compared with the end of what the fetcher may read. `Equal` if the slice is urgent.
+    position: Ordering,
 }
 
 impl ReplicaManager {
@@ -135,7 +143,7 @@ impl ReplicaManager {
     }
 
     /// Answers the fetch now, or parks it and answers when there is enough or the time is up.
-    pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
+    pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
         #[cfg(debug_assertions)]
         super::partitions::unseen(|| self.check_resting(ctx.disk, image, &plan));
         let slices = self.read(ctx.disk, image, &plan);
@@ -152,11 +160,15 @@ impl ReplicaManager {
         // A session has partitions, if only some that rest.
         let nothing_to_wait_for = plan.partitions.is_empty() && !plan.session.incremental;
         if max_wait_ms == 0 || nothing_to_wait_for || urgent || bytes >= plan.min_bytes {
-            self.finish_fetch(ctx, image, plan, reply, slices);
-        } else {
-            let deadline = ctx.now.mono.plus_ms(max_wait_ms);
-            self.purgatory.park_fetch(ParkedFetch { reply, deadline, plan });
+            return self.finish_fetch(ctx, image, plan, reply, slices);
         }
+        plan.behind = (0..slices.len()).filter(|&at| slices[at].position.is_lt()).collect();
+        if !plan.behind.is_empty() && self.has_enough(ctx.disk, image, &plan) {
+            return self.finish_fetch(ctx, image, plan, reply, slices);
+        }
+        let is_ahead = slices.iter().any(|slice| slice.position.is_gt());
+        let deadline = ctx.now.mono.plus_ms(if is_ahead { max_wait_ms.min(AHEAD_WAIT_MS) } else { max_wait_ms });
+        self.purgatory.park_fetch(ParkedFetch { reply, deadline, plan });
     }
 
     /// Reads again for a parked fetch and answers it. Its follower was noted when it came.
@@ -175,9 +187,22 @@ impl ReplicaManager {
         if partition.offline.is_some() || diverging(partition, planned).is_some() {
             return true;
         }
-        planned.fetch_offset < end_for(partition, plan)
-            && (plan.min_bytes <= 1
-                || self.read(disk, image, plan).iter().map(|s| s.bytes).sum::<usize>() >= plan.min_bytes)
+        planned.fetch_offset < end_for(partition, plan) && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
+    }
+
+    /// Whether `min_bytes` have accumulated, counting each partition up to its own limit, or a partition is positioned in a
+    /// segment that will not grow any more (`DelayedFetch.tryComplete`).
+    fn has_enough(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> bool {
+        let mut accumulated = 0;
+        for (at, planned) in plan.partitions.iter().enumerate() {
+            let Ok(partition) = self.readable(image, plan, planned) else { return true };
+            let was_at_end = plan.behind.binary_search(&at).is_err();
+            match partition.log.backlog(disk, planned.fetch_offset, end_for(partition, plan), was_at_end) {
+                Ok(Backlog::Bytes(bytes)) => accumulated += bytes.min(u64::try_from(planned.max_bytes).unwrap_or(0)),
+                Ok(Backlog::SpansSegments) | Err(_) => return true,
+            }
+        }
+        accumulated >= plan.min_bytes as u64
     }
 
     fn note_follower(&mut self, ctx: &mut Ctx, image: &MetadataImage, replica: Replica, planned: &PlannedPartition) {
@@ -210,6 +235,7 @@ impl ReplicaManager {
                 bytes: 0,
                 urgent: true,
                 is_level: false,
+                position: Ordering::Equal,
             });
             left = left.saturating_sub(i32::try_from(slice.bytes).unwrap_or(i32::MAX)).max(0);
             min_one &= slice.bytes == 0;
@@ -253,7 +279,7 @@ impl ReplicaManager {
         if let Some((epoch, end_offset)) = diverging(partition, planned).transpose()? {
             data.diverging_epoch = EpochEndOffset { epoch, end_offset };
             data.aborted_transactions = None;
-            return Ok(Slice { data, bytes: 0, urgent: true, is_level: false });
+            return Ok(Slice { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal });
         }
         // Between the high watermark and the log's end a consumer finds nothing yet; beyond the end it is lost.
         if planned.fetch_offset > partition.log.log_end_offset() {
@@ -261,9 +287,10 @@ impl ReplicaManager {
         }
         let limit = planned.max_bytes.min(left);
         let end = end_for(partition, plan);
+        let position = planned.fetch_offset.cmp(&end);
         if planned.fetch_offset >= end || (limit == 0 && !min_one) {
             let is_level = planned.fetch_offset >= end && self.may_rest(partition, plan.replica);
-            return Ok(Slice { data, bytes: 0, urgent: false, is_level });
+            return Ok(Slice { data, bytes: 0, urgent: false, is_level, position });
         }
         // `LogSegment.read` throws.
         let limit = usize::try_from(limit).map_err(|_| ErrorCode::UnknownServerError)?;
@@ -279,7 +306,7 @@ impl ReplicaManager {
             data.aborted_transactions = Some(aborted.map(told).collect());
         }
         data.records = Records::Parts(read.parts);
-        Ok(Slice { data, bytes: read.bytes, urgent: false, is_level: false })
+        Ok(Slice { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
     /// Each fetch of a follower may bring it into the ISR, or let a deletion of records go on: until then it is looked at.
