@@ -39,8 +39,9 @@ impl Api for TxnOffsetCommitRequest {
         };
         let producer = Producer { id: self.producer_id, epoch: self.producer_epoch };
         match broker.verify_offsets(&self.group_id, producer, supports) {
-            None => broker.groups.txn_offset_commit(ctx, &broker.image, reply, &self, response, None),
-            Some((guard, partition)) => {
+            Err(error) => broker.offset_commit_verified(ctx, reply, &self, Err(error)),
+            Ok(None) => broker.groups.txn_offset_commit(ctx, &broker.image, reply, &self, response, None),
+            Ok(Some((guard, partition))) => {
                 let verification = Verification {
                     transactional_id: self.transactional_id.clone(),
                     producer,
@@ -114,15 +115,19 @@ impl Broker {
         group_id: &str,
         producer: Producer,
         supports: Supports,
-    ) -> Option<(u64, TopicPartition)> {
+    ) -> Result<Option<(u64, TopicPartition)>, ErrorCode> {
         let partition = self.groups.partition_for(&self.image, group_id);
         let is_coordinator = self.groups.runtime.active(partition).is_ok();
-        if !is_coordinator || !self.asks(supports) {
-            return None;
+        let Some(topic_id) = self.image.topic_id(OFFSETS_TOPIC).filter(|_| is_coordinator && self.asks(supports))
+        else {
+            return Ok(None);
+        };
+        let key = PartitionKey { topic_id, partition };
+        if self.replicas.is_stale_producer_epoch(key, producer.id, producer.epoch) {
+            return Err(ErrorCode::InvalidProducerEpoch);
         }
-        let key = PartitionKey { topic_id: self.image.topic_id(OFFSETS_TOPIC)?, partition };
         let first = (producer.id, producer.epoch, NO_SEQUENCE);
-        self.replicas.verify_transaction(key, first, supports == Supports::ImplicitPartitions)
+        Ok(self.replicas.verify_transaction(key, first, supports == Supports::ImplicitPartitions))
     }
 
     fn check_offsets(&self, reply: &Reply, request: &TxnOffsetCommitRequest) -> TxnOffsetCommitResponse {

@@ -101,6 +101,10 @@ impl Broker {
             if !header.is_transactional() || !header.has_producer_id() {
                 continue;
             }
+            if self.replicas.is_stale_producer_epoch(key, header.producer_id, header.producer_epoch) {
+                planned.batch = Err(refusal(ErrorCode::InvalidProducerEpoch, supports));
+                continue;
+            }
             let epoch_bump = supports == Supports::ImplicitPartitions;
             let first = (header.producer_id, header.producer_epoch, header.base_sequence);
             if let Some((guard, partition)) = self.replicas.verify_transaction(key, first, epoch_bump) {

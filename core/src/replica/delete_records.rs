@@ -81,7 +81,8 @@ impl ReplicaManager {
     ) -> Result<i64, ErrorCode> {
         let partition = self.find(image, key)?;
         partition.check_leader(-1)?;
-        if !partition.settings.deletes {
+        // Only `compact` without `delete` forbids it: an empty `cleanup.policy` does not.
+        if partition.settings.log.compacted && !partition.settings.deletes {
             return Err(ErrorCode::PolicyViolation);
         }
         let high_watermark = partition.high_watermark();

@@ -179,11 +179,11 @@ impl ReplicaManager {
         let checked = check_in_sync(partition, acks)
             .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Refusal::from)))
             .and_then(|valid| if verifies { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
-        let batch = checked.inspect_err(|refusal| {
+        let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|refusal| {
             let (partition, error, why) = (name.clone(), refusal.error, refusal.message.clone());
             ctx.out.trace(|| EventKind::AppendRefused { partition, error, why });
         })?;
-        match partition.log.append_as_leader(ctx.disk, &batch, leader_epoch) {
+        match partition.log.append_as_leader_at(ctx.disk, &batch, leader_epoch, ctx.now.wall_ms) {
             Ok(appended) => {
                 let (base_offset, last_offset) = (appended.base_offset, appended.last_offset);
                 ctx.out.trace(|| EventKind::Appended {
@@ -227,6 +227,13 @@ impl ReplicaManager {
                 Err(refusal)
             }
         }
+    }
+
+    /// Whether this leader has seen a newer epoch of the producer. Such a write is rejected without a request to the
+    /// transaction coordinator (`UnifiedLog.maybeStartTransactionVerification`).
+    pub(crate) fn is_stale_producer_epoch(&self, key: PartitionKey, producer_id: i64, producer_epoch: i16) -> bool {
+        let partition = self.partitions.get(&key).filter(|partition| partition.leadership().is_some());
+        partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
     /// A transaction may begin here with a batch of that producer, epoch and sequence: if it does, its coordinator is to be asked.
@@ -356,6 +363,10 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Refusal> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
+    if is_begun && partition.log.is_stale_producer_epoch(header.producer_id, header.producer_epoch) {
+        let error = ErrorCode::InvalidProducerEpoch;
+        return Err(Refusal::new(error, error.message()).by_log());
+    }
     if is_begun && !partition.log.is_verified(header, guard) {
         let why = "Record was not part of an ongoing transaction";
         return Err(Refusal::new(ErrorCode::InvalidTxnState, why).by_log());

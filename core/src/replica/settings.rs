@@ -11,7 +11,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     pub min_insync_replicas: usize,
-    /// Records may be deleted by their age, the size of the log, or DeleteRecords.
+    /// `cleanup.policy` contains `delete`, so `retention.ms` and `retention.bytes` apply.
     pub deletes: bool,
     pub log: LogConfig,
 }

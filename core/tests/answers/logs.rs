@@ -232,7 +232,8 @@ impl Asker {
         Ok(text)
     }
 
-    /// The header of the batch that was stored at an offset, and its records when they are plain.
+    /// The header of the batch that was stored at an offset, and its records when they are plain. With the word
+    /// `attributes`, only those.
     pub fn stored(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let fetch_offset = words.number("offset", 0);
@@ -247,6 +248,9 @@ impl Asker {
         let records = response.responses[0].partitions[0].records.bytes();
         let batch = lab_core::wire::batch::batches(&records).find_map(Result::ok).ok_or("nothing")?;
         let h = &batch.header;
+        if words.flag("attributes") {
+            return Ok(format!("offset {}, attributes {:#09b}", h.base_offset, h.attributes));
+        }
         let (codec, count, last) = (h.codec().map_err(|e| e.to_string())?.name(), h.record_count, h.last_offset_delta);
         let max = if h.is_log_append_time() { "the broker's".into() } else { h.max_timestamp.to_string() };
         let (attributes, base_time, epoch) = (h.attributes, h.base_timestamp, h.partition_leader_epoch);
