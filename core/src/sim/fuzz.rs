@@ -5,6 +5,7 @@
 mod any;
 mod built;
 mod converged;
+mod deletions;
 mod errands;
 mod faults;
 mod shrink;

@@ -2,7 +2,10 @@
 //! (log matching, leader completeness, nothing committed is lost), and in it the sequences of each producer follow
 //! each other without a gap or a repetition (KIP-98).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use super::{
     Findings,
@@ -76,6 +79,8 @@ struct Identity {
     producer_id: i64,
     producer_epoch: i16,
     base_sequence: i32,
+    /// Of its first record, or -1. Compaction may change it.
+    timestamp: i64,
 }
 
 impl Identity {
@@ -87,13 +92,14 @@ impl Identity {
             producer_id: header.producer_id,
             producer_epoch: header.producer_epoch,
             base_sequence: header.base_sequence,
+            timestamp: header.base_timestamp.min(header.max_timestamp),
         }
     }
 
     /// Whether it may be the same batch, `compacted` or not.
     fn fits(&self, known: &Self, compacted: bool) -> bool {
-        let crc = if compacted { known.crc } else { self.crc };
-        Self { crc, ..*self } == *known
+        let Self { crc, timestamp, .. } = if compacted { *known } else { *self };
+        Self { crc, timestamp, ..*self } == *known
     }
 
     fn last_sequence(&self, base_offset: i64) -> i32 {
@@ -214,6 +220,13 @@ impl Committed {
     /// Up to where the partition is committed.
     pub(super) fn end(&self, key: PartitionKey) -> i64 {
         self.logs.get(&key).map_or(0, |log| log.end)
+    }
+
+    /// The oldest timestamp of the batches committed in this range. `None` if there are none, or if records were lost.
+    pub(super) fn oldest_timestamp(&self, key: PartitionKey, offsets: Range<i64>) -> Option<i64> {
+        let log = self.logs.get(&key).filter(|log| !log.has_lost)?;
+        let batches = log.batches.since(offsets.start).take_while(|(at, _)| *at < offsets.end);
+        batches.map(|(_, batch)| batch.timestamp).min()
     }
 
     pub(super) fn key_of(&self, partition: &TopicPartition) -> Option<PartitionKey> {

@@ -63,6 +63,8 @@ pub(super) struct ExactlyOnce {
     first: BTreeMap<(String, TopicPartition), i64>,
     /// Topics that were deleted: others may have their names.
     deleted: BTreeSet<String>,
+    /// Groups whose offsets an administrator may have deleted, so that they process records again.
+    rewound: BTreeSet<String>,
 }
 
 impl ExactlyOnce {
@@ -76,7 +78,9 @@ impl ExactlyOnce {
             return;
         }
         let before = self.done.entry(of.clone()).or_default().insert(offset, (partition.clone(), at));
-        let is_promised = !self.deleted.contains(&of.1.topic) && !self.deleted.contains(&partition.topic);
+        let is_promised = !self.deleted.contains(&of.1.topic)
+            && !self.deleted.contains(&partition.topic)
+            && !self.rewound.contains(&of.0);
         if let Some((where_, before)) = before.filter(|_| is_promised) {
             let (group, input) = of;
             let detail =
@@ -87,6 +91,10 @@ impl ExactlyOnce {
 
     pub(super) fn deleted(&mut self, topic: &str) {
         self.deleted.insert(topic.to_owned());
+    }
+
+    pub(super) fn rewound(&mut self, group: &str) {
+        self.rewound.insert(group.to_owned());
     }
 
     /// In a cluster at rest: what a group has committed is what has a result.

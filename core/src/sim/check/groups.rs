@@ -30,6 +30,8 @@ pub(super) struct Groups {
     sought: BTreeSet<TopicPartition>,
     /// Groups whose offsets somebody has committed a second time.
     repeated: BTreeSet<String>,
+    /// Groups that an administrator may have deleted, after which their generations start again.
+    deleted: BTreeSet<String>,
     /// The newest generation of a group in which anybody was given something.
     newest: BTreeMap<String, i32>,
     /// Of each consumer: number of its last offset commit, and the newest generation when it was sent.
@@ -44,6 +46,7 @@ impl Groups {
     /// A partition belongs to at most one member of a generation, and only the newest generation commits.
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
+        let generations_grow = losses.spare_groups() && !self.deleted.contains(group);
         let newest = match self.newest.get_mut(group) {
             Some(newest) => newest,
             None => self.newest.entry(group.to_owned()).or_insert(generation),
@@ -60,7 +63,7 @@ impl Groups {
         // Whoever was given something in a generation knows it from the coordinator's log, so that every coordinator knew
         // of the generation when this was sent. What an unclean election lost nobody knows.
         let accepted = commits.accepted > 0 && commits.accepted == sent.0;
-        if accepted && commits.generation < sent.1 && losses.spare_groups() {
+        if accepted && commits.generation < sent.1 && generations_grow {
             let (of, newest) = (commits.generation, sent.1);
             let detail = format!("{group} accepted an offset commit of generation {of} from {id}, sent in {newest}");
             found.add("offsets are committed in the current generation", detail);
@@ -79,7 +82,7 @@ impl Groups {
             let key = (group.to_owned(), generation, partition.clone());
             let owner = self.owners.entry(key).or_insert_with(|| member.to_owned());
             // What an unclean election lost was never given, and its generation comes again.
-            if owner != member && losses.spare_groups() {
+            if owner != member && generations_grow {
                 let detail = format!(
                     "consumer {id} reads {partition} as {member} in generation {generation} of {group}, and so does {owner}"
                 );
@@ -109,6 +112,10 @@ impl Groups {
     /// An offset commit comes again: in its own generation it is taken, however old it is by now.
     pub(super) fn repeated(&mut self, group: &str) {
         self.repeated.insert(group.to_owned());
+    }
+
+    pub(super) fn deleted(&mut self, group: &str) {
+        self.deleted.insert(group.to_owned());
     }
 
     /// Somebody has made the group read something again.

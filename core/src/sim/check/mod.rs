@@ -22,9 +22,11 @@ mod memories;
 mod once;
 mod producers;
 mod reads;
+mod retention;
 mod transactions;
 
 // Groups.
+mod deletions;
 mod groups;
 mod sessions;
 
@@ -71,10 +73,12 @@ pub struct Checks {
     high_watermark: high_watermark::HighWatermark,
     committed: committed::Committed,
     compaction: compaction::Compaction,
+    retention: retention::Retention,
     acked: acked::Acked,
     reads: reads::Reads,
     losses: losses::Losses,
     groups: groups::Groups,
+    deletions: deletions::Deletions,
     producers: producers::Producers,
     restarts: once::Restarts,
     exactly_once: exactly_once::ExactlyOnce,
@@ -133,6 +137,8 @@ struct Looks {
     log_start_offset: i64,
     log_end_offset: i64,
     cleaned_to: Option<i64>,
+    /// `retention.ms` and `retention.bytes`.
+    retention: (i64, i64),
 }
 
 impl Looks {
@@ -145,6 +151,7 @@ impl Looks {
             log_start_offset: partition.log.log_start_offset(),
             log_end_offset: partition.log.log_end_offset(),
             cleaned_to: partition.log.cleaned_to(),
+            retention: (partition.settings.log.retention_ms, partition.settings.log.retention_bytes),
         }
     }
 }
@@ -207,6 +214,7 @@ impl Checks {
             self.metadata.image(id, broker.image(), found);
         }
         let changed = self.changed(id, broker);
+        self.retention.check(id, &changed, now, &self.committed, found);
         if changed.is_empty() {
             return;
         }
@@ -236,6 +244,7 @@ impl Checks {
         self.acked.check(id, &changed, disk, &self.ledger, found);
         if changed.iter().any(|partition| partition.name.topic == OFFSETS_TOPIC) {
             self.groups.broker(id, broker, &self.losses, found);
+            self.deletions.check(id, broker, &self.losses, found);
         }
     }
 
@@ -297,6 +306,7 @@ impl Checks {
         self.acked.ended(id);
         self.producers.ended(id);
         self.groups.ended(id);
+        self.deletions.ended(id);
         self.sessions.ended(id);
         self.answers.ended(id);
         self.reads.ended(id);
@@ -369,7 +379,13 @@ impl Checks {
             }
             _ => return,
         };
-        groups.into_iter().flatten().for_each(|group| self.groups.repeated(&group));
+        for group in groups.into_iter().flatten() {
+            self.groups.repeated(&group);
+            self.exactly_once.rewound(&group);
+            if head.api_key == ApiKey::DeleteGroups {
+                self.groups.deleted(&group);
+            }
+        }
     }
 
     /// What a consumer read.
@@ -395,6 +411,10 @@ impl Checks {
     /// A request reaches a server on a connection that somebody else opened.
     pub fn asked(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
         self.answers.asked((id, process), conn, frame, now, &mut self.sessions);
+        if let Process::Broker(broker) = process {
+            self.retention.request(frame);
+            self.deletions.request(id, broker, conn, frame);
+        }
     }
 
     /// A server answers it.
@@ -407,6 +427,7 @@ impl Checks {
     ) {
         let server = Server { id, process, disk };
         self.answers.answered(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
+        self.deletions.response(id, conn, frame, found);
     }
 
     /// Nobody is left to be answered there.
@@ -422,6 +443,7 @@ impl Checks {
     /// Nobody produces and everybody has caught up: this broker's logs are exactly what was committed.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.at_rest(id, broker, disk, found);
+        self.retention.at_rest(id, broker, found);
         self.groups.at_rest(id, broker, disk, found);
         if self.losses.is_empty() {
             self.exactly_once.at_rest(broker, &self.committed, &self.groups, &self.reads, found);

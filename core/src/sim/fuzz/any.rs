@@ -16,6 +16,9 @@ pub(super) fn draw(seed: u64) -> String {
         draw.transactions();
         draw.applications();
     }
+    // A separate generator, so that the choices above stay the same for each seed.
+    draw.rng = fastrand::Rng::with_seed(seed ^ 0x5E_6A);
+    draw.segments_without_timestamps();
     draw.text
 }
 
@@ -90,6 +93,21 @@ impl Draw {
         self.option(70, "deletes", &["2", "7"]);
         // Markers go after that time too, and who was away for longer never learns how a transaction ended.
         self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
+    }
+
+    /// Segments whose age comes from their file: those that compaction empties, and those of records without timestamps.
+    fn segments_without_timestamps(&mut self) {
+        if self.text.contains("cleanup.policy") && self.rng.u8(..100) < 20 {
+            self.option(100, "cleanup.policy", &["\"compact,delete\""]);
+            self.option(100, "internal.segment.bytes", &["500", "1000"]);
+        }
+        if self.rng.u8(..100) < 12 {
+            // Not idempotent, because a broker expires the state of a producer whose last timestamp is -1.
+            self.text
+                .push_str(",producer P5 timestamps=off enable.idempotence=false,log.retention.check.interval.ms=2000");
+            self.option(100, "internal.segment.bytes", &["500", "1000"]);
+            self.option(80, "retention.ms", &["5000", "10000"]);
+        }
     }
 
     fn producers(&mut self, transactions: bool) {

@@ -50,6 +50,9 @@ impl Fuzz {
         // A run costs what its records cost, and faults hurt what is on its way: most drawn worlds are busy only around them.
         let is_calm = self.any && self.rng.u8(..10) > 0;
         self.load_all(if is_calm { 1..2 } else { 1..25 });
+        if self.any {
+            self.delete_pending_offsets()?;
+        }
         let mut kinds: Vec<Fault> = FAULTS.into_iter().filter(|_| self.rng.bool()).collect();
         if self.any {
             kinds.extend(MORE_FAULTS.into_iter().filter(|_| self.rng.bool()));

@@ -1,0 +1,138 @@
+//! Deleted offsets stay deleted: after DeleteGroups or OffsetDelete succeeds, no coordinator has an offset that was written
+//! before the request, even if a transaction commits it later. Every offset also belongs to a group.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+
+use super::{Findings, losses::Losses};
+use crate::{
+    broker::Broker,
+    group::OFFSETS_TOPIC,
+    id::{ConnId, NodeId, TopicPartition},
+    wire::{
+        api::ApiKey,
+        delete_groups::DeleteGroupsRequest,
+        frame::{decode_body, parse_request, parse_response, peek_correlation_id},
+        offset_delete::OffsetDeleteRequest,
+    },
+};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Deletions {
+    /// Requests without a response yet, by broker and connection.
+    requests: BTreeMap<(NodeId, ConnId), Request>,
+    /// Successful deletions by group and partition. No partition means the whole group.
+    done: BTreeMap<(String, Option<TopicPartition>), Position>,
+}
+
+#[derive(Clone, Debug)]
+struct Request {
+    api_key: ApiKey,
+    version: i16,
+    correlation_id: i32,
+    groups: BTreeMap<String, Position>,
+}
+
+/// The state of a group's partition of `__consumer_offsets` when the request arrived.
+#[derive(Clone, Copy, Debug)]
+struct Position {
+    leader_epoch: i32,
+    log_end_offset: i64,
+    had_open_transaction: bool,
+}
+
+impl Deletions {
+    pub(super) fn request(&mut self, id: NodeId, broker: &Broker, conn: ConnId, frame: &Bytes) {
+        let is_deletion = |key: ApiKey| frame.starts_with(&key.code().to_be_bytes());
+        if !is_deletion(ApiKey::DeleteGroups) && !is_deletion(ApiKey::OffsetDelete) {
+            return;
+        }
+        let Ok((head, body)) = parse_request(frame) else { return };
+        let (api_key, version, correlation_id) = (head.api_key, head.api_version, head.correlation_id);
+        let groups = match api_key {
+            ApiKey::DeleteGroups => decode_body(version, &body).map(|it: DeleteGroupsRequest| it.groups_names),
+            _ => decode_body(version, &body).map(|it: OffsetDeleteRequest| vec![it.group_id]),
+        };
+        let groups = groups.into_iter().flatten().filter_map(|group| position(broker, &group).map(|at| (group, at)));
+        self.requests.insert((id, conn), Request { api_key, version, correlation_id, groups: groups.collect() });
+    }
+
+    pub(super) fn response(&mut self, id: NodeId, conn: ConnId, frame: &Bytes, found: &mut Findings) {
+        if self.requests.get(&(id, conn)).is_none_or(|it| Some(it.correlation_id) != peek_correlation_id(frame)) {
+            return;
+        }
+        let Some(request) = self.requests.remove(&(id, conn)) else { return };
+        for (group, partition) in request.deleted(frame) {
+            let Some(&position) = request.groups.get(&group) else { continue };
+            if position.had_open_transaction {
+                found.came_by("a deletion of offsets in an open transaction");
+            }
+            self.done.insert((group, partition), position);
+        }
+    }
+
+    /// Drops the requests of a broker whose process has ended.
+    pub(super) fn ended(&mut self, id: NodeId) {
+        self.requests.retain(|(node, _), _| *node != id);
+    }
+
+    pub(super) fn check(&self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
+        for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {
+            let offsets = context.shard.offsets();
+            for group in offsets.groups().filter(|group| context.shard.group(group).is_none()) {
+                found.add("every offset belongs to a group", format!("broker {id} has offsets of {group}"));
+            }
+            // A deposed coordinator may have missed the deletion, and an unclean election may have lost it.
+            let known = self.done.iter().filter(|(_, at)| at.leader_epoch <= context.leader_epoch);
+            for ((group, deleted), position) in known.filter(|_| losses.spare_groups()) {
+                for (partition, offset) in offsets.of(group, true) {
+                    if offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition) {
+                        let detail = format!("broker {id} has offset {} of {group} in {partition}", offset.offset);
+                        found.add("deleted offsets stay deleted", detail);
+                    }
+                }
+            }
+        }
+    }
+}
+
+impl Request {
+    /// The groups, or partitions of a group, that the response reports as deleted.
+    fn deleted(&self, frame: &Bytes) -> Vec<(String, Option<TopicPartition>)> {
+        if self.api_key == ApiKey::DeleteGroups {
+            let Ok((_, response)) = parse_response::<DeleteGroupsRequest>(self.version, frame) else {
+                return Vec::new();
+            };
+            return response
+                .results
+                .into_iter()
+                .filter(|it| it.error_code == 0)
+                .map(|it| (it.group_id, None))
+                .collect();
+        }
+        let response = parse_response::<OffsetDeleteRequest>(self.version, frame).ok().map(|(_, response)| response);
+        let (Some(response), Some(group)) = (response.filter(|it| it.error_code == 0), self.groups.keys().next())
+        else {
+            return Vec::new();
+        };
+        let partitions = response.topics.iter().flat_map(|topic| {
+            let deleted = topic.partitions.iter().filter(|it| it.error_code == 0);
+            deleted.map(|it| TopicPartition::new(topic.name.as_str(), it.partition_index))
+        });
+        partitions.map(|partition| (group.clone(), Some(partition))).collect()
+    }
+}
+
+/// `None` if this broker does not coordinate the group.
+fn position(broker: &Broker, group: &str) -> Option<Position> {
+    let (index, context) =
+        broker.groups().contexts().find(|(_, it)| it.is_active() && it.shard.group(group).is_some())?;
+    let name = TopicPartition::new(OFFSETS_TOPIC, index);
+    let replica = broker.replicas().partitions().find(|partition| partition.name == name)?;
+    Some(Position {
+        leader_epoch: context.leader_epoch,
+        log_end_offset: replica.log.log_end_offset(),
+        had_open_transaction: context.shard.offsets().has_unstable(group),
+    })
+}

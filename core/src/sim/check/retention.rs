@@ -1,0 +1,111 @@
+//! Retention is neither early nor stuck. The log start offset passes only what retention or DeleteRecords may remove, since a
+//! consumer positioned before it resets and can skip live records. An idle log is empty once `retention.ms` has passed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+
+use super::{Findings, committed::Committed};
+use crate::{
+    broker::Broker,
+    id::NodeId,
+    replica::{PartitionKey, partition::Partition},
+    seam::Now,
+    wire::{
+        api::ApiKey,
+        delete_records::DeleteRecordsRequest,
+        frame::{decode_body, parse_request},
+    },
+};
+
+/// Allowance for a retention check that waits for a running cleaning.
+const GRACE_MS: u64 = 5000;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Retention {
+    /// The highest log start offset of any replica. Followers may adopt it without a reason of their own.
+    starts: BTreeMap<PartitionKey, i64>,
+    replicas: BTreeMap<(NodeId, PartitionKey), Seen>,
+    /// Topics named in a DeleteRecords request.
+    trimmed: BTreeSet<String>,
+    /// When each broker last handled an input.
+    clocks: BTreeMap<NodeId, i64>,
+}
+
+/// A replica as of its last change.
+#[derive(Clone, Copy, Debug)]
+struct Seen {
+    at_ms: i64,
+    first_segment: i64,
+    retention_ms: i64,
+    retention_bytes: i64,
+}
+
+impl Retention {
+    pub(super) fn request(&mut self, frame: &Bytes) {
+        if frame.starts_with(&ApiKey::DeleteRecords.code().to_be_bytes())
+            && let Ok((head, body)) = parse_request(frame)
+            && let Ok(request) = decode_body::<DeleteRecordsRequest>(head.api_version, &body)
+        {
+            self.trimmed.extend(request.topics.into_iter().map(|topic| topic.name));
+        }
+    }
+
+    pub(super) fn check(
+        &mut self,
+        id: NodeId,
+        changed: &[&Partition],
+        now: Now,
+        committed: &Committed,
+        found: &mut Findings,
+    ) {
+        self.clocks.insert(id, now.wall_ms);
+        for partition in changed {
+            let (key, log, config) = (partition.key, &partition.log, &partition.settings.log);
+            let start = log.log_start_offset();
+            let seen = Seen {
+                at_ms: now.wall_ms,
+                first_segment: log.segment_base_offsets().next().unwrap_or(start),
+                retention_ms: config.retention_ms,
+                retention_bytes: config.retention_bytes,
+            };
+            let before = self.replicas.insert((id, key), seen);
+            let known = self.starts.entry(key).or_insert(start);
+            if start <= *known {
+                continue;
+            }
+            *known = start;
+            let Some(before) = before.filter(|_| !self.trimmed.contains(&partition.name.topic)) else { continue };
+            // No deleted segment can be older than the oldest record that it ever held.
+            let Some(oldest) = committed.oldest_timestamp(key, before.first_segment..start) else { continue };
+            if oldest < 0 {
+                found.came_by("retention of records without timestamps");
+            }
+            let age_ms = now.wall_ms.saturating_sub(oldest);
+            // The settings may have changed in the same step.
+            let allows = |it: Seen| it.retention_bytes >= 0 || (0..age_ms).contains(&it.retention_ms);
+            if !allows(before) && !allows(seen) {
+                let detail = format!("{} on {id} starts at {start}, past records aged {age_ms} ms", partition.name);
+                found.add("the log start passes only what has expired", detail);
+            }
+        }
+    }
+
+    /// Checks a broker of a quiescent cluster.
+    pub(super) fn at_rest(&self, id: NodeId, broker: &Broker, found: &mut Findings) {
+        for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
+            let (Some(seen), Some(now_ms)) = (self.replicas.get(&(id, partition.key)), self.clocks.get(&id)) else {
+                continue;
+            };
+            let Ok(retention_ms) = u64::try_from(seen.retention_ms) else { continue };
+            let interval_ms = broker.replicas().retention_check_interval_ms(partition.settings.log.compacted);
+            let idle_ms = u64::try_from(now_ms - seen.at_ms).unwrap_or(0);
+            let is_due = idle_ms > retention_ms.saturating_add(interval_ms).saturating_add(GRACE_MS);
+            let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
+            if is_due && start < end && partition.high_watermark() == end {
+                let detail = format!("{} on {id} keeps {start} to {end} after {idle_ms} ms idle", partition.name);
+                found.add("retention deletes what has expired", detail);
+            }
+        }
+    }
+}

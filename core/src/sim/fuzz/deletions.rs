@@ -1,0 +1,59 @@
+//! Deletes a group or its offsets while an application has offsets in an open transaction. Random faults almost never produce
+//! this sequence, because the group must lose its members between TxnOffsetCommit and EndTxn.
+
+use super::Fuzz;
+use crate::{
+    group::{Shard, classic::State},
+    program::Process,
+    random,
+    view::Action,
+};
+
+/// The longest wait for an open transaction, and then for the sessions of its group to expire.
+const PATIENCE_MS: u64 = 12_000;
+/// Time for the tool to find the coordinator and send its request.
+const TOOL_MS: u64 = 1500;
+
+const DELETIONS: [&str; 2] = ["--delete", "--delete-offsets --topic orders"];
+
+impl Fuzz {
+    /// Runs in half of the worlds that have an application. `None`: the time limit of the run was reached.
+    pub(super) fn delete_pending_offsets(&mut self) -> Option<()> {
+        // A separate generator, so that the other faults of a seed stay the same.
+        let mut rng = fastrand::Rng::with_seed(self.world.seed() ^ 0xDE_1E);
+        let members: Vec<_> = self.world.scenario().applications().map(|it| it.consumer.clone()).collect();
+        let Some(group) = members.first().and_then(|member| member.group_id.clone()).filter(|_| rng.bool()) else {
+            return Some(());
+        };
+        if !self.run_until_shard(2, |shard| shard.offsets().has_unstable(&group))? {
+            return Some(());
+        }
+        for member in &members {
+            self.act(Action::Pause { node: member.id });
+        }
+        self.run_until_shard(100, |shard| shard.group(&group).is_some_and(|group| group.state() == State::Empty))?;
+        let deletion = DELETIONS[random::index(&mut rng, DELETIONS.len())];
+        let line = format!("kafka-consumer-groups --bootstrap-server localhost:9092 --group {group} {deletion}");
+        self.act(Action::Type { line });
+        self.pass(self.world.now().plus_ms(TOOL_MS))?;
+        for member in &members {
+            self.act(Action::Resume { node: member.id });
+        }
+        Some(())
+    }
+
+    /// Advances in steps of `step_ms` until a group coordinator's shard meets the condition. Returns whether one did in time.
+    fn run_until_shard(&mut self, step_ms: u64, condition: impl Fn(&Shard) -> bool) -> Option<bool> {
+        for _ in 0..PATIENCE_MS / step_ms {
+            let is_met = self.world.nodes.iter().any(|node| match &node.process {
+                Some(Process::Broker(broker)) => broker.groups().contexts().any(|(_, it)| condition(&it.shard)),
+                _ => false,
+            });
+            if is_met {
+                return Some(true);
+            }
+            self.pass(self.world.now().plus_ms(step_ms))?;
+        }
+        Some(false)
+    }
+}
