@@ -72,8 +72,8 @@ use crate::{
     group::{self, GroupCoordinator},
     id::{ConnId, Token},
     log::checkpoint,
-    metadata::{image::MetadataImage, loggers::Loggers},
-    net::Connections,
+    metadata::{configs::Layers, image::MetadataImage, loggers::Loggers},
+    net::{Connections, Limits},
     node::{StartError, check_formatted},
     raft::Raft,
     replica::manager::{Answer, ReplicaManager},
@@ -100,7 +100,7 @@ use crate::{
 /// Where a broker keeps its copy of the metadata log; the controller of a combined node has its own beside it.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 
-/// How often idle connections are looked for.
+/// The longest interval between two checks for idle connections.
 const IDLE_CHECK_MS: u64 = 60_000;
 
 /// A broker node, or the broker's half of a combined one.
@@ -206,10 +206,11 @@ impl Broker {
             last_adding: 0,
             loggers: Loggers::default(),
             creating: BTreeSet::new(),
-            next_idle_check: now.plus_ms(IDLE_CHECK_MS),
+            next_idle_check: now.plus_ms(IDLE_CHECK_MS.min(config.connections_max_idle_ms)),
             rng: fastrand::Rng::with_seed(config.seed ^ 0xb2_0c_e2),
             config,
         };
+        broker.apply_connection_limits(ctx);
         broker.observe(ctx);
         broker.settle(ctx);
         Ok(broker)
@@ -250,6 +251,13 @@ impl Broker {
         self.forget(conn);
     }
 
+    fn apply_connection_limits(&mut self, ctx: &mut Ctx) {
+        let layers = Layers::of(&self.image, &self.config);
+        for conn in self.conns.set_limits(Limits::read(Listener::Broker, |key| layers.value(key))) {
+            self.close(ctx, conn);
+        }
+    }
+
     fn forget(&mut self, conn: ConnId) {
         self.conns.closed(conn);
         self.replicas.forget_conn(conn);
@@ -268,6 +276,7 @@ impl Broker {
             self.drive_lifecycle(ctx);
             self.drive_channels(ctx);
             self.drive_shutdown(ctx);
+            self.conns.admit(ctx);
             // What was given up just now may have let the next request of a connection in.
             if !self.conns.has_ready() {
                 break;
@@ -421,10 +430,11 @@ impl Broker {
         let Self { transactions, image, producer_ids, .. } = self;
         transactions.tick(ctx, image, &mut || producer_ids.take());
         if now >= self.next_idle_check {
-            self.next_idle_check = now.plus_ms(IDLE_CHECK_MS);
-            for conn in self.conns.idle(now, self.config.connections_max_idle_ms) {
+            let idle_ms = self.config.connections_max_idle_ms;
+            for conn in self.conns.idle(now, idle_ms) {
                 self.close(ctx, conn);
             }
+            self.next_idle_check = self.conns.idle_deadline(now, idle_ms).min(now.plus_ms(IDLE_CHECK_MS));
         }
         ctx.out.because(cause);
     }
@@ -440,7 +450,7 @@ impl Machine for Broker {
             // No more work is taken on: the logs are being closed.
             Input::Opened { conn, listener: Some(_), .. } if self.is_closing() => ctx.out.push(Output::Close { conn }),
             Input::Opened { conn, listener: Some(_), peer, principal } => {
-                self.conns.opened(conn, peer, principal, ctx.now.mono);
+                self.conns.accept(ctx, conn, peer, principal);
             }
             Input::Opened { conn, .. } if self.raft.owns(conn) => self.raft.handle_input(ctx, &input),
             Input::Opened { conn, .. } => {
@@ -504,6 +514,7 @@ impl Machine for Broker {
             self.producer_ids.deadline(),
             self.shutdown_deadline(),
             self.groups.deadline(),
+            self.conns.admission_deadline(),
             lifecycle,
         ];
         // Nobody drives these while the logs are closed: what is due would stay due.

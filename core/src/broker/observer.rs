@@ -155,6 +155,7 @@ impl Broker {
             self.replicas.broker_changed(ctx, id);
         }
         if delta.brokers_configured {
+            self.apply_connection_limits(ctx);
             self.replicas.reconfigure(ctx, &self.image, None);
         } else {
             delta.configured.iter().for_each(|topic| self.replicas.reconfigure(ctx, &self.image, Some(topic)));

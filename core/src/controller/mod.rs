@@ -60,13 +60,14 @@ use crate::{
     config::NodeConfig,
     id::{ConnId, NodeId},
     metadata::{
+        configs::Layers,
         describe_configs::{self, Asked},
-        image::MetadataImage,
+        image::{Change, MetadataImage},
         loggers::Loggers,
         record::MetadataRecord,
         scram,
     },
-    net::Connections,
+    net::{Connections, Limits},
     node::{StartError, check_formatted, read_bootstrap},
     raft::{self, Raft, RaftEvent},
     reply::Reply,
@@ -175,6 +176,7 @@ impl Controller {
         };
         // At once: voters need each other to have a leader, and brokers ask here who that is.
         ctx.out.push(Output::Listen);
+        controller.apply_connection_limits(ctx);
         controller.settle(ctx);
         Ok(controller)
     }
@@ -209,7 +211,7 @@ impl Machine for Controller {
                 }
             }
             Input::Opened { conn, listener: Some(_), peer, principal } => {
-                self.conns.opened(conn, peer, principal, ctx.now.mono);
+                self.conns.accept(ctx, conn, peer, principal);
             }
             Input::Closed { conn } => {
                 self.conns.closed(conn);
@@ -239,7 +241,8 @@ impl Machine for Controller {
             return None;
         }
         let active = self.active.as_ref().map(Active::deadline);
-        self.raft.deadline().into_iter().chain(active).chain(self.snapshots.deadline(&self.config)).min()
+        let others = [active, self.snapshots.deadline(&self.config), self.conns.admission_deadline()];
+        self.raft.deadline().into_iter().chain(others.into_iter().flatten()).min()
     }
 }
 
@@ -253,6 +256,7 @@ impl Controller {
                 self.conns.mute_busy(ctx);
             }
             self.settle(ctx);
+            self.conns.admit(ctx);
             // What was answered just now may have let the next request of a connection in.
             if !self.conns.has_ready() {
                 return;
@@ -263,6 +267,13 @@ impl Controller {
     fn close(&mut self, ctx: &mut Ctx<'_>, conn: ConnId) {
         ctx.out.push(Output::Close { conn });
         self.conns.closed(conn);
+    }
+
+    fn apply_connection_limits(&mut self, ctx: &mut Ctx<'_>) {
+        let layers = Layers::of(&self.committed, &self.config);
+        for conn in self.conns.set_limits(Limits::read(Listener::Controller, |key| layers.value(key))) {
+            self.close(ctx, conn);
+        }
     }
 
     fn handle_frame(&mut self, ctx: &mut Ctx<'_>, conn: ConnId, bytes: &Bytes) {
@@ -412,11 +423,15 @@ impl Controller {
             RaftEvent::Committed { base_offset, last_offset, epoch, records, .. } => {
                 self.committed_epoch = epoch;
                 self.snapshots.committed(&records);
+                let mut is_reconfigured = false;
                 for (offset, value) in (base_offset..).zip(&records) {
-                    self.replay(offset, value);
+                    is_reconfigured |= matches!(self.replay(offset, value), Some(Change::Config { .. }));
                 }
                 self.committed.advance(last_offset);
                 self.answer_committed(ctx);
+                if is_reconfigured {
+                    self.apply_connection_limits(ctx);
+                }
             }
             RaftEvent::Snapshot { end_offset, epoch, records } => {
                 self.committed_epoch = epoch;
@@ -426,6 +441,7 @@ impl Controller {
                 }
                 self.committed.advance(end_offset - 1);
                 self.snapshots.loaded(ctx.now.mono);
+                self.apply_connection_limits(ctx);
             }
             RaftEvent::BecameLeader { epoch } => self.become_active(ctx, epoch),
             RaftEvent::LostLeadership { .. } => self.resign(ctx),
@@ -433,12 +449,10 @@ impl Controller {
         }
     }
 
-    fn replay(&mut self, offset: i64, value: &Bytes) {
+    fn replay(&mut self, offset: i64, value: &Bytes) -> Option<Change> {
         let applied = MetadataRecord::decode(value)
             .map_err(|error| format!("metadata record {offset}: {error}"))
             .and_then(|record| self.committed.apply(&record, offset).map_err(|error| error.to_string()));
-        if let Err(why) = applied {
-            self.failure.get_or_insert(why);
-        }
+        applied.map_err(|why| self.failure.get_or_insert(why)).ok()
     }
 }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 
+use super::limits::{Admission, Limits, Quotas};
 use crate::{
     id::{ConnId, EventId, NodeId},
     reply::Reply,
@@ -25,6 +26,9 @@ pub struct Connections<C> {
     ready: VecDeque<ConnId>,
     /// Connections whose request was begun in this input.
     begun: Vec<ConnId>,
+    quotas: Quotas,
+    /// Connections that wait for admission, oldest first. They are busy and muted.
+    backlog: VecDeque<ConnId>,
 }
 
 #[derive(Clone, Debug)]
@@ -38,12 +42,65 @@ pub struct Connection<C> {
     /// A request is worked on or parked.
     busy: bool,
     muted: bool,
+    /// Counted against the connection limits.
+    admitted: bool,
     waiting: VecDeque<(Bytes, Option<EventId>)>,
     waiting_bytes: usize,
 }
 
 impl<C: Default> Connections<C> {
+    /// Registers a connection regardless of the connection limits.
     pub fn opened(&mut self, conn: ConnId, peer: String, principal: String, now: Time) {
+        self.quotas.add(&peer);
+        self.insert(conn, peer, principal, now).admitted = true;
+    }
+
+    /// Registers a connection, or leaves it waiting or closes it as the connection limits require.
+    pub(crate) fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, principal: String) {
+        self.insert(conn, peer, principal, ctx.now.mono).busy = true;
+        self.backlog.push_back(conn);
+        self.admit(ctx);
+        if let Some(waiting) = self.conns.get_mut(&conn).filter(|c| !c.admitted) {
+            waiting.muted = true;
+            ctx.out.push(Output::Mute { conn });
+        }
+    }
+
+    /// Admits waiting connections as far as the limits allow.
+    pub(crate) fn admit(&mut self, ctx: &mut Ctx) {
+        while let Some(&conn) = self.backlog.front() {
+            let c = self.conns.get_mut(&conn).expect("a closed connection leaves the backlog");
+            match self.quotas.admit(&c.peer, ctx.now.mono) {
+                Admission::Wait => return,
+                Admission::Admitted => {
+                    c.admitted = true;
+                    self.backlog.pop_front();
+                    self.done(ctx, conn);
+                }
+                Admission::TooManyFromHost { .. } => {
+                    ctx.out.push(Output::Close { conn });
+                    self.closed(conn);
+                }
+            }
+        }
+    }
+
+    /// The time at which [`Self::admit`] can admit the next waiting connection.
+    pub(crate) fn admission_deadline(&self) -> Option<Time> {
+        self.backlog.front().and_then(|_| self.quotas.next_admission())
+    }
+
+    /// Applies new limits. Returns the least recently used connections above `max.connections`, for the caller to close.
+    #[must_use]
+    pub(crate) fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
+        self.quotas.limits = limits;
+        let mut admitted: Vec<_> = self.conns.iter().filter(|(_, c)| c.admitted).collect();
+        admitted.sort_by_key(|(_, c)| c.last_active);
+        admitted.into_iter().take(self.quotas.excess()).map(|(&conn, _)| conn).collect()
+    }
+
+    fn insert(&mut self, conn: ConnId, peer: String, principal: String, now: Time) -> &mut Connection<C> {
+        self.closed(conn);
         let connection = Connection {
             principal,
             peer,
@@ -52,14 +109,19 @@ impl<C: Default> Connections<C> {
             last_active: now,
             busy: false,
             muted: false,
+            admitted: false,
             waiting: VecDeque::new(),
             waiting_bytes: 0,
         };
-        self.conns.insert(conn, connection);
+        self.conns.entry(conn).or_insert(connection)
     }
 
     pub fn closed(&mut self, conn: ConnId) {
-        self.conns.remove(&conn);
+        match self.conns.remove(&conn) {
+            Some(c) if c.admitted => self.quotas.remove(&c.peer),
+            Some(_) => self.backlog.retain(|&waiting| waiting != conn),
+            None => {}
+        }
     }
 
     pub fn all(&self) -> Vec<ConnId> {
@@ -181,12 +243,14 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Those over which nothing has come for `idle_ms` and that wait for nothing (`connections.max.idle.ms`).
+    /// Connections without traffic for `idle_ms`, including those whose request is still waiting
+    /// (`connections.max.idle.ms`; Kafka: `Selector.IdleExpiryManager`).
     pub fn idle(&self, now: Time, idle_ms: u64) -> Vec<ConnId> {
-        self.conns
-            .iter()
-            .filter(|(_, c)| !c.busy && now.ms_since(c.last_active) >= idle_ms)
-            .map(|(&id, _)| id)
-            .collect()
+        self.conns.iter().filter(|(_, c)| now.ms_since(c.last_active) >= idle_ms).map(|(&id, _)| id).collect()
+    }
+
+    /// The earliest time at which any connection, open now or later, can have been idle for `idle_ms`.
+    pub(crate) fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
+        self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
     }
 }

@@ -6,6 +6,7 @@ mod api_versions;
 mod backoff;
 mod connection;
 mod connections;
+mod limits;
 mod network_client;
 mod nodes;
 #[cfg(test)]
@@ -14,5 +15,6 @@ mod tests;
 pub use api_versions::assumed_version;
 pub use backoff::backoff_ms;
 pub use connections::Connections;
+pub(crate) use limits::Limits;
 pub(crate) use network_client::CLIENT_SOFTWARE_VERSION;
 pub use network_client::{ClientRequest, NetworkClient, NetworkEvent, NetworkSettings};
