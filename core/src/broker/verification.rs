@@ -120,7 +120,7 @@ impl Broker {
 
     /// Who relies on the broker to add partitions needs it whatever is configured.
     pub(super) fn asks(&self, supports: Supports) -> bool {
-        supports == Supports::ImplicitPartitions || self.config.transaction_partition_verification_enable
+        supports == Supports::ImplicitPartitions || self.image.verifies_transactions(&self.config)
     }
 
     pub(super) fn verify(&mut self, ctx: &mut Ctx, verification: Verification) {

@@ -42,10 +42,12 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "min.cleanable.dirty.ratio",
     "min.compaction.lag.ms",
     "min.insync.replicas",
+    "preallocate",
     "retention.bytes",
     "retention.ms",
     "segment.bytes",
     "segment.index.bytes",
+    "segment.jitter.ms",
     "segment.ms",
     "unclean.leader.election.enable",
 ];
@@ -65,6 +67,13 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "node.id",
     "process.roles",
 ];
+
+/// Connection limits, which a server reads from its configuration layers.
+pub(crate) const CONNECTION_LIMITS: &[&str] =
+    &["max.connection.creation.rate", "max.connections", "max.connections.per.ip", "max.connections.per.ip.overrides"];
+
+/// The keys that also take effect with the prefix `listener.name.NAME.`.
+pub(crate) const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
 
 pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])

@@ -105,6 +105,7 @@ impl ConfigKey {
             Scope::Broker => {
                 fields::field(self.name).is_some()
                     || fields::NODE_ACTED_ON.contains(&self.name)
+                    || fields::CONNECTION_LIMITS.contains(&self.name)
                     // The default of a topic's key.
                     || keys(Scope::Topic)
                         .iter()
@@ -114,9 +115,20 @@ impl ConfigKey {
         }
     }
 
+    /// Kafka applies a change at run time, but the lab takes the key only from the node's file.
+    pub(crate) fn is_read_at_start_only(&self) -> bool {
+        self.scope == Scope::Broker && self.update != Update::ReadOnly && fields::NODE_ACTED_ON.contains(&self.name)
+    }
+
     /// For people, and for `DescribeConfigs`.
     pub fn describe(&self) -> String {
-        let effect = if self.is_acted_on() { "" } else { " The lab does not act on it yet: it has no effect." };
+        let effect = if !self.is_acted_on() {
+            " The lab does not act on it yet: it has no effect."
+        } else if self.is_read_at_start_only() {
+            " The lab reads it only from server.properties: a change at run time has no effect."
+        } else {
+            ""
+        };
         format!("{}{effect}", self.documentation)
     }
 }

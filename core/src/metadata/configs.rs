@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::image::{ConfigResource, MetadataImage};
 use crate::config::{
-    NodeConfig,
+    NodeConfig, fields,
     table::{self, ConfigKey, Kind, Scope, Synonym},
     value,
 };
@@ -260,7 +260,13 @@ pub fn without_effect(scope: Scope, name: &str) -> Option<&'static str> {
     };
     match key {
         None => Some("Kafka has no such key, so it has no effect"),
-        Some(key) if key.is_acted_on() => None,
-        Some(_) => Some("the lab does not act on this key, so it has no effect"),
+        Some(key) if !key.is_acted_on() => Some("the lab does not act on this key, so it has no effect"),
+        Some(key) if key.name != name && !fields::LISTENER_ACTED_ON.contains(&key.name) => {
+            Some("this key cannot be set for one listener, so it has no effect")
+        }
+        Some(key) if key.is_read_at_start_only() => {
+            Some("the lab reads this key only from server.properties, so the change has no effect")
+        }
+        Some(_) => None,
     }
 }

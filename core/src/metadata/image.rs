@@ -293,6 +293,11 @@ impl MetadataImage {
         self.topic_config(topic, configs::UNCLEAN_LEADER_ELECTION_ENABLE, node).as_deref() == Some("true")
     }
 
+    /// `transaction.partition.verification.enable` in force on `node` (KIP-890).
+    pub(crate) fn verifies_transactions(&self, node: &NodeConfig) -> bool {
+        configs::Layers::of(self, node).value("transaction.partition.verification.enable").as_deref() != Some("false")
+    }
+
     pub fn quotas(&self) -> &Quotas {
         &self.quotas
     }

@@ -175,10 +175,11 @@ impl ReplicaManager {
         let partition = self.partitions.get_mut(&key).expect("it was just found");
         let (name, leader_epoch) = (&partition.name, partition.registration.leader_epoch);
         let rules = RecordRules::new(&partition.settings.log, ctx.now.wall_ms);
-        let verifies = self.config.transaction_partition_verification_enable;
+        let verifies =
+            |valid: &ValidBatch| valid.header().is_transactional() && image.verifies_transactions(&self.config);
         let checked = check_in_sync(partition, acks)
             .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Refusal::from)))
-            .and_then(|valid| if verifies { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
+            .and_then(|valid| if verifies(&valid) { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
         let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|refusal| {
             let (partition, error, why) = (name.clone(), refusal.error, refusal.message.clone());
             ctx.out.trace(|| EventKind::AppendRefused { partition, error, why });

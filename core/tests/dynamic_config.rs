@@ -1,0 +1,345 @@
+//! Settings do what the lab reports about them (KIP-226).
+//!
+//! Each dynamic broker key that the lab acts on is changed on a running simulated cluster. The cluster must then behave as
+//! one that had the value in `server.properties`, and differently from one without it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_core::{
+    command::admin,
+    config::{
+        NodeConfig, fields,
+        table::{self, Scope, Update},
+    },
+    id::NodeId,
+    metadata::{configs::without_effect, image::MetadataImage},
+    replica::settings::Settings,
+    sim::{Answer, Scenario, TopicSpec, World},
+    trace::EventKind,
+    view::Action,
+    wire::{
+        api::Request,
+        api_versions::ApiVersionsRequest,
+        batch::BatchBuilder,
+        error::ErrorCode,
+        fetch::{FetchPartition, FetchRequest, FetchTopic},
+        frame,
+        metadata::MetadataRequest,
+        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+        records::Records,
+    },
+};
+
+type Properties = &'static [(&'static str, &'static str)];
+/// Uses the cluster and returns everything that it observed.
+type Workload = fn(&mut Cluster) -> Vec<String>;
+
+/// The simulator's wall clock at its start.
+const EPOCH_MS: i64 = 1_767_225_600_000;
+const BROKER: NodeId = NodeId(1);
+
+const PLAIN: Properties = &[];
+const GZIP: Properties = &[("compression.type", "gzip")];
+const ROLLING: Properties = &[("log.roll.ms", "2000")];
+const EXPIRING: Properties = &[("log.roll.ms", "2000"), ("log.retention.ms", "2000")];
+const COMPACTED: Properties =
+    &[("log.cleanup.policy", "compact"), ("log.roll.ms", "2000"), ("log.cleaner.backoff.ms", "500")];
+const NEVER_ROLLED: Properties = &[("log.cleanup.policy", "compact"), ("log.cleaner.backoff.ms", "500")];
+const IDLE_CLEANER: Properties =
+    &[("log.cleanup.policy", "compact"), ("log.roll.ms", "2000"), ("log.cleaner.backoff.ms", "3600000")];
+const TINY_OFFSET_MAP: Properties = &[
+    ("log.cleanup.policy", "compact"),
+    ("log.roll.ms", "2000"),
+    ("log.cleaner.backoff.ms", "500"),
+    ("log.cleaner.io.buffer.load.factor", "0.00001"),
+];
+
+/// The key, its new value, the settings under which it matters, and the workload that shows it.
+const CASES: &[(&str, &str, Properties, Workload)] = &[
+    ("compression.gzip.level", "1", GZIP, write_records),
+    ("compression.type", "gzip", PLAIN, write_records),
+    ("log.cleaner.backoff.ms", "500", IDLE_CLEANER, write_records),
+    ("log.cleaner.dedupe.buffer.size", "2000000", TINY_OFFSET_MAP, write_records),
+    ("log.cleaner.delete.retention.ms", "0", COMPACTED, write_records),
+    ("log.cleaner.io.buffer.load.factor", "0.0000002", COMPACTED, write_records),
+    ("log.cleaner.max.compaction.lag.ms", "1000", NEVER_ROLLED, write_records),
+    ("log.cleaner.min.cleanable.ratio", "0.99", COMPACTED, write_records),
+    ("log.cleaner.min.compaction.lag.ms", "3600000", COMPACTED, write_records),
+    ("log.cleanup.policy", "delete", COMPACTED, write_records),
+    ("log.index.interval.bytes", "1000000", PLAIN, write_records),
+    ("log.index.size.max.bytes", "36", PLAIN, write_records),
+    ("log.message.timestamp.after.max.ms", "10", PLAIN, send_unusual_batches),
+    ("log.message.timestamp.before.max.ms", "10", PLAIN, send_unusual_batches),
+    ("log.message.timestamp.type", "LogAppendTime", PLAIN, send_unusual_batches),
+    ("log.retention.bytes", "1", ROLLING, write_records),
+    ("log.retention.ms", "2000", ROLLING, write_records),
+    ("log.roll.jitter.ms", "2000", ROLLING, write_records),
+    ("log.roll.ms", "2000", PLAIN, write_records),
+    ("log.segment.bytes", "1048576", PLAIN, send_unusual_batches),
+    ("log.segment.delete.delay.ms", "0", EXPIRING, write_records),
+    ("message.max.bytes", "1000", PLAIN, send_unusual_batches),
+    ("min.insync.replicas", "2", PLAIN, stop_the_follower),
+    ("producer.id.expiration.ms", "1000", PLAIN, send_unusual_batches),
+    ("transaction.partition.verification.enable", "false", PLAIN, send_unusual_batches),
+    ("unclean.leader.election.enable", "true", PLAIN, lose_the_leader),
+];
+
+/// Keys with a test of their own below. `log.preallocate` needs a real disk, so `native/tests/settings.rs` has it.
+const TESTED_SEPARATELY: &[&str] = &[
+    "log.preallocate",
+    "max.connection.creation.rate",
+    "max.connections",
+    "max.connections.per.ip",
+    "max.connections.per.ip.overrides",
+];
+
+fn configured(mut config: NodeConfig, properties: &[(&str, &str)]) -> NodeConfig {
+    for &(key, value) in properties {
+        config.properties.insert(key.into(), value.into());
+        if let Some(field) = fields::field(key) {
+            field.set(&mut config, value);
+        }
+    }
+    config
+}
+
+/// Two brokers, and topic `t` with one partition on both.
+struct Cluster {
+    world: World,
+    leader: NodeId,
+}
+
+impl Cluster {
+    fn start(properties: &[(&str, &str)]) -> Self {
+        let mut scenario = Scenario::cluster("dynamic-config", 1, 2);
+        let always = [("log.retention.check.interval.ms", "500"), ("listeners", "PLAINTEXT://:9092")];
+        scenario.node_config = configured(scenario.node_config, &[&always, properties].concat());
+        scenario.topics.push(TopicSpec { name: "t".into(), partitions: 1, replication_factor: 2, configs: Vec::new() });
+        let mut cluster = Self { world: World::new(scenario, 1), leader: BROKER };
+        cluster.world.set_tracing(true);
+        cluster.world.run_for(5000);
+        cluster.leader = cluster.leader_known_to(BROKER);
+        cluster
+    }
+
+    fn send<R: Request>(&mut self, broker: NodeId, version: i16, request: &R, limit_ms: u64) -> Answer {
+        self.world.ask(broker, Records::Parts(frame::request_parts(version, 1, "test", request)).bytes(), limit_ms)
+    }
+
+    fn call<R: Request>(&mut self, broker: NodeId, version: i16, request: &R) -> R::Response {
+        match self.send(broker, version, request, 5000) {
+            Answer::Frame(bytes) => frame::parse_response::<R>(version, &bytes).unwrap().1,
+            other => panic!("{other:?} for {:?}", R::KEY),
+        }
+    }
+
+    /// Sets keys on one broker, or for all brokers when `broker` is empty.
+    fn alter(&mut self, via: NodeId, broker: &str, settings: &[(&str, &str)]) {
+        let mut request = admin::configure_topic(broker.into(), settings.iter().map(|&(k, v)| (k.into(), v.into())));
+        request.resources[0].resource_type = 4;
+        let response = self.call(via, 1, &request);
+        assert_eq!(response.responses[0].error_code, 0, "{settings:?}: {response:?}");
+        self.run_to_next_second();
+        self.run_to_next_second();
+    }
+
+    /// Keeps runs comparable although their requests took different times.
+    fn run_to_next_second(&mut self) {
+        self.world.run_for(1000 - self.world.now().as_ms() % 1000);
+    }
+
+    fn leader_known_to(&mut self, broker: NodeId) -> NodeId {
+        let metadata = self.call(broker, 12, &MetadataRequest { topics: None, ..Default::default() });
+        NodeId(metadata.topics[0].partitions[0].leader_id)
+    }
+
+    fn follower(&self) -> NodeId {
+        NodeId(3 - self.leader.0)
+    }
+
+    fn batch(&self, mut builder: BatchBuilder, age_ms: i64, records: &[(&str, Option<&[u8]>)]) -> Records {
+        for (key, value) in records {
+            builder.push(EPOCH_MS + self.world.now().as_ms() as i64 - age_ms, Some(key.as_bytes()), *value, &[]);
+        }
+        builder.build().into()
+    }
+
+    fn produce(&mut self, transactional_id: Option<&str>, records: Records) -> String {
+        let partition_data = vec![PartitionProduceData { index: 0, records }];
+        let topic_data = vec![TopicProduceData { name: "t".into(), partition_data, ..Default::default() }];
+        let transactional_id = transactional_id.map(str::to_owned);
+        let request = ProduceRequest { transactional_id, acks: -1, timeout_ms: 3000, topic_data };
+        let response = self.call(self.leader, 7, &request);
+        let partition = &response.responses[0].partition_responses[0];
+        let error = ErrorCode::from_code(partition.error_code).name();
+        format!("{error}, stamped by the broker: {}", partition.log_append_time_ms >= 0)
+    }
+
+    /// The names and sizes of the leader's segments and indexes.
+    fn files(&self) -> String {
+        let files = self.world.disk(self.leader).unwrap().files();
+        let files = files.filter(|(name, _)| name.starts_with("t-0/0") && !name.contains(".snapshot"));
+        format!("{:?}", files.collect::<Vec<_>>())
+    }
+
+    fn act(&mut self, action: &Action, then_ms: u64) {
+        self.world.act(action).unwrap();
+        self.world.run_for(then_ms);
+    }
+}
+
+/// One batch a second with repeated keys and a tombstone, then a pause for the cleaner.
+fn write_records(cluster: &mut Cluster) -> Vec<String> {
+    let value: String = (0..1500).map(|n| (n * n % 9973).to_string()).collect();
+    let value = Some(value.as_bytes());
+    for n in 0..10 {
+        let (unique, deleted) = (format!("unique-{n}"), format!("deleted-{n}"));
+        let records = [("a", value), ("b", value), (&unique, Some(&b"v"[..])), (&deleted, None)];
+        let batch = cluster.batch(BatchBuilder::new(), 0, &records);
+        assert!(cluster.produce(None, batch).starts_with("NONE"));
+        cluster.run_to_next_second();
+    }
+    cluster.world.run_for(3000);
+    let cleanings = cluster.world.events_since(0).filter(|event| matches!(event.kind, EventKind::LogCleaned { .. }));
+    vec![cluster.files(), format!("{} cleanings", cleanings.count())]
+}
+
+/// Old, future and large batches, a gap in a producer's sequence, and a transactional batch outside a transaction.
+fn send_unusual_batches(cluster: &mut Cluster) -> Vec<String> {
+    let (small, large) = ([("k", Some(&b"v"[..]))], vec![b'x'; 600_000]);
+    let mut seen = Vec::new();
+    let batch = cluster.batch(BatchBuilder::new().producer(7, 0, 0), 0, &small);
+    seen.push(cluster.produce(None, batch));
+    for (age_ms, value) in [(60_000, &b"old"[..]), (-60_000, b"future"), (0, &large), (0, &large)] {
+        let batch = cluster.batch(BatchBuilder::new(), age_ms, &[("k", Some(value))]);
+        seen.push(cluster.produce(None, batch));
+    }
+    cluster.world.run_for(3000);
+    let batch = cluster.batch(BatchBuilder::new().producer(7, 0, 50), 0, &small);
+    seen.push(cluster.produce(None, batch));
+    let batch = cluster.batch(BatchBuilder::new().producer(8, 0, 0).transactional(), 0, &small);
+    seen.push(cluster.produce(Some("never-begun"), batch));
+    seen.push(cluster.files());
+    seen
+}
+
+fn stop_the_follower(cluster: &mut Cluster) -> Vec<String> {
+    cluster.act(&Action::Stop { node: cluster.follower() }, 5000);
+    let batch = cluster.batch(BatchBuilder::new(), 0, &[("k", None)]);
+    vec![cluster.produce(None, batch)]
+}
+
+/// The only in-sync replica stops while an out-of-sync replica is alive.
+fn lose_the_leader(cluster: &mut Cluster) -> Vec<String> {
+    let (leader, follower) = (cluster.leader, cluster.follower());
+    cluster.act(&Action::Stop { node: follower }, 5000);
+    cluster.act(&Action::Stop { node: leader }, 5000);
+    cluster.act(&Action::Start { node: follower }, 8000);
+    vec![format!("has a leader: {}", cluster.leader_known_to(follower) == follower)]
+}
+
+/// `change` is applied at run time. Runs without one change a key that has no effect, to take the same steps.
+fn observe(properties: &[(&str, &str)], change: Option<(&str, &str)>, workload: Workload) -> Vec<String> {
+    let mut cluster = Cluster::start(properties);
+    cluster.alter(BROKER, "", &[change.unwrap_or(("background.threads", "11"))]);
+    workload(&mut cluster)
+}
+
+#[test]
+fn a_change_at_run_time_acts_like_the_same_line_in_the_file() {
+    let mut failures = Vec::new();
+    let mut baselines = BTreeMap::new();
+    for &(key, value, base, workload) in CASES {
+        let unchanged = baselines.entry((base, workload as usize)).or_insert_with(|| observe(base, None, workload));
+        let in_file = observe(&[base, &[(key, value)]].concat(), None, workload);
+        let at_run_time = observe(base, Some((key, value)), workload);
+        if in_file == *unchanged {
+            failures.push(format!("{key} has no effect on {in_file:?}"));
+        } else if at_run_time != in_file {
+            failures.push(format!("{key}: {at_run_time:?} at run time, but {in_file:?} from the file"));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn every_dynamic_key_that_is_reported_to_work_has_a_test() {
+    let dynamic = table::keys(Scope::Broker).iter().filter(|key| key.update != Update::ReadOnly).map(|key| key.name);
+    let reported: BTreeSet<&str> = dynamic.filter(|key| without_effect(Scope::Broker, key).is_none()).collect();
+    let tested = CASES.iter().map(|case| case.0).chain(TESTED_SEPARATELY.iter().copied()).collect();
+    assert_eq!(reported, tested);
+    assert!(without_effect(Scope::Broker, "listener.name.plaintext.max.connections").is_none());
+    assert!(without_effect(Scope::Broker, "listener.name.plaintext.log.retention.ms").is_some());
+    assert!(table::key(Scope::Broker, "listeners").unwrap().describe().ends_with("at run time has no effect."));
+}
+
+#[test]
+fn a_topic_key_that_is_reported_to_have_no_effect_changes_no_setting() {
+    let settings = |properties: &[(&str, &str)]| {
+        Settings::of_topic("t", &MetadataImage::default(), &configured(NodeConfig::default(), properties))
+    };
+    for key in table::keys(Scope::Topic).iter().filter(|key| !key.is_acted_on()) {
+        let Some(broker_key) = key.synonyms.first() else { continue };
+        for value in ["true", "5"].into_iter().filter(|value| key.parse(value).is_ok()) {
+            assert_eq!(settings(&[(broker_key.name, value)]), settings(&[]), "{} has an effect", key.name);
+        }
+    }
+}
+
+/// Opens one more connection to the leader, on which the follower already has one.
+fn connect(cluster: &mut Cluster) -> &'static str {
+    match cluster.send(cluster.leader, 0, &ApiVersionsRequest::default(), 50) {
+        Answer::Frame(_) => "served",
+        Answer::Nothing => "waiting",
+        Answer::Closed | Answer::Refused => "closed",
+    }
+}
+
+#[test]
+fn connection_limits_apply_at_run_time() {
+    let cases: [(Properties, &str); 4] = [
+        (&[("max.connections", "1")], "waiting"),
+        (&[("listener.name.plaintext.max.connections", "1")], "waiting"),
+        (&[("max.connections.per.ip.overrides", "outside:0")], "closed"),
+        (&[("max.connections.per.ip", "0"), ("max.connections.per.ip.overrides", "other:1")], "closed"),
+    ];
+    for (settings, outcome) in cases {
+        let mut cluster = Cluster::start(PLAIN);
+        assert_eq!(connect(&mut cluster), "served");
+        cluster.alter(cluster.leader, &cluster.leader.to_string(), settings);
+        assert_eq!(connect(&mut cluster), outcome, "{settings:?}");
+    }
+}
+
+#[test]
+fn a_connection_limit_from_the_file_can_be_raised_at_run_time() {
+    let key = "listener.name.plaintext.max.connections";
+    let mut cluster = Cluster::start(&[(key, "1"), ("controller.listener.names", "CONTROLLER")]);
+    assert_eq!(connect(&mut cluster), "waiting");
+    cluster.alter(cluster.follower(), "", &[(key, "2")]);
+    assert_eq!(connect(&mut cluster), "served");
+}
+
+#[test]
+fn connections_above_the_creation_rate_wait_for_their_turn() {
+    let mut cluster = Cluster::start(PLAIN);
+    let leader = cluster.leader;
+    cluster.alter(leader, &leader.to_string(), &[("max.connection.creation.rate", "2")]);
+    let began = cluster.world.now();
+    for _ in 0..31 {
+        cluster.call(leader, 0, &ApiVersionsRequest::default());
+    }
+    // Ten seconds' worth are admitted in a burst, the rest at two a second.
+    assert_eq!(cluster.world.now().ms_since(began), 5000);
+}
+
+#[test]
+fn an_idle_connection_is_closed_while_its_request_waits() {
+    let mut cluster = Cluster::start(&[("connections.max.idle.ms", "20000")]);
+    let partitions = vec![FetchPartition { partition_max_bytes: 1000, ..Default::default() }];
+    let topics = vec![FetchTopic { topic: "t".into(), partitions, ..Default::default() }];
+    let fetch = FetchRequest { max_wait_ms: 26_000, min_bytes: 1, topics, ..Default::default() };
+    let began = cluster.world.now();
+    assert_eq!(cluster.send(cluster.leader, 4, &fetch, 30_000), Answer::Closed);
+    assert_eq!(cluster.world.now().ms_since(began), 20_000);
+}
