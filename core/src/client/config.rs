@@ -54,6 +54,7 @@ impl Acks {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct ProducerConfig {
     /// Who it is in events and views; never sent.
     pub id: NodeId,
@@ -131,6 +132,7 @@ impl Default for ProducerConfig {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct ConsumerConfig {
     pub id: NodeId,
     /// Its name in views, and its `client.id`.
@@ -238,6 +240,7 @@ macro_rules! network_of {
 network_of!(ProducerConfig, ConsumerConfig);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct AdminConfig {
     pub id: NodeId,
     pub name: String,

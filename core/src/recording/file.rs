@@ -5,7 +5,7 @@
 use bytes::{Buf, Bytes};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::ReplayError;
+use super::{ReplayError, legacy};
 use crate::{
     disk::DiskError,
     program::Program,
@@ -81,6 +81,8 @@ pub(super) struct Reader {
     rest: Bytes,
     /// Bytes read so far.
     at: u64,
+    /// The version that wrote the entries.
+    made_by: String,
 }
 
 impl Reader {
@@ -92,11 +94,12 @@ impl Reader {
             return Err(ReplayError::OtherForm { found: String::from_utf8_lossy(&form).into_owned() });
         }
         let begins = (MAGIC.len() + FORM.len() + 1).min(bytes.len());
-        let mut reader = Self { rest: bytes.slice(begins..), at: begins as u64 };
+        let mut reader = Self { rest: bytes.slice(begins..), at: begins as u64, made_by: String::new() };
         let unreadable = |what: String| ReplayError::NoHeader { what };
         let payload = reader.payload().map_err(|error| unreadable(error.to_string()))?;
         let payload = payload.ok_or_else(|| unreadable("the recording ends too early".into()))?;
-        let header = serde_json::from_slice(&payload).map_err(|error| unreadable(error.to_string()))?;
+        let header: Header = serde_json::from_slice(&payload).map_err(|error| unreadable(error.to_string()))?;
+        reader.made_by.clone_from(&header.made_by);
         Ok((header, reader))
     }
 
@@ -104,7 +107,12 @@ impl Reader {
     pub(super) fn next(&mut self) -> Result<Option<Entry<Input>>, ReplayError> {
         let at = self.at;
         let Some(payload) = self.payload()? else { return Ok(None) };
-        decode(&payload).map(Some).map_err(|what| ReplayError::Damaged { at, what })
+        let entry = match self.made_by.as_str() {
+            VERSION => decode(&payload),
+            legacy::FIRST_RELEASE => legacy::decode(&payload).map_or_else(|| decode(&payload), Ok),
+            _ => decode(&payload).or_else(|what| legacy::decode(&payload).ok_or(what)),
+        };
+        entry.map(Some).map_err(|what| ReplayError::Damaged { at, what })
     }
 
     fn payload(&mut self) -> Result<Option<Bytes>, ReplayError> {

@@ -14,6 +14,7 @@
 //! `file` is the form on disk, `watch` what stands between machine and disk, `recorder` and `replay` the two directions.
 
 mod file;
+mod legacy;
 
 mod watch;
 
@@ -57,9 +58,11 @@ fn cure(made_by: &str) -> String {
     let mine = file::VERSION;
     if made_by == mine {
         format!(
-            "If this is the build that recorded it (both are version {mine}), this is a bug: a replay never differs"
+            "It was recorded by version {made_by}, which is also this version. With the same build, a difference is a bug"
         )
     } else {
-        format!("It was recorded by version {made_by} and this is version {mine}: replay it with the one that made it")
+        format!(
+            "It was recorded by version {made_by} and this is version {mine}: use version {made_by} to replay the rest"
+        )
     }
 }

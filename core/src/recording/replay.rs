@@ -1,16 +1,21 @@
 //! Running a recording again.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 
 use super::{
     ReplayError,
-    file::{Entry, Header, Reader, is_recording},
+    file::{Entry, Header, Reader, VERSION, is_recording},
+    legacy,
     watch::{Watch, WatchedDisk},
 };
 use crate::{
     disk::{DiskError, MemDisk},
+    id::Token,
+    job::Job,
     program::Process,
-    seam::{Ctx, Input, Machine, Now, Outbox, Time},
+    seam::{Ctx, Input, Machine, Now, Outbox, Output, Time},
 };
 
 /// A recording that was opened. `Clone` is cheap.
@@ -47,6 +52,15 @@ impl Recording {
         Ok(Self { header, entries })
     }
 
+    /// Reads every entry without replaying it, and returns the number of inputs, not counting the start.
+    pub fn count_inputs(&self) -> Result<u64, ReplayError> {
+        let (mut entries, mut inputs) = (self.entries.clone(), 0);
+        while let Some(entry) = entries.next()? {
+            inputs += u64::from(matches!(entry, Entry::Told { input: Some(_), .. }));
+        }
+        Ok(inputs)
+    }
+
     /// Runs the program again on a disk in memory, with the files, inputs and disk errors of the recording, and compares
     /// the hash after each input.
     pub fn replay(&self) -> Result<Replayed, ReplayError> {
@@ -65,6 +79,7 @@ impl Recording {
             out,
             watch: Watch::default(),
             process: None,
+            jobs: BTreeMap::new(),
             done: Replayed { hash: 0, inputs: 0, outputs: 0, at: Time::ZERO, ended: false },
         };
         let mut entry = first;
@@ -104,6 +119,8 @@ struct Replay<'a> {
     out: Outbox,
     watch: Watch,
     process: Option<Process>,
+    /// Unfinished jobs in a recording of another version, which may not hold their results in a readable form.
+    jobs: BTreeMap<Token, Job>,
     done: Replayed,
 }
 
@@ -116,7 +133,8 @@ impl Replay<'_> {
         input: Option<Input>,
         did: Option<(Vec<(u32, DiskError)>, u64)>,
     ) -> Result<(), ReplayError> {
-        let name = input.as_ref().map_or_else(|| "the start".into(), |input| self.name(input, now));
+        let name = input.as_ref().map_or_else(|| "input 0 (the start)".into(), |input| self.name(input, now));
+        let input = input.map(|input| self.with_job_result(input));
         let started = input.is_none();
         self.watch.plan(did.as_ref().map_or_else(Vec::new, |(errors, _)| errors.clone()));
         self.out.begin(None);
@@ -130,7 +148,13 @@ impl Replay<'_> {
             }
         }
         let (errors, replayed) = self.watch.end_step(&mut self.disk, self.out.written());
-        self.out.drain();
+        for output in self.out.drain() {
+            if let Output::Job { token, job } = output
+                && self.header.made_by != VERSION
+            {
+                self.jobs.insert(token, job);
+            }
+        }
         if let Some(process) = &mut self.process {
             // Drivers collect the results of clients after each input.
             drop(process.take_results());
@@ -146,6 +170,12 @@ impl Replay<'_> {
         self.done.inputs += u64::from(!started);
         self.done.at = now.mono;
         Ok(())
+    }
+
+    fn with_job_result(&mut self, input: Input) -> Input {
+        let Input::JobDone { token, result } = input else { return input };
+        let job = self.jobs.remove(&token).filter(|_| result == legacy::UNKNOWN_RESULT);
+        Input::JobDone { token, result: job.map_or(result, |job| job.run()) }
     }
 
     /// For a sentence about it.

@@ -4,7 +4,7 @@ use std::{path::Path, time::Instant};
 
 use clap::Args;
 use lab_core::{
-    recording::Recording,
+    recording::{Recording, ReplayError},
     sim::{Session, World},
 };
 use serde_json::json;
@@ -42,7 +42,7 @@ pub(super) fn run(args: &ReplayArgs) -> Outcome {
 fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
     let began = Instant::now();
     let recording = Recording::open(bytes).map_err(|error| Failure::new(error.to_string()))?;
-    let replayed = recording.replay().map_err(|error| Failure::new(error.to_string()))?;
+    let replayed = recording.replay().map_err(|error| stopped(&recording, &error, as_json))?;
     let wall_ms = began.elapsed().as_millis() as u64;
     let hash = format!("{:016x}", replayed.hash);
     let program = &recording.header.program;
@@ -63,6 +63,25 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
         println!("{} outputs, hash {hash}", replayed.outputs);
     }
     Ok(hash)
+}
+
+/// Reports why a replay stopped. After a difference, the rest of the recording is still read to its end.
+fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure {
+    let ReplayError::Differs { input, inputs, made_by, .. } = error else { return Failure::new(error.to_string()) };
+    let recorded = recording.count_inputs();
+    if as_json {
+        let program = &recording.header.program;
+        print::json(&json!({
+            "node": program.node(), "program": program.name(), "made_by": made_by,
+            "inputs": inputs, "recorded_inputs": recorded.as_ref().ok(), "first_difference": input,
+        }));
+    }
+    Failure::new(error.to_string()).next(match recorded {
+        Ok(recorded) => {
+            format!("The whole recording was read: it has {recorded} inputs, of which {inputs} were replayed.")
+        }
+        Err(damage) => format!("Further on, {damage}"),
+    })
 }
 
 fn session(bytes: &[u8], as_json: bool) -> Outcome<String> {
