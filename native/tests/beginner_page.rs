@@ -1,4 +1,4 @@
-//! Where a beginner stumbled, in the tour, the first lesson and the sandbox. The numbers are those of `docs/page.md`.
+//! The first steps on the page: the tour, the first lesson and the sandbox.
 
 #[path = "browser/page.rs"]
 #[allow(dead_code, reason = "other tests of the page use the rest")]
@@ -20,7 +20,7 @@ async fn plays(page: &Page) -> bool {
     page.try_find("button", "Pause").await.is_some()
 }
 
-/// A step of the tour fits (D2), has one button that stands out, and is done by this and not before.
+/// A step of the tour fits, has one button that stands out, and is done by this and not before.
 async fn step(page: &Page, work: impl Future<Output = ()>) {
     let title = page.text(".lesson h1").await;
     assert_eq!(page.misfits().await, Vec::<String>::new(), "{title}");
@@ -36,7 +36,7 @@ async fn step(page: &Page, work: impl Future<Output = ()>) {
 #[tokio::test]
 async fn browser_the_tour_ticks_what_was_done() {
     let Some(server) = Server::serve() else { return };
-    // B16: neither a cluster that is not there nor just any event has started one.
+    // Neither a cluster that is not there nor just any event has started one.
     let page = Page::open(&server.url("/#live"), 1440, 900).await;
     assert_eq!(page.text(DONE).await, "");
     page.goto(&server.url("/#")).await;
@@ -50,7 +50,7 @@ async fn browser_the_tour_ticks_what_was_done() {
         page.act("stop 1").await;
     })
     .await;
-    // B8: any key is one's own.
+    // Any key is one's own.
     page.act("produce orders me hello").await;
     step(&page, page.act("wait 100ms")).await;
     page.try_find_begins("link", "Next: 1 ").await.expect("after the tour comes the first lesson");
@@ -63,7 +63,7 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
     let page = Page::open(&server.url("/#lesson=first-record"), 1440, 900).await;
     page.act("produce orders coffee").await;
     assert!(page.text(".caption").await.starts_with("Asked for: "), "an act answers while time stands");
-    // B10: Space plays, and does not press the button that has the focus. Time stops when the step is done.
+    // Space plays, and does not press the button that has the focus. Time stops when the step is done.
     page.find("button", "Produce").await.focus().await;
     page.press(" ").await;
     page.find("button", "Next step").await;
@@ -78,14 +78,14 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
     page.eval("localStorage.clear()").await;
     page.reload().await;
     page.act("produce orders coffee; produce orders tea; produce orders milk; wait 6s").await;
-    // B9: no Why? without an inspector, and its key says so.
+    // No Why? without an inspector, and its key says so.
     assert!(page.try_find("button", "Why?").await.is_none());
     page.press("w").await;
     assert!(page.text(".say").await.contains("later step"));
-    // B4: nobody has read as long as no reader is seen.
+    // Nobody has read as long as no reader is seen.
     assert_eq!(page.eval(GOALS).await, "true,false,false");
     page.press_button("Next step").await;
-    // D5: a reader at the first record stands where the epoch is written.
+    // A reader at the first record stands where the epoch is written.
     page.act("add-consumer A").await;
     for _ in 0..100 {
         if page.text(".pin-name").await.is_empty() {
@@ -100,7 +100,7 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
     assert_eq!(page.eval(GOALS).await, "true,true,true");
     assert!(page.sees("[aria-label=Consumers]").await);
 
-    // B12: a question comes to who asked for it.
+    // A question comes to who asked for it.
     for concept in ["offset", "reading"] {
         page.press_button(concept).await;
         assert!(page.sees("form.question legend").await && page.sees("form.question :focus").await, "{concept}");
@@ -133,12 +133,12 @@ const STIRS: &str = "(async () => { const stirs = [], frame = requestAnimationFr
 async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
-    // B13: a consumer that was killed is still there to be started.
+    // A consumer that was killed is still there to be started.
     page.act("kill A; wait 1s").await;
     page.try_find_begins("button", "Start consumer").await.expect("its button").focus().await;
     page.press("Enter").await;
     assert!(page.try_find_begins("button", "Start consumer").await.is_none());
-    // B7: under the minimum there is no tick, and the lane is not green.
+    // Under the minimum there is no tick, and the lane is not green.
     page.act("stop 1; wait 2s; stop 2; wait 5s").await;
     assert!(page.text(".replica.big .head").await.contains("UNDER MIN"));
     assert_eq!(page.text(".replica.big .head:has(.tick)").await, "");
@@ -146,7 +146,7 @@ async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
     page.rest().await;
     assert_eq!(page.eval(STIRS).await, "", "while time stands");
 
-    // B19: going back stops time. A reload and the back button find the same instant, and what came after it.
+    // Going back stops time. A reload and the back button find the same instant, and what came after it.
     page.press(" ").await;
     assert!(plays(&page).await);
     page.press("Home").await;
@@ -159,7 +159,7 @@ async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
     page.eval("history.back()").await;
     page.until("the run that was left", place, |now| *now == before).await;
 
-    // D12: a link that was copied is no trouble.
+    // A link that was copied is no trouble.
     page.press_button("Share").await;
     let said = page.until("a message", "document.querySelector('.say')?.className", |class| class.is_string()).await;
     assert_eq!(said, "say plain");
