@@ -414,6 +414,24 @@ pub enum EventKind {
         promise: String,
         detail: String,
     },
+
+    // Failures that only a node's log can report.
+    /// A node found its disk full, or found free space again.
+    OutOfSpace {
+        full: bool,
+    },
+    /// A follower cannot replicate beyond `offset`.
+    FetchFailed {
+        partition: TopicPartition,
+        leader: NodeId,
+        offset: i64,
+        why: String,
+    },
+    /// A listener closed the connection from the address `remote` without a response.
+    ConnectionRejected {
+        remote: String,
+        why: String,
+    },
 }
 
 /// What a voter is in an epoch of the quorum (Kafka: the subclasses of `EpochState`).
@@ -484,6 +502,8 @@ pub enum Occasion {
     Reassigned,
     /// The leader asked for another ISR (KIP-497).
     IsrAltered,
+    /// The leader reported that its disk is full (KIP-858).
+    DiskFull,
 }
 
 /// What is known of a frame without opening it in the wire panel.

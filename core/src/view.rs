@@ -92,6 +92,9 @@ pub struct ControllerView {
     pub voters: Vec<NodeId>,
     pub log_end_offset: i64,
     pub high_watermark: i64,
+    /// The reason why the metadata log cannot be written, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_error: Option<String>,
     /// The newest records of the metadata log: offset, epoch, short name ("PartitionChange orders-0 leader 2").
     pub tail: Vec<MetadataRecordView>,
     /// Filled by the active controller only.
@@ -151,6 +154,9 @@ pub struct BrokerView {
     /// How far it has replayed the metadata log.
     pub metadata_offset: i64,
     pub controller: Option<NodeId>,
+    /// The reason why some or all replicas cannot be written, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_error: Option<String>,
     pub replicas: Vec<ReplicaView>,
     /// The groups that it coordinates.
     pub groups: Vec<GroupView>,
@@ -273,6 +279,9 @@ pub struct ReplicaView {
     /// Where the first open transaction begins, or the high watermark: who reads only what is committed comes so far.
     pub last_stable_offset: i64,
     pub log_end_offset: i64,
+    /// Followers: the number of records by which the log ends before the high watermark that the leader last reported.
+    #[serde(default)]
+    pub lag: i64,
     /// Leader epochs and where each starts. -1: it is older than what is known of the log.
     pub epochs: Vec<(i32, i64)>,
     /// First offset of each segment, oldest first. The last one is being written.

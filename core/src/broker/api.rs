@@ -186,11 +186,14 @@ fn forwarded(broker: &mut Broker, ctx: &mut Ctx, asked: Asked) -> Result<(), Fra
     Ok(())
 }
 
-fn about_security(broker: &mut Broker, ctx: &mut Ctx, Asked { reply, body, .. }: Asked) -> Result<(), FrameError> {
+fn about_security(broker: &mut Broker, ctx: &mut Ctx, Asked { reply, body, frame }: Asked) -> Result<(), FrameError> {
     let asked = security::Asked { reply: &reply, config: &broker.config, listener: Listener::Broker };
     match security::answer(asked, &body) {
         Some(parts) => broker.conns.answer_frame(ctx, &reply, parts),
-        None => broker.close(ctx, reply.conn),
+        None => {
+            broker.conns.note_rejected(ctx, reply.conn, Listener::Broker, &frame);
+            broker.close(ctx, reply.conn);
+        }
     }
     Ok(())
 }

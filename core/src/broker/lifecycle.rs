@@ -3,7 +3,6 @@
 
 use super::{Broker, Purpose, controller_channel::Question};
 use crate::{
-    id::Uuid,
     metadata::features,
     seam::{Ctx, Output, Time},
     trace::EventKind,
@@ -32,6 +31,8 @@ pub struct Lifecycle {
     /// Connections are accepted: since it was unfenced for the first time, and for good. A broker that is fenced again
     /// goes on answering (Kafka: `BrokerServer.startup` opens its sockets after `initialUnfenceFuture`).
     listening: bool,
+    /// Whether heartbeats report the log directory as offline.
+    reports_full_disk: bool,
     next_at: Time,
     retry_ms: u64,
     /// Set while it asks to be let go.
@@ -49,6 +50,7 @@ impl Lifecycle {
             fenced: true,
             ready: false,
             listening: false,
+            reports_full_disk: false,
             next_at: now,
             retry_ms: *RETRY_MS.start(),
             wants_shutdown: false,
@@ -84,6 +86,11 @@ impl Broker {
                 self.replicas.remove_strays(ctx, &self.image);
                 self.lifecycle.hurry(now);
             }
+        }
+        self.replicas.check_disk_space(ctx, self.raft.is_disk_full());
+        if self.lifecycle.reports_full_disk != self.replicas.wants_handover() {
+            self.lifecycle.reports_full_disk = self.replicas.wants_handover();
+            self.lifecycle.hurry(now);
         }
         if now < self.lifecycle.next_at || !self.heartbeats.is_idle() {
             return;
@@ -136,7 +143,13 @@ impl Broker {
             // has the same effect for everybody else: what it led is led by others.
             want_fence: !self.lifecycle.ready || !self.replicas.is_healthy(),
             want_shut_down: self.lifecycle.wants_shutdown,
-            offline_log_dirs: Vec::<Uuid>::new(),
+            // KIP-858. Fencing would also take the partitions offline that have no other in-sync replica.
+            offline_log_dirs: self
+                .lifecycle
+                .reports_full_disk
+                .then_some(self.config.directory_id)
+                .into_iter()
+                .collect(),
             ..Default::default()
         }
     }
@@ -159,12 +172,8 @@ impl Broker {
             ErrorCode::NotController => self.heartbeats.again(ctx, question),
             error => {
                 // Most often our own former life, whose session has to end first. Kafka waits up to half a session here;
-                // a shorter wait only makes the return quicker. Anything else is for whoever looks after this node.
-                if error != ErrorCode::DuplicateBrokerRegistration
-                    && let Some((by, _)) = self.raft.leader()
-                {
-                    ctx.out.note(|| EventKind::TurnedAway { by, error: error.code() });
-                }
+                // a shorter wait only makes the return quicker.
+                self.note_turned_away(ctx, error);
                 self.lifecycle.next_at = now.plus_ms(self.lifecycle.retry_ms);
                 self.lifecycle.retry_ms = (self.lifecycle.retry_ms * 2).min(*RETRY_MS.end());
             }
@@ -190,16 +199,21 @@ impl Broker {
             // The cluster was told to forget this broker, or knows a newer incarnation of it. Kafka's broker goes on
             // knocking, and registers only when it is started again.
             error @ (ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered) => {
-                if !self.lifecycle.fenced
-                    && let Some((by, _)) = self.raft.leader()
-                {
-                    ctx.out.note(|| EventKind::TurnedAway { by, error: error.code() });
-                }
+                self.note_turned_away(ctx, error);
                 self.lifecycle.fenced = true;
                 // Nobody counts on it, so it need not hand anything over.
                 self.lifecycle.may_shut_down |= self.lifecycle.wants_shutdown;
             }
-            _ => self.lifecycle.next_at = now.plus_ms(*RETRY_MS.start()),
+            error => {
+                self.note_turned_away(ctx, error);
+                self.lifecycle.next_at = now.plus_ms(*RETRY_MS.start());
+            }
+        }
+    }
+
+    fn note_turned_away(&self, ctx: &mut Ctx, error: ErrorCode) {
+        if let Some((by, _)) = self.raft.leader() {
+            ctx.out.note(|| EventKind::TurnedAway { by, error: error.code() });
         }
     }
 }

@@ -305,7 +305,8 @@ impl Broker {
             let Some((conn, bytes, cause)) = self.conns.next_frame() else { break };
             ctx.out.because(cause);
             // No answer can be given to what is not understood; Kafka closes the connection too.
-            if self.request(ctx, conn, bytes).is_err() {
+            if self.request(ctx, conn, bytes.clone()).is_err() {
+                self.conns.note_rejected(ctx, conn, Listener::Broker, &bytes);
                 self.close(ctx, conn);
             }
         }

@@ -33,6 +33,7 @@ impl Broker {
             fenced: self.lifecycle.fenced,
             metadata_offset: self.image.offset(),
             controller: self.raft.leader().map(|(id, _)| id),
+            storage_error: self.replicas.storage_error(),
             ..BrokerView::default()
         }
     }

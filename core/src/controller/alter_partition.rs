@@ -138,7 +138,9 @@ fn check(
         let broker = state.image.broker(NodeId(m.broker_id));
         let is_alive = |b: &BrokerRegistration| b.is_active() || bug!(FencedJoinsIsr);
         let is_same = |b: &BrokerRegistration| m.broker_epoch == b.epoch || bug!(RebornJoinsIsr);
-        broker.is_some_and(|b| is_alive(b) && (m.broker_epoch == -1 || is_same(b)))
+        // A fetch from before the disk filled up must not undo the handover.
+        let is_full = |id| !partition.isr.contains(&id) && state.sessions.get(id).is_some_and(|s| s.disk_is_full);
+        broker.is_some_and(|b| is_alive(b) && !is_full(b.id) && (m.broker_epoch == -1 || is_same(b)))
     };
     if asked.iter().all(eligible) { Ok(()) } else { Err(ErrorCode::IneligibleReplica) }
 }

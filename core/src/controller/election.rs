@@ -319,6 +319,23 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
+/// Removes a broker from every ISR that has another active member, and moves the leaderships of those partitions
+/// (KIP-858). Kafka's `ReplicationControlManager.handleDirectoriesOffline` also removes the last member; here it keeps
+/// serving reads.
+pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+    let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
+    for_partitions(
+        state,
+        state.index.with_member(broker),
+        |p| p.isr.contains(&broker) && p.isr.iter().any(|&r| acceptable(r)),
+        |topic, id, partition| {
+            let mut change = PartitionChange::new(partition, topic, id, &acceptable, state);
+            change.target_isr.retain(|&r| r != broker);
+            push(change, batch, why);
+        },
+    );
+}
+
 /// It came back without having stopped cleanly: it may not have what it once promised to have, so it leaves ISR and ELR
 /// (KIP-966; Kafka: `ReplicationControlManager.handleBrokerShutdown`).
 pub(super) fn forget_unclean(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {

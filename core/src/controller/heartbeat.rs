@@ -35,6 +35,8 @@ pub(super) struct Session {
     /// Set while it shuts down: once every active broker has replayed the log up to here, none of them still sends
     /// clients to it.
     pub controlled_shutdown_offset: Option<i64>,
+    /// Its last heartbeat reported its log directory as offline.
+    pub disk_is_full: bool,
     /// The event that brought its last heartbeat: the cause of a fencing for silence.
     pub cause: Option<EventId>,
 }
@@ -67,6 +69,7 @@ impl Sessions {
                 last_contact: None,
                 metadata_offset: -1,
                 controlled_shutdown_offset: None,
+                disk_is_full: false,
                 cause: None,
             };
             self.brokers.insert(id, session);
@@ -132,6 +135,7 @@ impl Command for BrokerHeartbeatRequest {
         let current = current_state(&broker, state.sessions);
         let next = self.next_state(current, &broker, state);
         let mut batch = Batch::default();
+        let disk_is_full = self.offline_log_dirs.iter().any(|dir| broker.log_dirs.contains(dir));
         if next != current {
             match next {
                 ControlState::Unfenced => unfence(&broker, state, &mut batch),
@@ -142,10 +146,19 @@ impl Command for BrokerHeartbeatRequest {
                 ControlState::ShutdownNow => {}
                 ControlState::ControlledShutdown => begin_controlled_shutdown(&broker, state, &mut batch),
             }
+        } else if disk_is_full && current == ControlState::Unfenced {
+            // With every heartbeat, because partitions are created and other replicas catch up in the meantime.
+            election::hand_over(
+                id,
+                state,
+                &mut batch,
+                (Occasion::DiskFull, &format!("the disk of broker {id} is full")),
+            );
         }
         let end_of_batch = state.next_offset + batch.len() as i64 - 1;
         let session = state.sessions.brokers.get_mut(&id).expect("registered brokers have a session");
         session.metadata_offset = self.current_metadata_offset;
+        session.disk_is_full = disk_is_full;
         match next {
             ControlState::ControlledShutdown => {
                 session.controlled_shutdown_offset.get_or_insert(end_of_batch);

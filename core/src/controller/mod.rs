@@ -286,6 +286,7 @@ impl Controller {
             self.dispatch(ctx, to, &body)
         });
         if handled.is_none() {
+            self.conns.note_rejected(ctx, conn, Listener::Controller, bytes);
             self.close(ctx, conn);
         }
     }

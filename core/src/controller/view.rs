@@ -2,7 +2,7 @@
 
 use super::{Controller, active::Active};
 use crate::{
-    disk::Disk,
+    disk::{Disk, DiskError},
     id::{NodeId, TopicPartition, Uuid},
     metadata::{image::MetadataImage, quotas::QuotaEntity, record::MetadataRecord, registration::NO_LEADER_CHANGE},
     seam::Now,
@@ -46,6 +46,7 @@ impl Controller {
             voters: raft.voters,
             log_end_offset: raft.log_end_offset,
             high_watermark: raft.high_watermark,
+            storage_error: self.raft.is_disk_full().then(|| DiskError::Full.to_string()),
             tail: Vec::new(),
             active: self.active.as_ref().map(|active| self.active_view(active, now)),
         }

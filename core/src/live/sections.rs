@@ -142,6 +142,7 @@ fn bare(broker: &BrokerView) -> BrokerView {
         fenced: broker.fenced,
         metadata_offset: broker.metadata_offset,
         controller: broker.controller,
+        storage_error: broker.storage_error.clone(),
         groups: broker.groups.clone(),
         parked: broker.parked.clone(),
         ..BrokerView::default()

@@ -18,6 +18,8 @@ pub struct EpochCache {
     pub(super) dirty: bool,
     /// The log has no files yet.
     in_memory: bool,
+    /// The file is out of date because the disk was full. It is written before the next record.
+    deferred: bool,
 }
 
 impl EpochCache {
@@ -82,6 +84,30 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
+    /// As [`Self::assign`], for an epoch without records. It succeeds on a full disk, where a leader must still serve reads.
+    pub(super) fn announce(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
+        self.change_or_defer(|epochs| epochs.assign(disk, epoch, start))
+    }
+
+    /// Writes the changes that a full disk deferred.
+    pub(super) fn write_deferred(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
+        if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
+    }
+
+    /// Applies a change at the log end, only in memory if the disk is full. The outdated file is safe until the next append,
+    /// because recovery drops the epochs that begin at or after the log end.
+    fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
+        match change(self) {
+            Err(error) if error.may_pass() => {
+                self.in_memory = true;
+                let result = change(self);
+                (self.in_memory, self.deferred) = (false, true);
+                result
+            }
+            result => result,
+        }
+    }
+
     /// A batch of `epoch` was found at `offset`. What the file says otherwise is older or newer than the log: the log wins.
     pub(super) fn correct(&mut self, disk: &mut dyn Disk, epoch: i32, offset: i64) -> DiskResult<()> {
         if epoch < 0 || self.epoch_at(offset) == Some(epoch) {
@@ -116,8 +142,8 @@ impl EpochCache {
         if self.entries.last().is_none_or(|&(_, start)| start < end) {
             return Ok(());
         }
-        let entries = self.entries.iter().copied().filter(|&(_, start)| start < end).collect();
-        self.store(disk, entries)
+        let entries: Vec<_> = self.entries.iter().copied().filter(|&(_, start)| start < end).collect();
+        self.change_or_defer(|epochs| epochs.store(disk, entries.clone()))
     }
 
     /// Forgets what lies before `start`: the epoch in force there now begins there.
@@ -138,7 +164,7 @@ impl EpochCache {
     fn store(&mut self, disk: &mut dyn Disk, entries: Vec<(i32, i64)>) -> DiskResult<()> {
         if !self.in_memory {
             disk.replace(&self.path, format(&entries).as_bytes(), false)?;
-            self.dirty = true;
+            (self.dirty, self.deferred) = (true, false);
         }
         self.entries = entries;
         Ok(())

@@ -72,7 +72,7 @@ impl Log {
     /// Before the first write. When it fails, the next one tries again.
     pub(super) fn make_files(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.has_files {
-            return Ok(());
+            return self.epochs.write_deferred(disk);
         }
         // First of all: a folder without it belongs to nobody.
         if let Some(topic_id) = self.topic_id {
@@ -127,7 +127,7 @@ impl Log {
 
     /// A leader writes its epoch down before it has appended anything (KIP-101).
     pub fn assign_epoch(&mut self, disk: &mut dyn Disk, epoch: i32, start_offset: i64) -> DiskResult<()> {
-        self.epochs.assign(disk, epoch, start_offset)
+        self.epochs.announce(disk, epoch, start_offset)
     }
 
     pub fn producers(&self) -> &ProducerStates {

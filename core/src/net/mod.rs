@@ -9,6 +9,7 @@ mod connections;
 mod limits;
 mod network_client;
 mod nodes;
+mod rejected;
 #[cfg(test)]
 mod tests;
 

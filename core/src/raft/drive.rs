@@ -1,7 +1,10 @@
 //! What is due: timers, and after every input everything that the new state asks for.
 
 use super::{ElectionState, Raft, Role};
-use crate::seam::{Ctx, Time};
+use crate::{
+    seam::{Ctx, Time},
+    trace::EventKind,
+};
 
 impl Raft {
     /// Does all that is due. Called at the end of every input.
@@ -20,8 +23,14 @@ impl Raft {
         self.release_held(ctx);
         self.drive_snapshots(ctx);
         self.expire_requests(ctx);
-        if self.store.is_durable() {
+        // An observer casts no vote, so a full disk need not stop it from following.
+        if self.store.is_durable() || (!self.is_voter && self.store.is_full()) {
             self.ask_peers(ctx);
+        }
+        // The broker reports this for its observer.
+        let full = self.is_disk_full();
+        if std::mem::replace(&mut self.was_full, full) != full && self.is_voter {
+            ctx.out.note(|| EventKind::OutOfSpace { full });
         }
         self.deliver(ctx);
         self.finish_shutdown();

@@ -162,7 +162,12 @@ impl Raft {
                 return Err(Refusal::Later);
             }
             let records = records.slice(..end);
-            self.log.append(ctx.disk, &records).map_err(|_| Refusal::Later)?;
+            let appended = if self.is_voter {
+                self.log.append(ctx.disk, &records)
+            } else {
+                self.log.append_or_defer(ctx.disk, &records)
+            };
+            appended.map_err(|_| Refusal::Later)?;
             let last_offset = self.log.end_offset() - 1;
             ctx.out.trace(|| {
                 let records = batches(&records).map_while(Result::ok).flat_map(|batch| batch_texts(&batch)).collect();

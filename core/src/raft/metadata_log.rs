@@ -1,6 +1,6 @@
 //! The replicated log with what the quorum adds to it: how far the disk has confirmed it, and snapshots.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
@@ -9,14 +9,20 @@ use crate::{
     config::NodeConfig,
     disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
     id::Token,
-    log::{Flush, Log, LogConfig, OpenFrom},
+    log::{AppendError, Flush, Log, LogConfig, OpenFrom},
     node::StartError,
     seam::{Outbox, Part},
-    wire::{batch::Batch, error::ErrorCode},
+    wire::{
+        batch::{Batch, batches},
+        error::ErrorCode,
+    },
 };
 
 /// `metadata.log.segment.bytes`.
 const SEGMENT_BYTES: u32 = 1 << 30;
+
+/// The most batches that an observer keeps in memory while its disk is full: more than a day of an idle cluster's.
+const BACKLOG_MAX: usize = 200_000;
 
 /// The disk refused; the log is as it was.
 #[derive(Clone, Debug)]
@@ -29,6 +35,10 @@ type Written = (SnapshotKey, Option<Vec<Bytes>>);
 pub(super) struct MetadataLog {
     dir: String,
     log: Log,
+    /// Batches that continue `log` and wait for free disk space. Only an observer has any.
+    backlog: VecDeque<Batch>,
+    /// The last append failed for lack of space.
+    is_full: bool,
     /// One flush at a time: what is appended meanwhile goes with the next.
     flush: Option<(Flush, BTreeSet<Token>)>,
     /// Oldest first, the bootstrap checkpoint left out. The log begins at or below the end of the newest.
@@ -79,7 +89,8 @@ impl MetadataLog {
         }
         let (dir, flush, serving) = (dir.into(), None, None);
         let (writing, written) = (BTreeMap::new(), Vec::new());
-        Ok((Self { dir, log, flush, snapshots, writing, written, serving }, newest))
+        let (backlog, is_full) = (VecDeque::new(), false);
+        Ok((Self { dir, log, backlog, is_full, flush, snapshots, writing, written, serving }, newest))
     }
 
     pub(super) fn start_offset(&self) -> i64 {
@@ -87,7 +98,15 @@ impl MetadataLog {
     }
 
     pub(super) fn end_offset(&self) -> i64 {
-        self.log.log_end_offset()
+        self.backlog.back().map_or_else(|| self.log.log_end_offset(), |batch| batch.header.next_offset())
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.is_full
+    }
+
+    pub(super) fn has_backlog(&self) -> bool {
+        !self.backlog.is_empty()
     }
 
     /// The disk has confirmed everything before it.
@@ -97,13 +116,20 @@ impl MetadataLog {
 
     /// Epoch of the last record, or of the snapshot when there is none; 0 in the beginning.
     pub(super) fn last_epoch(&self) -> i32 {
+        self.backlog.back().map_or_else(|| self.last_written_epoch(), |batch| batch.header.partition_leader_epoch)
+    }
+
+    fn last_written_epoch(&self) -> i32 {
         self.log.last_epoch().unwrap_or_else(|| self.snapshots.last().map_or(0, |key| key.epoch))
     }
 
     /// Where `epoch` ends in this log: the largest epoch not above it, and its end (`ReplicatedLog.endOffsetForEpoch`).
     pub(super) fn end_offset_for(&self, epoch: i32) -> (i32, i64) {
-        if epoch >= self.last_epoch() {
-            return (self.last_epoch(), self.end_offset());
+        if let Some(batch) = self.backlog.iter().rfind(|batch| batch.header.partition_leader_epoch <= epoch) {
+            return (batch.header.partition_leader_epoch, batch.header.next_offset());
+        }
+        if epoch >= self.last_written_epoch() {
+            return (self.last_written_epoch(), self.log.log_end_offset());
         }
         if let Some(oldest) = self.snapshots.first()
             && epoch <= oldest.epoch
@@ -115,13 +141,40 @@ impl MetadataLog {
 
     /// Appends batches that already have their offsets and epochs.
     pub(super) fn append(&mut self, disk: &mut dyn Disk, batches: &Bytes) -> Result<(), AppendFailed> {
-        match self.log.append_as_follower(disk, batches) {
+        let result = self.log.append_as_follower(disk, batches);
+        self.is_full = matches!(result, Err(AppendError::Disk(DiskError::Full)));
+        match result {
             Ok(Some(_)) => Ok(()),
             Ok(None) | Err(_) => Err(AppendFailed),
         }
     }
 
+    /// As [`Self::append`], but keeps the batches in memory if the disk is full. An observer's log counts for no majority,
+    /// and its broker must learn that it has lost its leaderships or that a topic was deleted.
+    pub(super) fn append_or_defer(&mut self, disk: &mut dyn Disk, records: &Bytes) -> Result<(), AppendFailed> {
+        if self.backlog.is_empty() && self.append(disk, records).is_ok() {
+            return Ok(());
+        }
+        if !self.is_full || self.backlog.len() >= BACKLOG_MAX {
+            return Err(AppendFailed);
+        }
+        // A copy, because a slice would keep the whole receive buffer alive.
+        let (records, end) = (Bytes::copy_from_slice(records), self.end_offset());
+        self.backlog.extend(batches(&records).map_while(Result::ok).filter(|batch| batch.header.base_offset >= end));
+        Ok(())
+    }
+
+    /// Writes as much of the backlog as the disk accepts.
+    pub(super) fn write_backlog(&mut self, disk: &mut dyn Disk) {
+        while let Some(bytes) = self.backlog.front().map(|batch| batch.bytes.clone())
+            && self.append(disk, &bytes).is_ok()
+        {
+            self.backlog.pop_front();
+        }
+    }
+
     pub(super) fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
+        self.backlog.retain(|batch| batch.header.next_offset() <= offset);
         self.log.truncate_to(disk, offset)
     }
 
@@ -135,12 +188,22 @@ impl MetadataLog {
 
     /// In memory, for delivery and for people; empty when the disk cannot be read.
     pub(super) fn batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
-        self.log.read_batches(disk, offset, max_bytes).unwrap_or_default()
+        if self.backlog.is_empty() || offset < self.log.log_end_offset() {
+            return self.log.read_batches(disk, offset, max_bytes).unwrap_or_default();
+        }
+        let first = self.backlog.partition_point(|batch| batch.header.next_offset() <= offset);
+        let mut bytes = 0;
+        let fits = |batch: &&Batch| {
+            let before = bytes;
+            bytes += batch.bytes.len();
+            before <= max_bytes
+        };
+        self.backlog.range(first..).take_while(fits).cloned().collect()
     }
 
     /// Asks the disk to confirm what it has not confirmed.
     pub(super) fn flush(&mut self, out: &mut Outbox) {
-        if self.flush.is_some() || self.durable_end() >= self.end_offset() {
+        if self.flush.is_some() || self.durable_end() >= self.log.log_end_offset() {
             return;
         }
         let flush = self.log.flush();
@@ -215,6 +278,8 @@ impl MetadataLog {
     /// The leader's snapshot takes the place of everything.
     pub(super) fn restart_at(&mut self, disk: &mut dyn Disk, key: SnapshotKey) -> DiskResult<()> {
         self.log.truncate_fully_and_start_at(disk, key.end_offset)?;
+        self.backlog.clear();
+        self.is_full = false;
         self.keep_only(disk, key);
         Ok(())
     }

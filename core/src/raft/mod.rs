@@ -103,6 +103,8 @@ pub struct Raft {
     shutdown_complete: bool,
     /// The log's disk failed to keep what it took. This replica takes no further part.
     failure: Option<String>,
+    /// Whether the disk was full when `drive` last ran.
+    was_full: bool,
     /// When `drive` last ran.
     now: Time,
 }
@@ -172,6 +174,7 @@ impl Raft {
                     self.fail(ctx, why);
                 }
             }
+            Input::Wake => self.log.write_backlog(ctx.disk),
             _ => {}
         }
         self.drive(ctx);
@@ -257,6 +260,11 @@ impl Raft {
     /// Batches of the log from `offset` on, about `max_bytes` of them; empty when the disk cannot be read.
     pub fn batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         self.log.batches(disk, offset, max_bytes)
+    }
+
+    /// Whether the last write of the log or of `quorum-state` failed for lack of space.
+    pub(crate) fn is_disk_full(&self) -> bool {
+        self.log.is_full() || self.store.is_full()
     }
 
     /// Why this replica takes no part any more: its disk lost what it had taken, or its leader asked it to forget

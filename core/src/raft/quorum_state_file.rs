@@ -103,6 +103,8 @@ pub(super) struct Store {
     in_flight: BTreeMap<Token, u64>,
     /// The disk refused; tried again then. Until it takes the file, nothing leaves this node.
     retry_at: Option<Time>,
+    /// The last write failed for lack of space.
+    is_full: bool,
 }
 
 impl Store {
@@ -115,7 +117,10 @@ impl Store {
             Err(DiskError::NotFound(_)) => ElectionState::default(),
             Err(error) => return Err(format!("{path}: {error}")),
         };
-        Ok((Self { path, voters, written: 0, durable: 0, in_flight: BTreeMap::new(), retry_at: None }, state))
+        Ok((
+            Self { path, voters, written: 0, durable: 0, in_flight: BTreeMap::new(), retry_at: None, is_full: false },
+            state,
+        ))
     }
 
     /// Replaces the content and asks for durability.
@@ -133,6 +138,7 @@ impl Store {
 
     fn attempt(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
         let result: DiskResult<()> = disk.replace(&self.path, state.to_json(&self.voters).as_bytes(), true);
+        self.is_full = result == Err(DiskError::Full);
         match result {
             Ok(()) => {
                 self.retry_at = None;
@@ -157,6 +163,10 @@ impl Store {
 
     pub(super) fn is_durable(&self) -> bool {
         self.durable == self.written || bug!(VoteBeforeDisk)
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.is_full
     }
 
     pub(super) fn deadline(&self) -> Option<Time> {

@@ -126,6 +126,7 @@ impl Raft {
             shutdown: None,
             shutdown_complete: false,
             failure: None,
+            was_full: false,
             now: ctx.now.mono,
         };
         if let Some(snapshot) = snapshot {

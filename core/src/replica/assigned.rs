@@ -79,13 +79,20 @@ impl ReplicaManager {
             }
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
+        let previous_isr = partition.registration.isr.clone();
         match partition.apply(ctx, self.local, registration) {
             Ok(Transition::None) => return,
             Ok(Transition::BecameLeader) => {
                 self.unfollow(key);
                 self.advance_high_watermark(ctx, image, key);
             }
-            Ok(Transition::IsrChanged) => self.advance_high_watermark(ctx, image, key),
+            Ok(Transition::IsrChanged) => {
+                if let Some(leadership) = partition.leadership_mut() {
+                    let left = previous_isr.into_iter().filter(|id| !registration.isr.contains(id));
+                    left.filter(|&id| image.is_active(id)).for_each(|id| leadership.withdraw(id));
+                }
+                self.advance_high_watermark(ctx, image, key);
+            }
             Ok(Transition::BecameFollower) => self.follow(key),
             Err(error) => self.take_offline(ctx, key, &error),
         }

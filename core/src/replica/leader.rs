@@ -17,6 +17,8 @@ pub struct Follower {
     pub last_caught_up: Option<Time>,
     last_fetch: Option<Time>,
     leader_end_at_last_fetch: i64,
+    /// It left the ISR while active, as a broker with a full disk does, and has not fetched since.
+    withdrawn: bool,
 }
 
 impl Follower {
@@ -117,6 +119,14 @@ impl Leadership {
         }
     }
 
+    /// Stops the high watermark from waiting for a follower that left the ISR, until it fetches again. Otherwise it would
+    /// count as about to join for `replica.lag.time.max.ms`.
+    pub(super) fn withdraw(&mut self, id: NodeId) {
+        if let Some(follower) = self.followers.get_mut(&id) {
+            follower.withdrawn = true;
+        }
+    }
+
     pub fn followers(&self) -> impl Iterator<Item = (NodeId, &Follower)> {
         self.followers.iter().map(|(&id, f)| (id, f))
     }
@@ -156,6 +166,7 @@ impl Leadership {
         f.log_end_offset = Some(fetch.fetch_offset);
         f.log_start_offset = fetch.log_start_offset;
         f.last_fetch = Some(now);
+        f.withdrawn = false;
         f.leader_end_at_last_fetch = leader_end;
         if fetch.broker_epoch != -1 {
             f.broker_epoch = Some(fetch.broker_epoch);
@@ -200,8 +211,8 @@ impl Leadership {
                 continue;
             }
             let joins = || {
-                self.maximal_isr().contains(id)
-                    || (follower.is_caught_up(leader_end, now, lag_max_ms) && is_eligible(*id, follower, active))
+                let is_close = !follower.withdrawn && follower.is_caught_up(leader_end, now, lag_max_ms);
+                self.maximal_isr().contains(id) || (is_close && is_eligible(*id, follower, active))
             };
             let counts = if bug!(JoiningNotAwaited) { self.isr.contains(id) } else { joins() };
             if counts && !bug!(HighWatermarkOfLeader) {

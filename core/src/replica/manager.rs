@@ -13,6 +13,7 @@ use super::{
     assigned::Told,
     cleaner::LogCleaner,
     directories::{self, Deferred},
+    disk_space::FullDisk,
     durability::Flushes,
     fetcher::Fetcher,
     partition::Partition,
@@ -57,6 +58,7 @@ pub struct ReplicaManager {
     /// What the checkpoints said of logs that nobody has claimed.
     pub(super) checkpointed: Checkpoints,
     pub(super) flushes: Flushes,
+    pub(super) full_disk: Option<FullDisk>,
 
     pub(super) purgatory: Purgatory,
     pub(super) sessions: Sessions,
@@ -123,6 +125,7 @@ impl ReplicaManager {
             offline: BTreeSet::new(),
             checkpointed: Checkpoints::read(ctx.disk)?,
             flushes: Flushes::default(),
+            full_disk: None,
             purgatory: Purgatory::default(),
             sessions: Sessions::new(config.seed ^ 0x5e55),
             fetchers: BTreeMap::new(),
@@ -366,9 +369,9 @@ impl ReplicaManager {
         }
         let checkpoints = self.next_high_watermark_checkpoint.min(self.next_log_checkpoint);
         let mut deadline = self.isr_check.next.min(checkpoints).min(self.retention.next).min(self.cleaner.deadline());
-        for at in
-            [self.purgatory.deadline(), self.fetchers_deadline(), self.alter_partition.deadline()].into_iter().flatten()
-        {
+        let probe = self.full_disk.as_ref().map(|full| full.next_probe);
+        let others = [self.purgatory.deadline(), self.fetchers_deadline(), self.alter_partition.deadline(), probe];
+        for at in others.into_iter().flatten() {
             deadline = deadline.min(at);
         }
         deadline
@@ -389,7 +392,7 @@ impl ReplicaManager {
                 partition.log_start_moved();
                 self.changed(key);
             }
-            Err(error) => self.take_offline(ctx, key, &error),
+            Err(error) => self.disk_refused(ctx, key, &error),
         }
     }
 

@@ -17,6 +17,7 @@ mod assigned;
 mod cleaner;
 pub mod delete_records;
 mod directories;
+mod disk_space;
 mod durability;
 pub mod fetch;
 mod fetcher;

@@ -35,6 +35,8 @@ pub struct Partition {
     /// Where its files are, relative to the node's data.
     pub dir: String,
     high_watermark: i64,
+    /// On a follower, the high watermark in the current leader's last fetch response; otherwise -1.
+    pub(super) leader_high_watermark: i64,
     cut: VecDeque<RecordView>,
 }
 
@@ -92,12 +94,18 @@ impl Partition {
             offline: None,
             dir,
             high_watermark,
+            leader_high_watermark: -1,
             cut: VecDeque::new(),
         }
     }
 
     pub fn high_watermark(&self) -> i64 {
         self.high_watermark
+    }
+
+    /// The number of committed records that this follower lacks (`ReplicaFetcherThread`, `FetcherLagMetrics`).
+    pub(super) fn lag(&self) -> i64 {
+        self.leader_high_watermark.saturating_sub(self.log.log_end_offset()).max(0)
     }
 
     /// How far all transactions are decided: so far reads who wants only what is committed.
@@ -172,6 +180,7 @@ impl Partition {
             }
             return Ok(Transition::IsrChanged);
         }
+        self.leader_high_watermark = -1;
         if !leads {
             self.role = Role::Follower;
             if bug!(TruncateToHighWatermark) {
@@ -321,6 +330,7 @@ impl Partition {
             high_watermark: self.high_watermark,
             last_stable_offset: self.last_stable_offset(),
             log_end_offset: end,
+            lag: self.lag(),
             cleaned_to: self.log.cleaned_to(),
             epochs: self.log.epochs().entries().to_vec(),
             followers: followers.collect(),

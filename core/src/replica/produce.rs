@@ -9,6 +9,7 @@ use super::{
     purgatory::{ParkedProduce, WaitingPartition},
 };
 use crate::{
+    disk::DiskError,
     id::{NodeId, TopicPartition, Uuid},
     log::{
         AppendError, Origin,
@@ -184,7 +185,13 @@ impl ReplicaManager {
             let (partition, error, why) = (name.clone(), refusal.error, refusal.message.clone());
             ctx.out.trace(|| EventKind::AppendRefused { partition, error, why });
         })?;
-        match partition.log.append_as_leader_at(ctx.disk, &batch, leader_epoch, ctx.now.wall_ms) {
+        // A small batch may still fit on a full disk, but it could be acknowledged and then lost in the handover.
+        let appended = if self.full_disk.is_some() && partition.registration.isr.len() > 1 {
+            Err(DiskError::Full.into())
+        } else {
+            partition.log.append_as_leader_at(ctx.disk, &batch, leader_epoch, ctx.now.wall_ms)
+        };
+        match appended {
             Ok(appended) => {
                 let (base_offset, last_offset) = (appended.base_offset, appended.last_offset);
                 ctx.out.trace(|| EventKind::Appended {
@@ -223,6 +230,7 @@ impl ReplicaManager {
                     _ => ctx.out.trace(refused),
                 };
                 if let AppendError::Disk(error) = &error {
+                    self.write_failed(ctx, error, batch.header().total_len());
                     self.disk_refused(ctx, key, error);
                 }
                 Err(refusal)

@@ -83,6 +83,9 @@ impl EventKind {
             Self::RecordProcessed { .. } => "the application",
             Self::RecordsLost { .. } => "PartitionChangeBuilder",
             Self::PromiseBroken { .. } => "the lab's checkers",
+            Self::OutOfSpace { .. } => "LogDirFailureChannel, KIP-858",
+            Self::FetchFailed { .. } => "AbstractFetcherThread",
+            Self::ConnectionRejected { .. } => "SocketServer",
         }
     }
 }

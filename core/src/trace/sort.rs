@@ -44,6 +44,7 @@ impl EventKind {
                     | Self::BecameLeader { .. }
                     | Self::DuplicateRecognized { .. }
                     | Self::AppendRefused { .. }
+                    | Self::OutOfSpace { .. }
                     | Self::Truncated { .. }
                     | Self::MemberLeft { .. }
                     | Self::RebalanceStarted { .. }
@@ -85,6 +86,7 @@ impl EventKind {
             | Self::IsrExpandAsked { partition, .. }
             | Self::Truncated { partition, .. }
             | Self::Recovered { partition, .. }
+            | Self::FetchFailed { partition, .. }
             | Self::LogCleaned { partition, .. }
             | Self::RecordBuffered { partition, .. }
             | Self::BatchSent { partition, .. }

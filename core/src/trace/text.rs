@@ -59,6 +59,10 @@ impl EventKind {
                 format!("{who} {verb} {}: {label}", names.name(frame.to))
             }
 
+            // A broker only observes the quorum.
+            Self::RaftRole { role, epoch, leader } if names.kind(node) == Some(NodeKind::Broker) => {
+                raft_role(&who, *role, *epoch, *leader)
+            }
             Self::RaftRole { role, epoch, leader } => raft_role(&controller(node), *role, *epoch, *leader),
             Self::VoteGranted { to, epoch, pre_vote } => {
                 let vote = if *pre_vote { "would vote" } else { "votes" };
@@ -310,6 +314,13 @@ impl EventKind {
                 span(*from, *to - 1)
             ),
             Self::PromiseBroken { promise, detail } => format!("a promise was broken, {promise}: {detail}"),
+
+            Self::OutOfSpace { full: true } => format!("{who} cannot write: the disk is full"),
+            Self::OutOfSpace { full: false } => format!("{who} can write again: the disk has free space"),
+            Self::FetchFailed { partition, leader, offset, why } => {
+                format!("{who} cannot replicate {partition} at offset {offset} from broker {leader}: {why}")
+            }
+            Self::ConnectionRejected { remote, why } => format!("{who} closed the connection from {remote}: {why}"),
         }
     }
 }

@@ -180,6 +180,7 @@ fn event(out: &mut String, at: Time, id: NodeId, kind: &EventKind) {
         EventKind::MetadataAppended { base_offset, last_offset, .. } => format!("appends {base_offset}-{last_offset}"),
         EventKind::MetadataHighWatermark { offset } => format!("high watermark {offset}"),
         EventKind::MetadataTruncated { to, from } => format!("truncates from {from} to {to}"),
+        EventKind::OutOfSpace { full } => if *full { "finds its disk full" } else { "can write again" }.into(),
         other => format!("{other:?}"),
     };
     writeln!(out, "{:>6} {id} {text}", at.as_ms()).unwrap();

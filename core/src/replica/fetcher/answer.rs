@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{Asked, Lost, Session, Told};
+use super::{Asked, Lost, Session, Told, stall};
 use crate::{
     id::NodeId,
     log::AppendError,
@@ -30,16 +30,22 @@ impl ReplicaManager {
             Asked::Offset { key, leader_epoch, step } => {
                 parse_response::<ListOffsetsRequest>(version, bytes).map(|(_, response)| {
                     let answer = response.topics.first().and_then(|t| t.partitions.first());
-                    let offset = answer.filter(|a| a.error_code == 0).map(|a| a.offset);
-                    self.offset_answered(ctx, leader, key, leader_epoch, step, offset);
+                    match answer.map(|a| (ErrorCode::from_code(a.error_code), a.offset)) {
+                        Some((ErrorCode::None, offset)) => {
+                            self.offset_answered(ctx, leader, key, leader_epoch, step, offset)
+                        }
+                        Some((error, _)) => self.leader_refused(ctx, leader, key, error),
+                        None => self.fetch_failed(ctx, leader, key, "the ListOffsets response is empty".into()),
+                    }
                 })
             }
         };
-        if understood.is_err()
+        if let Err(error) = understood
             && let Some(fetcher) = self.fetchers.get_mut(&leader)
         {
             fetcher.network.disconnect(ctx, leader);
             fetcher.rest(ctx.now.mono, self.config.replica_fetch_backoff_ms);
+            self.response_failed(ctx, leader, format!("the response cannot be read: {error}"));
         }
     }
 
@@ -55,10 +61,10 @@ impl ReplicaManager {
                 *session = Session::default();
                 return;
             }
-            _ => {
+            error => {
                 *session = Session::default();
                 fetcher.rest(ctx.now.mono, self.config.replica_fetch_backoff_ms);
-                return;
+                return self.response_failed(ctx, leader, stall::returned(error));
             }
         }
         if response.session_id == 0 {
@@ -92,27 +98,31 @@ impl ReplicaManager {
             // The controller has decided something else since we asked.
             return;
         }
+        if data.error_code == 0 {
+            partition.leader_high_watermark = data.high_watermark;
+        }
         match ErrorCode::from_code(data.error_code) {
             ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
                 self.truncate_to_leader(ctx, key, data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
             }
             ErrorCode::None => match self.append_fetched(ctx, key, &data) {
-                Ok(()) => {}
+                Ok(()) => self.check_progress(ctx, leader, key, asked.fetch_offset),
                 Err(AppendError::Disk(error)) => {
                     if let Some(partition) = self.partitions.get(&key).filter(|_| error.may_pass()) {
                         ctx.out.note(|| refused_by_disk(&partition.name, &error));
                     }
+                    self.write_failed(ctx, &error, data.records.bytes().len());
                     self.disk_refused(ctx, key, &error);
                 }
                 // What the leader sent cannot be: look again later, it may be damage on the way.
-                Err(_) => self.delay(ctx, leader, key),
+                Err(error) => self.fetch_failed(ctx, leader, key, stall::invalid(&error, &data.records.bytes())),
             },
             ErrorCode::OffsetOutOfRange => {
                 if let Some(fetcher) = self.fetchers.get_mut(&leader) {
                     fetcher.set_lost(key, Some(Lost::AsksLatest));
                 }
             }
-            _ => self.delay(ctx, leader, key),
+            error => self.leader_refused(ctx, leader, key, error),
         }
     }
 
@@ -178,9 +188,8 @@ impl ReplicaManager {
         key: PartitionKey,
         leader_epoch: i32,
         step: Lost,
-        offset: Option<i64>,
+        offset: i64,
     ) {
-        let Some(offset) = offset else { return self.delay(ctx, leader, key) };
         let Some(partition) = self.partitions.get_mut(&key) else { return };
         let Some(fetcher) = self.fetchers.get_mut(&leader).filter(|f| f.followed.contains_key(&key)) else { return };
         if partition.leader_epoch() != leader_epoch {

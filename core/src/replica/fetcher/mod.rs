@@ -3,6 +3,7 @@
 
 mod answer;
 mod request;
+mod stall;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -43,6 +44,8 @@ struct Followed {
     delayed_until: Time,
     /// The leader does not have what we ask for: find out what it has.
     lost: Option<Lost>,
+    /// The first of an unbroken series of failures that may be transient.
+    failing_since: Option<Time>,
 }
 
 /// Steps to find our place again (`AbstractFetcherThread.fetchOffsetAndTruncate`).
@@ -207,7 +210,7 @@ impl ReplicaManager {
     }
 
     pub(super) fn fetchers_deadline(&self) -> Option<Time> {
-        self.fetchers.values().filter_map(Fetcher::deadline).min()
+        self.fetchers.values().filter(|_| self.full_disk.is_none()).filter_map(Fetcher::deadline).min()
     }
 
     /// Takes what happens to a connection to a leader. Returns whether it was one.
@@ -253,6 +256,10 @@ impl ReplicaManager {
 
     /// Opens what is to be opened and sends what is to be sent.
     pub fn drive_fetchers(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        // A follower that kept fetching would rejoin the ISR of idle partitions, and could be elected their leader.
+        if self.full_disk.is_some() {
+            return;
+        }
         let cause = ctx.out.cause();
         let mut after = NodeId(i32::MIN);
         while let Some((&leader, _)) = self.fetchers.range((Bound::Excluded(after), Bound::Unbounded)).next() {

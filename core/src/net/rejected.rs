@@ -1,0 +1,56 @@
+//! Explains why a request closes its connection. The client gets no response, so only the server's log can name the cause
+//! (Kafka: `Processor.parseRequestHeader`, `RequestContext.parseRequest`).
+
+use bytes::Bytes;
+
+use super::Connections;
+use crate::{
+    id::ConnId,
+    printable::printable,
+    seam::{Ctx, Listener},
+    trace::EventKind,
+    wire::frame::{RequestHead, parse_request},
+};
+
+/// Longer client ids are truncated in the log.
+const CLIENT_ID_MAX_CHARS: usize = 100;
+
+impl<C: Default> Connections<C> {
+    /// Reports that `conn` is about to be closed because of the request in `frame`.
+    pub(crate) fn note_rejected(&self, ctx: &mut Ctx, conn: ConnId, listener: Listener, frame: &Bytes) {
+        if let Some(connection) = self.get(conn) {
+            ctx.out
+                .note(|| EventKind::ConnectionRejected { remote: connection.peer.clone(), why: why(listener, frame) });
+        }
+    }
+}
+
+fn why(listener: Listener, frame: &Bytes) -> String {
+    match parse_request(frame) {
+        Ok((head, body)) => {
+            let id: String = head.client_id.iter().flat_map(|id| id.chars()).take(CLIENT_ID_MAX_CHARS).collect();
+            format!("{} (client.id={})", defect(listener, &head, &body), printable(&id))
+        }
+        Err(error) => error.to_string(),
+    }
+}
+
+fn defect(listener: Listener, head: &RequestHead, body: &Bytes) -> String {
+    let (key, api, version) = (head.api_key, head.api_key.name(), head.api_version);
+    let (Some(served), Some(known)) = (key.served(listener), key.versions()) else {
+        let listener = match listener {
+            Listener::Broker => "broker",
+            Listener::Controller => "controller",
+        };
+        return format!("{api} is not supported on a {listener} listener");
+    };
+    // Produce advertises versions that it does not accept.
+    let (min, max) = (*served.start().max(known.start()), *served.end());
+    if !(min..=max).contains(&version) {
+        return format!("{api} version {version} is not supported, only versions {min} to {max}");
+    }
+    match key.check_request(version, body) {
+        Err(error) => format!("{api} version {version} cannot be read: {error}"),
+        Ok(()) => format!("{api} version {version} is not valid on this connection"),
+    }
+}

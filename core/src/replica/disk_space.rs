@@ -1,0 +1,90 @@
+//! A full disk: the broker stops fetching, asks the controller to move its leaderships, and probes for free space.
+//!
+//! Kafka halts when its only log directory fails (`LogManager.handleLogDirFailure`). This broker stays up, so that it keeps
+//! serving reads of partitions without another in-sync replica and recovers without a restart.
+
+use super::{manager::ReplicaManager, partition::Partition};
+use crate::{
+    disk::DiskError,
+    seam::{Ctx, Time},
+    trace::EventKind,
+};
+
+/// The file that is written and removed to test for free space.
+const PROBE_FILE: &str = ".probe";
+const PROBE_INTERVAL_MS: u64 = 1000;
+/// The least free space that ends the failure. With less, leadership would move back and forth with every small write.
+const PROBE_MIN_BYTES: usize = 1 << 20;
+/// How long the handover waits for in-sync followers to fetch records that were acknowledged with `acks=1`.
+const DRAIN_MAX_MS: u64 = 2000;
+
+/// The state of a broker from a write that failed for lack of space until a probe succeeds.
+#[derive(Clone, Debug)]
+pub(super) struct FullDisk {
+    since: Time,
+    /// The size of the probe: at least that of the largest failed write.
+    needed_bytes: usize,
+    pub next_probe: Time,
+    /// In-sync followers have all records, or the wait for them has timed out.
+    drained: bool,
+}
+
+impl ReplicaManager {
+    /// Records that a write of `bytes` failed. Errors other than a full disk are ignored.
+    pub(super) fn write_failed(&mut self, ctx: &mut Ctx, error: &DiskError, bytes: usize) {
+        if *error != DiskError::Full {
+            return;
+        }
+        let now = ctx.now.mono;
+        let full = self.full_disk.get_or_insert_with(|| {
+            ctx.out.note(|| EventKind::OutOfSpace { full: true });
+            let next_probe = now.plus_ms(PROBE_INTERVAL_MS);
+            FullDisk { since: now, needed_bytes: PROBE_MIN_BYTES, next_probe, drained: false }
+        });
+        full.needed_bytes = full.needed_bytes.max(bytes);
+    }
+
+    /// Advances the handover and the probing. `metadata_is_full`: the broker's metadata log, on the same disk, is unwritable.
+    pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
+        if metadata_is_full {
+            self.write_failed(ctx, &DiskError::Full, 0);
+        }
+        let Some(full) = &mut self.full_disk else { return };
+        let now = ctx.now.mono;
+        full.drained =
+            full.drained || now.ms_since(full.since) >= DRAIN_MAX_MS || self.partitions.values().all(is_replicated);
+        if now < full.next_probe {
+            return;
+        }
+        full.next_probe = now.plus_ms(PROBE_INTERVAL_MS);
+        if !metadata_is_full && ctx.disk.replace(PROBE_FILE, &vec![0; full.needed_bytes], false).is_ok() {
+            // The next probe replaces a file that could not be removed.
+            let _ = ctx.disk.remove(PROBE_FILE);
+            self.full_disk = None;
+            ctx.out.note_because(None, || EventKind::OutOfSpace { full: false });
+        }
+    }
+
+    /// Whether the controller should remove this broker from every ISR that has another member.
+    pub(crate) fn wants_handover(&self) -> bool {
+        self.full_disk.as_ref().is_some_and(|full| full.drained)
+    }
+
+    /// The reason why some or all replicas cannot be written, if there is one.
+    pub(crate) fn storage_error(&self) -> Option<String> {
+        if self.full_disk.is_some() {
+            return Some(DiskError::Full.to_string());
+        }
+        let mut offline = self.offline.iter().filter_map(|key| self.partitions.get(key));
+        let offline = offline.find_map(|p| Some(format!("{} is offline: {}", p.name, p.offline.as_ref()?)));
+        offline.or_else(|| self.broken.values().next().map(|error| format!("a log cannot be opened: {error}")))
+    }
+}
+
+/// Whether every in-sync follower has the whole log. True for a partition that this broker does not lead.
+fn is_replicated(partition: &Partition) -> bool {
+    let end = Some(partition.log.log_end_offset());
+    partition.leadership().is_none_or(|leadership| {
+        leadership.followers().all(|(id, follower)| follower.log_end_offset == end || !leadership.isr.contains(&id))
+    })
+}

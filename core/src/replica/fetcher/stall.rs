@@ -1,0 +1,87 @@
+//! Reports a follower that makes no progress (Kafka: `AbstractFetcherThread.processFetchRequest`).
+
+use bytes::Bytes;
+
+use crate::{
+    id::NodeId,
+    log::AppendError,
+    replica::{PartitionKey, manager::ReplicaManager},
+    seam::Ctx,
+    trace::EventKind,
+    wire::{batch::batches, error::ErrorCode},
+};
+
+/// Errors that are normal during a leader change are reported once they have lasted this long.
+const TRANSIENT_MAX_MS: u64 = 5000;
+
+impl ReplicaManager {
+    /// Reports a failed fetch and backs off.
+    pub(super) fn fetch_failed(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, why: String) {
+        self.note_stall(ctx, leader, key, why);
+        self.delay(ctx, leader, key);
+    }
+
+    /// Handles an error that the leader returned for a partition.
+    pub(super) fn leader_refused(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, error: ErrorCode) {
+        // Leader and follower replay the metadata log independently, so one of them is briefly behind.
+        let is_transient = matches!(
+            error,
+            ErrorCode::NotLeaderOrFollower
+                | ErrorCode::UnknownTopicOrPartition
+                | ErrorCode::UnknownTopicId
+                | ErrorCode::FencedLeaderEpoch
+                | ErrorCode::UnknownLeaderEpoch
+        );
+        if !is_transient || self.keeps_failing(ctx, leader, key) {
+            self.note_stall(ctx, leader, key, returned(error));
+        }
+        self.delay(ctx, leader, key);
+    }
+
+    /// Reports a failure of a whole response, under the first partition that is fetched from `leader`.
+    pub(super) fn response_failed(&self, ctx: &mut Ctx, leader: NodeId, why: String) {
+        if let Some(&key) = self.fetchers.get(&leader).and_then(|fetcher| fetcher.followed.keys().next()) {
+            self.note_stall(ctx, leader, key, why);
+        }
+    }
+
+    /// Checks that a successful fetch from `fetch_offset` advanced the log if the leader has more records. A batch with a
+    /// corrupt length looks like one that the size limit cut short, which is normal unless it happens every time.
+    pub(super) fn check_progress(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, fetch_offset: i64) {
+        let is_stuck = self.partitions.get(&key).is_some_and(|p| p.log.log_end_offset() == fetch_offset && p.lag() > 0);
+        if !is_stuck {
+            if let Some(followed) = self.fetchers.get_mut(&leader).and_then(|f| f.followed.get_mut(&key)) {
+                followed.failing_since = None;
+            }
+        } else if self.keeps_failing(ctx, leader, key) {
+            self.fetch_failed(ctx, leader, key, "the leader has more records but sends no complete batch".into());
+        }
+    }
+
+    /// Records a failure that may be transient. Returns whether such failures have lasted too long.
+    fn keeps_failing(&mut self, ctx: &Ctx, leader: NodeId, key: PartitionKey) -> bool {
+        let now = ctx.now.mono;
+        let followed = self.fetchers.get_mut(&leader).and_then(|fetcher| fetcher.followed.get_mut(&key));
+        followed.is_some_and(|followed| now.ms_since(*followed.failing_since.get_or_insert(now)) >= TRANSIENT_MAX_MS)
+    }
+
+    fn note_stall(&self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, why: String) {
+        if let Some(partition) = self.partitions.get(&key) {
+            let offset = partition.log.log_end_offset();
+            ctx.out.note(|| EventKind::FetchFailed { partition: partition.name.clone(), leader, offset, why });
+        }
+    }
+}
+
+/// Describes an error code in a leader's response.
+pub(super) fn returned(error: ErrorCode) -> String {
+    format!("the leader returned {}: {}", error.name(), error.message())
+}
+
+/// Describes why fetched `records` could not be appended, with the offset of the first batch that fails its checksum.
+pub(super) fn invalid(error: &AppendError, records: &Bytes) -> String {
+    match batches(records).map_while(Result::ok).find(|batch| batch.check_crc().is_err()) {
+        Some(batch) => format!("{error} (the batch at offset {})", batch.header.base_offset),
+        None => error.to_string(),
+    }
+}
