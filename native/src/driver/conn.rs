@@ -84,6 +84,10 @@ pub(super) struct Conn {
     /// Wakes the connection's task when any of the above changed.
     pub(super) changed: Notify,
     pub(super) last_active: Cell<Instant>,
+    /// Outbound: since when it has waited to be connected or for a response.
+    pub(super) waiting_since: Cell<Option<Instant>>,
+    /// Outbound: a response has arrived.
+    pub(super) responded: Cell<bool>,
 }
 
 impl Conn {
@@ -103,6 +107,8 @@ impl Conn {
             link: Cell::default(),
             changed: Notify::new(),
             last_active: Cell::new(Instant::now()),
+            waiting_since: Cell::new((!accepted).then(Instant::now)),
+            responded: Cell::new(false),
         }
     }
 
@@ -119,6 +125,9 @@ impl Conn {
     }
 
     pub(super) fn push_frame(&self, disk: &impl Files, len: usize, parts: Vec<Part>) {
+        if !self.accepted && self.waiting_since.get().is_none() {
+            self.waiting_since.set(Some(Instant::now()));
+        }
         self.push_length(len);
         let mut pinned = 0;
         for part in parts {

@@ -17,6 +17,10 @@ pub enum FrameError {
     Negative(i32),
     #[error("a frame of {len} bytes is announced, more than socket.request.max.bytes={max}")]
     TooLarge { len: usize, max: usize },
+    #[error("the peer speaks TLS, and this connection is PLAINTEXT")]
+    Tls,
+    #[error("the peer speaks HTTP, not the Kafka protocol")]
+    Http,
 }
 
 /// The bytes of one connection that have arrived and were not taken yet.
@@ -64,7 +68,13 @@ impl FrameBuffer {
         let Some(prefix) = self.bytes.first_chunk::<4>() else { return Ok(None) };
         let len = i32::from_be_bytes(*prefix);
         let size = usize::try_from(len).map_err(|_| FrameError::Negative(len))?;
-        if size > self.max { Err(FrameError::TooLarge { len: size, max: self.max }) } else { Ok(Some(size)) }
+        match prefix {
+            _ if size <= self.max => Ok(Some(size)),
+            // A TLS record begins with its type (alert or handshake) and the major version.
+            [0x15 | 0x16, 0x03, ..] => Err(FrameError::Tls),
+            b"GET " | b"HEAD" | b"POST" | b"PUT " | b"HTTP" => Err(FrameError::Http),
+            _ => Err(FrameError::TooLarge { len: size, max: self.max }),
+        }
     }
 }
 

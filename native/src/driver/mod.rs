@@ -9,9 +9,11 @@ mod conn;
 mod files;
 mod frame;
 mod links;
+mod peers;
 mod socket;
 #[cfg(test)]
 mod tests;
+pub(crate) mod throttle;
 
 use std::{
     cell::{Cell, RefCell},
@@ -42,6 +44,7 @@ use conn::Conn;
 pub use files::{Files, NoFiles};
 use links::LinkState;
 pub use links::{LinkFault, LinkTable, Links};
+use peers::Peers;
 pub use socket::take;
 
 /// Events that nobody has fetched yet; more are lost (the live page shows that it lost some).
@@ -139,6 +142,7 @@ struct State<M, D> {
     outbox: Outbox,
     conns: HashMap<ConnId, Rc<Conn>>,
     links: Links,
+    peers: Peers,
     accepted: u64,
     /// Ports that are taken and refuse connections until the machine says [`Output::Listen`].
     ports: Vec<(TcpSocket, Listener)>,
@@ -200,6 +204,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 outbox,
                 conns: HashMap::new(),
                 links: Links::default(),
+                peers: Peers::new(),
                 accepted: 0,
                 ports: Vec::new(),
                 listening: false,
@@ -232,6 +237,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     pub fn serve(&self, port: TcpSocket, kind: Listener) {
         let mut state = self.0.state.borrow_mut();
         state.ports.push((port, kind));
+        state.peers.logging = true;
         if state.listening {
             self.listen(&mut state);
         }
@@ -263,6 +269,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         let mut now = self.0.clock.now();
         now.mono = now.mono.max(state.last.mono);
         state.last = now;
+        // When a whole cluster stops, peers disappear in any order.
+        state.peers.logging &= !matches!(input, Input::Shutdown);
         let State { machine, disk, outbox, tap, conns, .. } = &mut *state;
         if let (Some(tap), Input::Frame { conn, bytes, .. }) = (tap, &input)
             && let Some(conn) = conns.get(conn)
@@ -342,6 +350,11 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         traced.map(|t| Event { id: t.id, at: t.at, node, cause: t.cause, kind: t.kind }).collect()
     }
 
+    /// The address at which the machine last connected to node `id`.
+    pub(crate) fn address_of(&self, id: NodeId) -> Option<String> {
+        self.0.state.borrow().peers.address(id)
+    }
+
     pub fn counters(&self) -> Counters {
         let state = self.0.state.borrow();
         Counters { connections: state.conns.len() as u64, ..state.counters }
@@ -397,7 +410,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Performs what the machine wrote, in order, then writes to each connection that got output.
     fn perform(&self, state: &mut State<M, D>, now: Now) {
-        let State { outbox, conns, links, disk, dirty, traced, tap, counters, .. } = &mut *state;
+        let State { outbox, conns, links, peers, disk, dirty, traced, tap, counters, .. } = &mut *state;
         let mut listens = false;
         for output in outbox.drain() {
             match output {
@@ -426,10 +439,14 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     self.spawn(self.clone().open(conn, to));
                 }
                 Output::Close { conn } => with(conns, conn, |conn| {
+                    peers.abandoned(conn);
                     conn.closing.set(true);
                     conn.changed.notify_one();
                 }),
-                Output::Identified { conn, peer } => with(conns, conn, |conn| conn.identify(Some(peer), links)),
+                Output::Identified { conn, peer } => with(conns, conn, |conn| {
+                    conn.identify(Some(peer), links);
+                    peers.identified(conn);
+                }),
                 Output::Sync { token, target } => {
                     counters.syncs += 1;
                     self.sync(token, disk.durability(&target));
@@ -494,6 +511,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     async fn sweep(self) {
         loop {
             sleep(SWEEP.min(self.0.limits.stalled)).await;
+            throttle::flush();
             let state = self.0.state.borrow();
             for conn in state.conns.values() {
                 let idle = conn.last_active.get().elapsed();

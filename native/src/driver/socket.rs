@@ -19,6 +19,7 @@ use super::{
     Driver, Files,
     conn::{Conn, Flushed},
     frame::FrameBuffer,
+    throttle,
 };
 
 /// What was queued before a close may take this long to leave.
@@ -63,6 +64,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     async fn accepted(self, stream: TcpStream, remote: SocketAddr, kind: Listener) {
+        // A dual-stack listener reports IPv4 peers as IPv4-mapped IPv6 addresses.
+        let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
         let conn = {
             let mut state = self.0.state.borrow_mut();
             state.accepted += 1;
@@ -92,7 +95,9 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         match connect.await {
             Ok(stream) => self.talk(conn, stream, None).await,
             Err(error) => {
-                debug!("cannot connect to {to}: {error}");
+                if !conn.closing.get() {
+                    self.0.state.borrow_mut().peers.connect_failed(&conn, &error);
+                }
                 self.close(&conn);
             }
         }
@@ -104,13 +109,17 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             debug!(remote = conn.remote, "no TCP_NODELAY: {error}");
         }
         conn.stream.set(stream).expect("a connection is connected once");
+        conn.waiting_since.set(None);
         let (peer, principal) = (conn.remote.clone(), ANONYMOUS.to_owned());
         self.step(Input::Opened { conn: conn.id, listener, peer, principal });
         if let Err(why) = self.move_bytes(&conn).await {
-            // What a stranger sends is worth a line; that a peer went away is not.
+            // Invalid input is worth a line; a client that disconnects is not.
             match why {
-                End::Refused(why) => warn!(remote = conn.remote, "closing the connection: {why}"),
-                End::Broken(why) => debug!(remote = conn.remote, "connection lost: {why}"),
+                End::Refused(why) if conn.accepted => throttle::warn_rejected(&conn.remote, &why),
+                End::Refused(why) | End::Broken(why) if !conn.accepted && !conn.closing.get() => {
+                    self.0.state.borrow_mut().peers.lost(&conn, &why);
+                }
+                End::Refused(why) | End::Broken(why) => debug!(remote = conn.remote, "connection lost: {why}"),
             }
         }
         self.close(&conn);
@@ -211,6 +220,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 return Ok(ControlFlow::Continue(()));
             };
             self.0.state.borrow_mut().counters.frames_in += 1;
+            conn.waiting_since.set(None);
+            if !conn.accepted && !conn.responded.replace(true) {
+                self.0.state.borrow_mut().peers.responded(conn);
+            }
             self.step(Input::Frame { conn: conn.id, bytes, cause: None });
         }
         Ok(ControlFlow::Break(()))

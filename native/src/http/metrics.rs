@@ -73,8 +73,13 @@ const GAUGES: &[Row<i64>] = &[
         count(r, |p| p.is_leader && p.followers.iter().any(|f| !f.in_sync))
     }),
     ("kafka_server_replicafetchermanager_maxlag", "Records by which a follower is behind, at most", |r| {
-        let lag = |p: &ReplicaView| p.followers.iter().map(|f| p.log_end_offset - f.end_offset.max(0)).max();
-        r.broker.as_ref().map(|b| b.replicas.iter().filter(|p| p.is_leader).filter_map(lag).max().unwrap_or(0))
+        // Kafka has only the follower's own lag. The leader's view also covers followers that have stopped fetching.
+        let lag =
+            |p: &ReplicaView| p.followers.iter().map(|f| p.log_end_offset - f.end_offset.max(0)).fold(p.lag, i64::max);
+        r.broker.as_ref().map(|b| b.replicas.iter().map(lag).max().unwrap_or(0))
+    }),
+    ("kafka_log_logmanager_offlinelogdirectorycount", "1: the disk is full, or a log has failed", |r| {
+        r.broker.as_ref().map(|b| i64::from(b.storage_error.is_some()))
     }),
     ("kafka_server_kafkaserver_brokerstate", "3: running. 1: starting, or fenced", |r| {
         r.broker.as_ref().map(|b| if b.fenced { 1 } else { 3 })
@@ -156,6 +161,13 @@ fn text(nodes: &[NodeFigures]) -> String {
             nodes.iter().filter_map(|node| Some((label(node), ConstCounter::new(get(node.report.as_ref()?)?))));
         registry.register(*name, *help, Series(MetricType::Counter, values.collect::<Vec<_>>()));
     }
+    let seconds = |node: &NodeFigures| Some(ConstCounter::new(node.report.as_ref()?.cpu_ms as f64 / 1000.0));
+    let cpu = nodes.iter().filter_map(|node| Some((label(node), seconds(node)?)));
+    registry.register(
+        "process_cpu_seconds",
+        "Processor time, user and system",
+        Series(MetricType::Counter, cpu.collect()),
+    );
     let requests = || {
         let of = |node: &NodeFigures| {
             let (id, report) = (node.node.0, node.report.clone().unwrap_or_default());
@@ -223,7 +235,7 @@ mod tests {
         let one = Report { broker: Some(broker), isr_shrinks: 2, requests: vec![request], ..Report::default() };
         let active = Some(ActiveView::default());
         let controller = Some(ControllerView { epoch: 5, active, ..ControllerView::default() });
-        let other = Report { controller, ..Report::default() };
+        let other = Report { controller, cpu_ms: 1250, ..Report::default() };
         let figures = |node, report| NodeFigures { node: NodeId(node), up: true, report: Some(report) };
         let text = text(&[figures(1, one), figures(101, other), NodeFigures { node: NodeId(2), ..Default::default() }]);
         for line in [
@@ -233,6 +245,7 @@ mod tests {
             "kafka_server_replicafetchermanager_maxlag{node=\"1\"} 2",
             "kafka_server_replicamanager_isrshrinks_total{node=\"1\"} 2",
             "kafka_controller_kafkacontroller_activecontrollercount{node=\"101\"} 1",
+            "process_cpu_seconds_total{node=\"101\"} 1.25",
             "kafka_server_raftmetrics_currentepoch{node=\"101\"} 5",
             "kafka_network_requestmetrics_requests_total{node=\"1\",request=\"Produce\"} 3",
             "kafka_network_requestmetrics_totaltimems{node=\"1\",request=\"Produce\",quantile=\"0.99\"} 1.5",

@@ -1,5 +1,6 @@
 //! The web server of a cluster, or of the page alone: `/`, `/healthz`, `/metrics`, `/api/session`, `/api/live`.
 
+mod health;
 mod live;
 pub mod metrics;
 mod page;
@@ -63,12 +64,13 @@ pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
 pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files) -> Outcome {
     let server = Server { cluster, files, token: random_uuid().to_string() };
     let app = Router::new()
-        .route("/healthz", get(|| async { "ok\n" }))
-        .route("/metrics", get(metrics::answer))
         .route("/api/session", get(session))
         .route("/api/live", get(live::upgrade))
         .fallback(get(page))
         .layer(middleware::from_fn(check_host))
+        // Outside the Host check: probes and Prometheus use names such as host.docker.internal, and these routes change nothing.
+        .route("/healthz", get(health::answer))
+        .route("/metrics", get(metrics::answer))
         .with_state(server);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the page".into())?;
     axum::serve(listener, app).await.doing(|| "the page's server has failed".into())
@@ -95,16 +97,9 @@ pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Se
         metrics::response(&figures)
     };
     let health = |State(reports): Reports| async move {
-        match figures(&reports).await.and_then(|figures| figures.report) {
-            Some(report) if node::is_ready(&report) => (StatusCode::OK, "ok\n"),
-            _ => (StatusCode::SERVICE_UNAVAILABLE, "not ready: it is fenced, or knows no leader of the quorum\n"),
-        }
+        health::of_node(figures(&reports).await.and_then(|figures| figures.report).as_ref())
     };
-    let app = Router::new()
-        .route("/metrics", get(metrics_of))
-        .route("/healthz", get(health))
-        .layer(middleware::from_fn(check_host))
-        .with_state(reports);
+    let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the figures".into())?;
     axum::serve(listener, app).await.doing(|| "the server of the figures has failed".into())
 }

@@ -8,11 +8,15 @@ use std::{
 
 use lab_core::{
     id::{NodeId, NodeKind},
+    printable::printable,
     trace::EventKind,
+    wire::error::ErrorCode,
 };
 use tracing::{info, warn};
 
-/// The same line is written again only after this: a full disk refuses every append.
+use crate::driver::throttle::{self, Category};
+
+/// The same line is written again only after this. Failures that repeat go through [`throttle`] instead.
 const SILENCE: Duration = Duration::from_secs(10);
 /// Lines remembered for that.
 const REMEMBERED: usize = 256;
@@ -26,8 +30,13 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    /// `node` is the machine's: of a combined node the broker's or the controller's.
-    pub(super) fn write(&mut self, node: (NodeId, NodeKind), kind: &EventKind) {
+    /// `node` is the machine's: of a combined node the broker's or the controller's. `address_of` looks up other nodes.
+    pub(super) fn write(
+        &mut self,
+        node: (NodeId, NodeKind),
+        kind: &EventKind,
+        address_of: impl Fn(NodeId) -> Option<String>,
+    ) {
         match kind {
             EventKind::IsrShrinkAsked { .. } => self.isr_shrinks += 1,
             EventKind::IsrExpandAsked { .. } => self.isr_expands += 1,
@@ -35,6 +44,20 @@ impl Journal {
             _ => {}
         }
         let line = kind.text(node.0, &node);
+        let at =
+            |id: NodeId| address_of(id).map_or_else(String::new, |address| format!(" (node {id} is at {address})"));
+        let (category, line) = match kind {
+            EventKind::ConnectionRejected { remote, why } => return throttle::warn_rejected(remote, why),
+            EventKind::FetchFailed { leader, .. } => (Category::Replication, line + &at(*leader)),
+            EventKind::TurnedAway { by, error } => (Category::Registration, line + &at(*by) + advice(*error)),
+            EventKind::AppendRefused { .. } => (Category::Storage, line),
+            EventKind::OutOfSpace { full: true } => (Category::Storage, line + ". Free space; no restart is needed"),
+            _ => return self.write_once(printable(&line).into_owned(), is_trouble(kind)),
+        };
+        throttle::warn(category, &line, &line);
+    }
+
+    fn write_once(&mut self, line: String, is_warning: bool) {
         let now = Instant::now();
         if self.said.get(&line).is_some_and(|at| now - *at < SILENCE) {
             return;
@@ -43,14 +66,26 @@ impl Journal {
         if self.said.len() < REMEMBERED {
             self.said.insert(line.clone(), now);
         }
-        if is_trouble(kind) { warn!("{line}") } else { info!("{line}") }
+        if is_warning { warn!("{line}") } else { info!("{line}") }
+    }
+}
+
+/// The next step after the controller returned `error`.
+fn advice(error: i16) -> &'static str {
+    match ErrorCode::from_code(error) {
+        ErrorCode::DuplicateBrokerRegistration => {
+            ". After a restart this lasts up to broker.session.timeout.ms; if it persists, two brokers share a node.id"
+        }
+        ErrorCode::InconsistentClusterId => ". Format all nodes with the same cluster id",
+        ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered => ". Restart the broker to register it again",
+        _ => "",
     }
 }
 
 /// What somebody should look at.
 fn is_trouble(kind: &EventKind) -> bool {
     match kind {
-        EventKind::AppendRefused { .. } | EventKind::TurnedAway { .. } | EventKind::BrokerFenced { .. } => true,
+        EventKind::BrokerFenced { .. } => true,
         EventKind::Truncated { .. } | EventKind::MetadataTruncated { .. } | EventKind::IsrShrinkAsked { .. } => true,
         EventKind::Recovered { cut_bytes, .. } => *cut_bytes > 0,
         EventKind::ConfigChanged { without_effect, .. } => without_effect.is_some(),

@@ -200,7 +200,7 @@ async fn run<M: Viewed>(
             },
             traced = driver.traced() => {
                 let noted = traced.iter().filter(|traced| traced.note);
-                noted.for_each(|traced| journal.write((plan.id, M::KIND), &traced.kind));
+                noted.for_each(|traced| journal.write((plan.id, M::KIND), &traced.kind, |id| driver.address_of(id)));
                 if watch.is_none() {
                     continue;
                 }

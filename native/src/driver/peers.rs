@@ -1,0 +1,114 @@
+//! The nodes that a server connects to: their addresses, and log lines when they become unreachable or respond again.
+//! Clients log none of this, because they report errors to their user.
+
+use std::{
+    collections::HashMap,
+    io,
+    time::{Duration, Instant},
+};
+
+use lab_core::{id::NodeId, printable::printable};
+use tracing::{debug, info};
+
+use super::{
+    conn::Conn,
+    throttle::{self, Category},
+};
+
+/// Nodes that start together open their ports at different times. For this long after the start, a refused connection is
+/// logged only if the peer has been unreachable for [`STARTUP_GRACE`].
+const STARTUP: Duration = Duration::from_secs(10);
+const STARTUP_GRACE: Duration = Duration::from_secs(2);
+/// A machine also closes connections that it no longer needs. Only after a wait this long does that count as a timeout.
+const TIMEOUT_MIN: Duration = Duration::from_secs(1);
+
+#[derive(Debug)]
+pub(super) struct Peers {
+    /// True for a server that has not been asked to stop.
+    pub(super) logging: bool,
+    started: Instant,
+    /// One entry per voter or broker that was connected to.
+    known: HashMap<NodeId, Peer>,
+}
+
+#[derive(Debug, Default)]
+struct Peer {
+    address: String,
+    failing_since: Option<Instant>,
+    /// A warning was logged, and no recovery since.
+    warned: bool,
+    recovered_at: Option<Instant>,
+}
+
+impl Peers {
+    pub(super) fn new() -> Self {
+        Self { logging: false, started: Instant::now(), known: HashMap::new() }
+    }
+
+    /// Records the address of the node that an outbound connection leads to.
+    pub(super) fn identified(&mut self, conn: &Conn) {
+        if let Some(id) = conn.peer.get().filter(|_| !conn.accepted) {
+            self.known.entry(id).or_default().address.clone_from(&conn.remote);
+        }
+    }
+
+    pub(super) fn address(&self, id: NodeId) -> Option<String> {
+        self.known.get(&id).map(|peer| peer.address.clone())
+    }
+
+    /// The operating system could not connect.
+    pub(super) fn connect_failed(&mut self, conn: &Conn, error: &io::Error) {
+        self.failed(conn, &error.to_string(), error.kind() == io::ErrorKind::ConnectionRefused);
+    }
+
+    /// The machine closed an outbound connection, possibly while it was connecting or waiting for a response.
+    pub(super) fn abandoned(&mut self, conn: &Conn) {
+        let Some(waited) = conn.waiting_since.get().map(|since| since.elapsed()) else { return };
+        if waited >= TIMEOUT_MIN {
+            let why =
+                if conn.stream.get().is_some() { "a request timed out" } else { "the connection attempt timed out" };
+            self.failed(conn, why, false);
+        }
+    }
+
+    /// An outbound connection broke. One that has worked is simply opened again, which reports a peer that is gone.
+    pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
+        if !conn.responded.get() && conn.waiting_since.get().is_some() {
+            self.failed(conn, &format!("the connection ended before the first response: {why}"), true);
+        }
+    }
+
+    /// The first response arrived on an outbound connection.
+    pub(super) fn responded(&mut self, conn: &Conn) {
+        let Some((id, peer)) = self.peer(conn) else { return };
+        peer.failing_since = None;
+        // A peer that keeps coming and going stays rate-limited.
+        if peer.warned && peer.recovered_at.is_none_or(|at| at.elapsed() >= throttle::WINDOW) {
+            (peer.warned, peer.recovered_at) = (false, Some(Instant::now()));
+            throttle::resolved(Category::Peer, &unreachable(id, conn));
+            info!("node {id} at {} is reachable again", printable(&conn.remote));
+        }
+    }
+
+    fn failed(&mut self, conn: &Conn, why: &str, is_normal_at_startup: bool) {
+        debug!("cannot reach {}: {why}", conn.remote);
+        let (logging, is_starting) = (self.logging, self.started.elapsed() < STARTUP);
+        let Some((id, peer)) = self.peer(conn).filter(|_| logging) else { return };
+        let failing_for = peer.failing_since.get_or_insert_with(Instant::now).elapsed();
+        if !(is_normal_at_startup && is_starting && failing_for < STARTUP_GRACE) {
+            let line = unreachable(id, conn) + why;
+            throttle::warn(Category::Peer, &line, &line);
+            peer.warned = true;
+        }
+    }
+
+    fn peer(&mut self, conn: &Conn) -> Option<(NodeId, &mut Peer)> {
+        let id = conn.peer.get().filter(|_| !conn.accepted)?;
+        Some((id, self.known.get_mut(&id)?))
+    }
+}
+
+/// The beginning of every warning about a peer.
+fn unreachable(id: NodeId, conn: &Conn) -> String {
+    format!("cannot reach node {id} at {}: ", conn.remote)
+}

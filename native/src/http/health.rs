@@ -1,0 +1,42 @@
+//! `/healthz` of one node and of a whole cluster: 200 with `ok`, or 503 with the cause.
+
+use axum::{extract::State, http::StatusCode};
+
+use super::{Server, metrics::NodeFigures};
+use crate::node::{self, channel::Report};
+
+type Health = (StatusCode, String);
+
+/// A node is healthy if it can write to its disk and is ready to serve.
+pub(super) fn of_node(report: Option<&Report>) -> Health {
+    match report.and_then(storage_error) {
+        Some(error) => health(format!("unhealthy: {error}\n")),
+        None if report.is_some_and(node::is_ready) => health(String::new()),
+        None => health("not ready: it is fenced, or knows no leader of the quorum\n".into()),
+    }
+}
+
+pub(super) async fn answer(State(server): State<Server>) -> Health {
+    match server.cluster {
+        Some(cluster) => of_cluster(&cluster.figures().await),
+        None => of_cluster(&[]),
+    }
+}
+
+/// Only storage errors of running nodes count: killing, pausing and isolating nodes is what the cluster is for.
+fn of_cluster(nodes: &[NodeFigures]) -> Health {
+    let line = |node: &NodeFigures| {
+        let error = storage_error(node.report.as_ref()?)?;
+        Some(format!("node {} is unhealthy: {error}\n", node.node))
+    };
+    health(nodes.iter().filter(|node| node.up).filter_map(line).collect())
+}
+
+fn storage_error(report: &Report) -> Option<&str> {
+    let of_broker = report.broker.as_ref().and_then(|broker| broker.storage_error.as_deref());
+    of_broker.or_else(|| report.controller.as_ref()?.storage_error.as_deref())
+}
+
+fn health(problems: String) -> Health {
+    if problems.is_empty() { (StatusCode::OK, "ok\n".into()) } else { (StatusCode::SERVICE_UNAVAILABLE, problems) }
+}
