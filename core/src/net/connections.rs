@@ -11,6 +11,7 @@ use crate::{
     id::{ConnId, EventId, NodeId},
     reply::Reply,
     seam::{Ctx, Output, Part, Time},
+    trace::EventKind,
     wire::api::Request,
 };
 
@@ -77,7 +78,11 @@ impl<C: Default> Connections<C> {
                     self.backlog.pop_front();
                     self.done(ctx, conn);
                 }
-                Admission::TooManyFromHost { .. } => {
+                Admission::TooManyFromHost { limit } => {
+                    ctx.out.note(|| EventKind::ConnectionRejected {
+                        remote: c.peer.clone(),
+                        why: format!("this host has reached its limit of {limit} connections (max.connections.per.ip)"),
+                    });
                     ctx.out.push(Output::Close { conn });
                     self.closed(conn);
                 }
