@@ -25,7 +25,7 @@ impl Host for System<'_> {
     }
 
     fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String> {
-        Ok(properties::parse(&String::from_utf8_lossy(&self.read(path)?)))
+        properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
     /// An address is never substituted. If the options before the tool's name select a cluster too, both must agree.
