@@ -15,6 +15,7 @@ mod peer;
 mod peers;
 mod programs;
 mod recording;
+mod releases;
 mod schemas;
 mod swarm;
 mod test;
@@ -41,6 +42,7 @@ cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   the fuzz, built fo
 cargo xtask zoo [BUG]...                       let bugs out, one at a time, and print who catches them
 cargo xtask bench [NAME]...                    print throughput, CPU, latency, memory, start-up, simulator speed, many partitions
 cargo xtask peers [--kafka] [--only NAME]...   what 13 client libraries can do, and members by six of them in one group
+cargo xtask releases                           run the client commands against Apache Kafka 2.8.2, 3.9.1 and 4.3.1
 cargo xtask librdkafka [--kafka] [NUMBER]...   librdkafka's own test suite on three nodes, and a table
 cargo xtask exactly-once [--kafka] [--only NAME]...   applications in transactions while nodes are killed
 ";
@@ -70,6 +72,7 @@ fn run() -> Result<()> {
         Some("hammer") => hammer::hammer(rest),
         Some("compare") => compare::compare(rest),
         Some("peers") => peers::peers(rest),
+        Some("releases") => releases::releases(),
         Some("librdkafka") => librdkafka::librdkafka(rest),
         Some("exactly-once") => exactly_once::exactly_once(rest),
         Some("swarm") => swarm::swarm(rest),

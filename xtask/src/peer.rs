@@ -14,13 +14,22 @@ pub const VERSION: &str = "4.3.1";
 
 /// The folder of Kafka's jars, fetched with Maven when absent. `None` without Java or Maven, with a printed reason.
 pub fn jars() -> Result<Option<PathBuf>> {
-    let libs = crate::root().join("target/peer/libs");
+    fetch("target/peer/libs", VERSION, &["kafka_2.13", "kafka-tools", "kafka-streams"])
+}
+
+/// As [`jars`], for the broker of another release.
+pub fn broker_jars(version: &str) -> Result<Option<PathBuf>> {
+    fetch(&format!("target/peer/{version}/libs"), version, &["kafka_2.13"])
+}
+
+fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<PathBuf>> {
+    let libs = crate::root().join(directory);
     if which("java").is_none() {
         say("not found: java. What compares with Apache Kafka is skipped; install a JDK 17 or newer.");
         return Ok(None);
     }
     // What was fetched for an earlier list may lack some.
-    let (complete, wanted) = (libs.join(".complete"), pom_text());
+    let (complete, wanted) = (libs.join(".complete"), pom_text(version, artifacts));
     if std::fs::read_to_string(&complete).is_ok_and(|there| there == wanted) {
         return Ok(Some(libs));
     }
@@ -28,7 +37,7 @@ pub fn jars() -> Result<Option<PathBuf>> {
         say("not found: mvn. What compares with Apache Kafka is skipped; install Maven.");
         return Ok(None);
     }
-    say(&format!("fetching Apache Kafka {VERSION} with Maven"));
+    say(&format!("fetching Apache Kafka {version} with Maven"));
     std::fs::create_dir_all(&libs)?;
     let pom = libs.with_file_name("pom.xml");
     std::fs::write(&pom, &wanted)?;
@@ -43,7 +52,7 @@ pub fn jars() -> Result<Option<PathBuf>> {
     Ok(Some(libs))
 }
 
-fn pom_text() -> String {
+fn pom_text(version: &str, artifacts: &[&str]) -> String {
     let dependency = |group: &str, artifact: &str, version: &str| {
         format!(
             "<dependency><groupId>{group}</groupId><artifactId>{artifact}</artifactId><version>{version}</version></dependency>"
@@ -51,10 +60,8 @@ fn pom_text() -> String {
     };
     format!(
         "<project><modelVersion>4.0.0</modelVersion><groupId>lab</groupId><artifactId>peer</artifactId><version>1</version>\
-         <dependencies>{}{}{}{}</dependencies></project>\n",
-        dependency("org.apache.kafka", "kafka_2.13", VERSION),
-        dependency("org.apache.kafka", "kafka-tools", VERSION),
-        dependency("org.apache.kafka", "kafka-streams", VERSION),
+         <dependencies>{}{}</dependencies></project>\n",
+        artifacts.iter().map(|artifact| dependency("org.apache.kafka", artifact, version)).collect::<String>(),
         dependency("org.slf4j", "slf4j-simple", "1.7.36"),
     )
 }
@@ -113,6 +120,30 @@ impl Peer {
         }
         let bootstrap = ports.iter().map(|(client, _)| format!("127.0.0.1:{client}")).collect::<Vec<_>>().join(",");
         Ok(Self { nodes, commands, bootstrap, dir })
+    }
+
+    /// One ZooKeeper server and one broker, for releases before 4.0.
+    pub fn up_with_zookeeper(libs: &Path) -> Result<Self> {
+        let (dir, zookeeper, client) = (tempfile::tempdir()?, free_port()?, free_port()?);
+        let data = dir.path().display();
+        let zookeeper_config = format!(
+            "dataDir={data}/zookeeper\nclientPort={zookeeper}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n"
+        );
+        let broker_config = format!(
+            "broker.id=1\nzookeeper.connect=127.0.0.1:{zookeeper}\nzookeeper.connection.timeout.ms=120000\n\
+             listeners=PLAINTEXT://127.0.0.1:{client}\nlog.dirs={data}/data1\noffsets.topic.replication.factor=1\n"
+        );
+        let mut peer = Self { nodes: Vec::new(), commands: Vec::new(), bootstrap: format!("127.0.0.1:{client}"), dir };
+        for (class, config) in
+            [("org.apache.zookeeper.server.ZooKeeperServerMain", zookeeper_config), ("kafka.Kafka", broker_config)]
+        {
+            let file = peer.dir.path().join(format!("{class}.properties"));
+            std::fs::write(&file, config)?;
+            let mut node = java(libs, class);
+            peer.nodes.push(node.arg(file).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?);
+            peer.commands.push(node);
+        }
+        Ok(peer)
     }
 
     /// Ends a node at once, as `kill -9` does, and starts it again.
