@@ -98,16 +98,23 @@ impl Draw {
     /// Segments whose age comes from their file: those that compaction empties, and those of records without timestamps.
     fn segments_without_timestamps(&mut self) {
         if self.text.contains("cleanup.policy") && self.rng.u8(..100) < 20 {
-            self.option(100, "cleanup.policy", &["\"compact,delete\""]);
-            self.option(100, "internal.segment.bytes", &["500", "1000"]);
+            self.text = self.text.replace("cleanup.policy=compact", "cleanup.policy=\"compact,delete\"");
+            self.replace("internal.segment.bytes", &["500", "1000"]);
         }
         if self.rng.u8(..100) < 12 {
             // Not idempotent, because a broker expires the state of a producer whose last timestamp is -1.
-            self.text
-                .push_str(",producer P5 timestamps=off enable.idempotence=false,log.retention.check.interval.ms=2000");
-            self.option(100, "internal.segment.bytes", &["500", "1000"]);
-            self.option(80, "retention.ms", &["5000", "10000"]);
+            self.text.push_str(",producer P5 timestamps=off enable.idempotence=false");
+            self.replace("internal.segment.bytes", &["500", "1000"]);
+            self.replace("retention.ms", &["5000", "10000"]);
+            self.replace("log.retention.check.interval.ms", &["2000"]);
         }
+    }
+
+    /// Sets `key` to one of `values`, in place of any earlier choice.
+    fn replace(&mut self, key: &str, values: &[&str]) {
+        let others = self.text.split(',').filter(|option| option.split_once('=').is_none_or(|(name, _)| name != key));
+        self.text = others.collect::<Vec<_>>().join(",");
+        self.option(100, key, values);
     }
 
     fn producers(&mut self, transactions: bool) {
