@@ -170,6 +170,8 @@ fn failures_name_their_cause() {
             assert!(stderr(&output).contains("cannot write to standard output: No space"), "{}", stderr(&output));
         }
         assert_eq!(cli.committed("full"), 0);
+        let output = lab(&["completions", "bash"]).stdout(full).output().unwrap();
+        assert!(stderr(&output).starts_with("kafka-lab: cannot write to standard output"), "{}", stderr(&output));
     }
 }
 

@@ -6,6 +6,9 @@ use clap_complete::Shell;
 use crate::failure::Outcome;
 
 pub(super) fn run(shell: Shell) -> Outcome {
-    clap_complete::generate(shell, &mut super::Cli::command(), "kafka-lab", &mut std::io::stdout());
+    // `generate` panics on a write error, so it writes to memory.
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut super::Cli::command(), "kafka-lab", &mut script);
+    print!("{}", String::from_utf8_lossy(&script));
     Ok(())
 }
