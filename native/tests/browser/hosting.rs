@@ -116,7 +116,8 @@ async fn browser_works_below_a_path_on_plain_http_with_storage_blocked() {
 async fn browser_progress_of_releases_opens_whole() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
-    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/testdata");
+    // Chromium does not read a file whose path contains `..`.
+    let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/testdata").canonicalize().expect("it exists");
     let read = |name: &str| std::fs::read_to_string(fixtures.join(name)).expect(name);
     let has_all_of = async |text: &str| {
         let saved = saved_file(&page).await;
