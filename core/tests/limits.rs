@@ -22,6 +22,11 @@ fn rejected<T>(result: Result<T, String>, reason: &str) {
 
 #[test]
 fn chains_are_limited_like_nesting() {
+    // The stack of a main thread: an unoptimized build needs more than a test's thread has.
+    std::thread::Builder::new().stack_size(8 << 20).spawn(check_chains).unwrap().join().unwrap();
+}
+
+fn check_chains() {
     assert_eq!(eval(&format!("1{}", "+1".repeat(256))), Ok(Value::Int(257)));
     for link in ["+1", "&&true", "[0]", ".leader", ".p(0)", "<1"] {
         rejected(eval(&format!("1{}", link.repeat(257))), "chains more than 256 operations");

@@ -336,10 +336,7 @@ impl Timeline {
                 let bound = to.min(action.map_or(Time::MAX, |(at, _)| at)).min(self.next_keyframe_at()).max(self.now());
                 match self.world.next_at().filter(|at| *at <= bound) {
                     Some(_) if *budget == 0 => break,
-                    Some(_) => {
-                        *budget -= 1;
-                        self.world.step();
-                    }
+                    Some(_) => *budget = budget.saturating_sub(self.world.weighed_step()),
                     None => self.world.run_until(bound),
                 }
             }

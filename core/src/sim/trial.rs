@@ -57,8 +57,7 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     loop {
         let next = world.now().plus_ms(LOOK_MS);
         while world.next_at().is_some_and(|at| at <= next) {
-            world.step();
-            steps += 1;
+            steps += world.weighed_step();
             if steps > MOST_STEPS {
                 return Err(Unserved::Somebody("More happens in this cluster than can be shown".into()));
             }

@@ -18,6 +18,8 @@ const LOOK_MS: u64 = 10;
 const MOST_MS: u64 = 120_000;
 /// So long a frame of the screen may take: nobody follows what happens meanwhile.
 pub(super) const FRAME_MS: f64 = 30.0;
+/// The same while a long link is replayed, where drawing every few milliseconds would take most of the time.
+pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
 /// What time runs for.
 pub(super) struct Awaited {

@@ -138,6 +138,12 @@ impl State {
         branches
     }
 
+    /// Whether a link that was too long to open immediately is still being played to its cursor.
+    fn is_replaying(&self) -> bool {
+        let Backend::Sim(sim) = &self.backend else { return false };
+        self.awaited.is_some() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
+    }
+
     fn stop_if_halted(&mut self) {
         if self.backend.halted().is_some() {
             (self.playing, self.for_tool, self.awaited) = (false, false, None);
@@ -152,7 +158,7 @@ impl State {
             return;
         }
         // A session that is still being replayed would be stored with an earlier cursor.
-        if matches!(&self.backend, Backend::Sim(sim) if sim.unreached().is_some_and(|to| now < to)) && self.playing {
+        if self.is_replaying() {
             return;
         }
         self.kept_at = now;

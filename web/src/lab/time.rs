@@ -42,7 +42,8 @@ impl Lab {
         if !self.0.state.borrow().playing {
             return;
         }
-        if self.run_awaited(awaited::FRAME_MS) {
+        let is_replaying = self.0.state.borrow().is_replaying();
+        if self.run_awaited(if is_replaying { awaited::REPLAY_FRAME_MS } else { awaited::FRAME_MS }) {
             return;
         }
         self.change(|state| {

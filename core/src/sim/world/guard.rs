@@ -19,6 +19,8 @@ use crate::{
 /// 1,000 records per second takes about five.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
+/// Sending this many bytes takes about as long as an ordinary step.
+const STEP_BYTES: u64 = 2048;
 /// Logs and queued records. A timeline has less, because it runs in a browser.
 const MAX_MIB: u64 = 1024;
 const MAX_TIMELINE_MIB: u64 = 512;
@@ -52,6 +54,8 @@ pub(super) struct Guard {
     counted_ms: u64,
     unmeasured_steps: u64,
     unmeasured_bytes: u64,
+    /// Bytes of all frames so far.
+    sent_bytes: u64,
     /// Bytes of all Produce requests so far.
     produced_bytes: u64,
     /// The size of all disks when their bytes were last shared.
@@ -61,6 +65,7 @@ pub(super) struct Guard {
 impl Guard {
     pub fn count_frame(&mut self, frame: &[u8], is_request: bool) {
         self.unmeasured_bytes += frame.len() as u64;
+        self.sent_bytes += frame.len() as u64;
         // A request begins with its API key, and Produce is key 0.
         if is_request && frame.starts_with(&[0, 0]) {
             self.produced_bytes += frame.len() as u64;
@@ -72,6 +77,13 @@ impl World {
     /// Why this world stopped, if it exceeded a limit. Nothing happens in it from then on, and actions are rejected.
     pub fn halted(&self) -> Option<&Halt> {
         self.guard.halt.as_ref()
+    }
+
+    /// Takes a step and returns its cost in steps, which is higher when it sent large frames.
+    pub(in crate::sim) fn weighed_step(&mut self) -> usize {
+        let before = self.guard.sent_bytes;
+        self.step();
+        1 + ((self.guard.sent_bytes - before) / STEP_BYTES) as usize
     }
 
     pub(super) fn halt(&mut self, why: String) {
