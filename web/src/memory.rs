@@ -146,7 +146,7 @@ impl Memory {
         }
         Self::load().store();
         Some(format!(
-            "Some stored progress could not be read ({}). The rest is intact, and \"Save as a file\" in Settings includes the unreadable part.",
+            "Stored progress could not be read ({}). Nothing was deleted: \"Save as a file\" in Settings includes what is unreadable.",
             read::paths(&unreadable)
         ))
     }

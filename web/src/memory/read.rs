@@ -20,9 +20,9 @@ impl Memory {
     pub(super) fn read(text: &str) -> (Self, Vec<Unreadable>) {
         let (mut memory, mut reader) = (Self::default(), Reader::default());
         let mut left = None;
-        for (name, raw) in reader.whole::<Object>("everything", text, |_| true).unwrap_or_default() {
+        for (name, raw) in reader.whole::<Object>("all entries", text, |_| true).unwrap_or_default() {
             match (name.as_str(), raw.text()) {
-                (_, "null") => {}
+                (_, "null") | ("kafka_lab_progress", _) => {}
                 ("lessons", text) => memory.lessons = reader.entries(&name, text, is_valid_taken),
                 ("places", text) => memory.places = reader.entries(&name, text, is_valid_place),
                 ("answers", text) => memory.answers = reader.answers(text),
