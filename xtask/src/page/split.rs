@@ -111,7 +111,8 @@ const LATER: &[&str] = &[
     "zlib_rs",
 ];
 /// But for these.
-const FIRST_TOO: [&str; 16] = [
+const FIRST_TOO: [&str; 17] = [
+    "lab_core::broker::transactions::<impl lab_core::broker::coordinators::Coordinator",
     "lab_core::log::cleaner::swap::finish_or_undo",
     "lab_core::sim::action::escape",
     "lab_core::sim::action::unescape",
