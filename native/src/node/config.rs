@@ -38,7 +38,7 @@ pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -
         // Kafka's quick start has no static voters, and adding them does not make its data directory usable.
         let data_dir = properties::data_dir(&pairs).ok().filter(|_| error.key == "controller.quorum.bootstrap.servers");
         match data_dir.and_then(|dir| preflight::check_without_config(&dir, path).err()) {
-            Some(also) => failure.next(format!("In addition, {also}")),
+            Some(also) => failure.next(format!("Correct the file first. In addition, {also}")),
             None => failure.next("Correct the value and start again."),
         }
     })?;

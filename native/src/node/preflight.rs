@@ -117,7 +117,7 @@ impl Target<'_> {
         let paths: Vec<_> = paths.iter().filter(|path| path.exists()).map(|path| quoted_path(path)).collect();
         let id = meta_properties(self.data_dir).map(|meta| format!(" --cluster-id={}", quoted(&meta.cluster_id)));
         let (config, id) = (quoted_path(self.config_file), id.unwrap_or_default());
-        format!("rm -r {} && kafka-lab format --config {config}{id}", paths.join(" "))
+        format!("rm -rf {} && kafka-lab format --config {config}{id}", paths.join(" "))
     }
 
     /// Skipping a record that the lab cannot read could drop an ACL.
@@ -139,12 +139,15 @@ impl Target<'_> {
         if overrides.is_empty() {
             return Ok(());
         }
+        // A broker rejects the deletion of a listener that it advertises by default; the controller does not.
+        let controller = config.node.voters.first().map(|voter| voter.endpoint.to_string()).unwrap_or_default();
+        let keys = overrides.iter().map(|(key, _)| key.as_str()).collect::<Vec<_>>().join(",");
         let pairs: Vec<_> = config.node.properties.clone().into_iter().chain(overrides).collect();
         let Some(error) = properties::read(&pairs).err().filter(properties::is_secured) else { return Ok(()) };
         Err(self.failure(&format!("has a dynamic configuration in which {error}")).next(format!(
             "To serve it without security, start Apache Kafka on this directory, run the following, and stop Kafka again:\n    \
-             kafka-configs.sh {} --alter --entity-type brokers --entity-name {id} --delete-config {LISTENERS},{PROTOCOL_MAP}",
-            self.bootstrap
+             kafka-configs.sh --bootstrap-controller {controller} --alter \
+             --entity-type brokers --entity-name {id} --delete-config {keys}"
         )))
     }
 }
