@@ -6,6 +6,7 @@
 use std::{
     future::pending,
     io::{self, ErrorKind, Read, Write},
+    pin::pin,
     time::Duration,
 };
 
@@ -17,14 +18,13 @@ use lab_core::{
     tool::{Host, Stream, Tool},
 };
 use tokio::{
-    io::{Interest, unix::AsyncFd},
     select,
     task::{JoinHandle, spawn_blocking},
     time::{Instant, interval, timeout},
 };
 
 use crate::{
-    cli::signals::Signals,
+    cli::{output, signals::Signals},
     clients::{CLOSE_WITHIN, Running, drive},
     clock::Clock,
     failure::Outcome,
@@ -65,8 +65,7 @@ pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
     let tool = drive(client.id, Clock::start(), outbox, |ctx| Tool::start_program(words, client, host, ctx));
     // Only now, so that Ctrl-C still ends a start that blocks on a file such as /dev/stdin.
     let mut signals = Signals::install()?;
-    // Fails for a regular file, which has no reader that could leave.
-    let stdout = AsyncFd::with_interest(io::stdout(), Interest::ERROR).ok();
+    let mut reader_left = pin!(output::closed());
     let mut ticks = interval(TICK);
     let mut program = Program {
         tool,
@@ -83,7 +82,7 @@ pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
         select! {
             result = finished(&mut program.writing) => program.written(result),
             result = finished(&mut program.reading) => program.read(result),
-            () = reader_left(stdout.as_ref()), if !program.closed.contains(&Stream::Stdout) => {
+            () = &mut reader_left, if !program.closed.contains(&Stream::Stdout) => {
                 program.close(Stream::Stdout);
             }
             status = signals.next() => program.interrupt(status).await,
@@ -195,16 +194,6 @@ async fn finished<T>(task: &mut Option<JoinHandle<io::Result<T>>>) -> io::Result
     let result = handle.await;
     *task = None;
     result?
-}
-
-/// Completes when standard output is a pipe whose reader has exited, even if nothing is being written.
-async fn reader_left(stdout: Option<&AsyncFd<io::Stdout>>) {
-    if let Some(stdout) = stdout
-        && stdout.ready(Interest::ERROR).await.is_ok()
-    {
-        return;
-    }
-    pending().await
 }
 
 fn read() -> io::Result<Vec<u8>> {
