@@ -3,25 +3,37 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "client_commands/proxy.rs"]
+#[allow(dead_code, reason = "the tests of the client commands use the rest")]
+mod proxy;
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
     process::{Child, Command, Output, Stdio},
 };
 
-use lab::{Cluster, lab, run, signal, stderr, until};
+use bytes::Bytes;
+use lab::{Cluster, free_ports, lab, run, signal, stderr, until};
+use lab_core::wire::{
+    api::ApiKey,
+    api_versions::ApiVersionsRequest,
+    frame::{self, RequestHead},
+    records::Records,
+};
 
 /// A cluster of one broker, and the tools that address it.
-struct Tools(Cluster);
+struct Tools(Cluster, String);
 
 impl Tools {
     fn up() -> Self {
         let settings = ["--config", "group.initial.rebalance.delay.ms=0", "--config", "offsets.topic.num.partitions=1"];
-        Self(Cluster::up(&[&["--brokers", "1", "--controllers", "1"][..], &settings[..]].concat()))
+        let cluster = Cluster::up(&[&["--brokers", "1", "--controllers", "1"][..], &settings[..]].concat());
+        let address = format!("127.0.0.1:{}", cluster.port);
+        Self(cluster, address)
     }
 
     fn address(&self) -> String {
-        format!("127.0.0.1:{}", self.0.port)
+        self.1.clone()
     }
 
     /// `line` is split at spaces. Files are in the cluster's directory.
@@ -245,6 +257,53 @@ fn files_are_read_and_bad_input_fails_with_its_cause() {
     let escaped = r#"a'b"\u{1b}[2J\nc"#;
     assert!(tools.text("kafka-consumer-groups --list").lines().any(|line| line == escaped));
     assert!(tools.text(&format!("kafka-consumer-groups --describe --group {group}")).contains(escaped));
+}
+
+/// Limits the APIs for which the tools need a fallback, or have none, to those of Kafka 2.8.
+fn older_versions(request: &RequestHead, response: Bytes) -> Bytes {
+    if request.api_key != ApiKey::ApiVersions {
+        return response;
+    }
+    let (id, mut versions) = frame::parse_response::<ApiVersionsRequest>(request.api_version, &response).unwrap();
+    versions.api_keys.retain_mut(|api| {
+        api.max_version = match ApiKey::from_code(api.api_key) {
+            Some(ApiKey::DescribeTopicPartitions | ApiKey::ListTransactions) => return false,
+            Some(ApiKey::FindCoordinator) => 3,
+            Some(ApiKey::DescribeGroups) => 5,
+            Some(ApiKey::ListOffsets) => 6,
+            Some(ApiKey::OffsetFetch) => 7,
+            _ => api.max_version,
+        };
+        true
+    });
+    Records::Parts(frame::response_parts::<ApiVersionsRequest>(request.api_version, id, &versions)).bytes()
+}
+
+#[test]
+fn older_brokers_get_requests_of_their_version() {
+    let mut tools = Tools::up();
+    tools.1 = proxy::start(tools.0.port, older_versions);
+    tools.topic("t", b"a\nb\nc\n");
+    assert!(tools.text("kafka-topics --describe --topic t").ends_with("Isr: 1\tElr: N/A\tLastKnownElr: N/A\n"));
+    assert_eq!(tools.text("kafka-console-consumer --topic t --group g --from-beginning --max-messages 2"), "a\nb\n");
+    tools.text("kafka-consumer-groups --reset-offsets --execute --group g --topic t --shift-by -1");
+    assert_eq!(tools.committed("g"), 1);
+    tools.fails("kafka-consumer-groups --describe --group missing", "does not exist");
+    tools.fails("kafka-transactions list", "does not support ListTransactions");
+    tools.fails("kafka-get-offsets --topic t --time max-timestamp", "does not support --time max-timestamp");
+}
+
+#[test]
+fn an_unreachable_cluster_is_named() {
+    let address = format!("127.0.0.1:{}", free_ports());
+    for line in [
+        "kafka-console-consumer --topic t --timeout-ms 2000",
+        "kafka-console-consumer --topic t --partition 0 --timeout-ms 2000",
+    ] {
+        let output = lab(&["tool"]).args(line.split(' ')).args(["--bootstrap-server", &address]).output().unwrap();
+        assert_eq!(output.status.code(), Some(1), "{line}");
+        assert!(stderr(&output).contains(&format!("cannot connect to {address}")), "{line}: {}", stderr(&output));
+    }
 }
 
 #[test]
