@@ -13,7 +13,7 @@ use std::{
     process::{Child, Command},
 };
 
-use lab::{Cluster, DEADLINE, free_ports, lab, run, stderr, until};
+use lab::{Cluster, DEADLINE, free_ports, lab, run, signal, stderr, until};
 use serde_json::Value;
 
 /// Returns the status and the body.
@@ -184,6 +184,21 @@ fn only_metrics_and_health_are_served_under_any_host_name() {
     }
     for path in ["/", "/index.html", "/api/session", "/api/live"] {
         assert_eq!(status(cluster.http_port(), path), 421, "{path}");
+    }
+}
+
+#[test]
+fn a_normal_start_and_a_clean_stop_log_no_warning() {
+    let mut cluster = Cluster::up(&["--brokers", "3", "--controllers", "1"]);
+    cluster.client(&["topics", "create", "orders", "--partitions", "3", "--replication-factor", "3"]);
+    cluster.produce("orders", &records(0, 10));
+    signal(cluster.supervisor_pid(), "TERM");
+    assert!(cluster.wait().success());
+    for node in [1, 2, 3, 101] {
+        let log = cluster.log(node);
+        // An overloaded machine can make a peer late, which is then worth a warning.
+        let mut warnings = log.lines().filter(|line| line.contains("WARN") && !line.contains("cannot reach"));
+        assert_eq!(warnings.next(), None, "{log}");
     }
 }
 

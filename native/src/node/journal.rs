@@ -85,7 +85,8 @@ fn advice(error: i16) -> &'static str {
 /// What somebody should look at.
 fn is_trouble(kind: &EventKind) -> bool {
     match kind {
-        EventKind::BrokerFenced { .. } => true,
+        // A broker that stops cleanly asks to be fenced, and has not been silent.
+        EventKind::BrokerFenced { silent_ms, .. } => *silent_ms > 0,
         EventKind::Truncated { .. } | EventKind::MetadataTruncated { .. } | EventKind::IsrShrinkAsked { .. } => true,
         EventKind::Recovered { cut_bytes, .. } => *cut_bytes > 0,
         EventKind::ConfigChanged { without_effect, .. } => without_effect.is_some(),

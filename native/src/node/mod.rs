@@ -415,7 +415,10 @@ async fn stop_all(machines: &mut [Running]) {
         let _ = machine.asks.send(Ask::Stop);
         let limit = if machine.name == "broker" { BROKER_STOPS_WITHIN } else { CONTROLLER_STOPS_WITHIN };
         if timeout(limit, &mut machine.done).await.is_err() {
-            warn!("the {} could not hand over within {} ms and ends without", machine.name, limit.as_millis());
+            let line =
+                format!("the {} could not hand over within {} ms and stops anyway", machine.name, limit.as_millis());
+            // The active controller finds no successor whenever the whole quorum stops.
+            if machine.name == "broker" { warn!("{line}") } else { info!("{line}") }
         }
     }
 }
