@@ -4,6 +4,8 @@
 
 use serde::{Deserialize, Serialize};
 
+#[allow(deprecated)]
+pub use crate::deprecated::authorize;
 use crate::wire::{api::ApiKey, error::ErrorCode};
 
 /// What a request wants to do; names and numbers are Kafka's (`AclOperation`).
@@ -103,7 +105,7 @@ pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Re
 }
 
 /// The place for an authorizer (`Authorizer.authorize`).
-fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
+pub(crate) fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))
 }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+#[allow(deprecated)]
+pub use crate::deprecated::Command;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 

@@ -80,3 +80,5 @@ pub mod sim;
 
 pub mod fidelity;
 pub mod live;
+
+mod deprecated;

@@ -6,15 +6,12 @@ use std::fmt::Write;
 use bytes::Bytes;
 use thiserror::Error;
 
+pub use crate::metadata::features::METADATA_VERSION_LEVEL;
 use crate::{
     config::NodeConfig,
     disk::{Disk, DiskError},
     id::{NodeId, Uuid},
-    metadata::{
-        configs,
-        features::{METADATA_VERSION_LEVEL, TRANSACTION_VERSION_LEVEL},
-        record::MetadataRecord,
-    },
+    metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord},
     wire::{
         batch::{BatchBuilder, ControlType, batches},
         control_records::{SnapshotFooterRecord, SnapshotHeaderRecord},

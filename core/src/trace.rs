@@ -14,6 +14,8 @@ pub use names::Names;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
+#[allow(deprecated)]
+pub use crate::deprecated::node_name;
 use crate::{
     id::{EventId, NodeId, TopicPartition},
     time::Time,

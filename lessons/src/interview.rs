@@ -15,6 +15,8 @@ use crate::{AnsweredBy, Lesson, Progress, Template, fork, library};
 
 /// How long it may take, in minutes: each question with its follow-up takes one and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
+#[deprecated(since = "0.2.0", note = "the number of questions follows from `Wish::minutes`")]
+pub const QUESTIONS: usize = 8;
 /// Letters of the templates, and what people call them.
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
 /// How long things settle at the end of a lesson.
@@ -111,6 +113,16 @@ impl Round {
         });
         Self { first: item(lesson, template, lesson.scenario.clone(), seed, None), second }
     }
+}
+
+/// The same question with one setting changed, or else the lesson's next question.
+#[deprecated(since = "0.2.0", note = "use `Round::of`")]
+pub fn follow_up(lesson: &Lesson, asked: &Item) -> Option<Item> {
+    let at = lesson.quizzes.iter().position(|template| template.name == asked.quiz)?;
+    Round::of(lesson, &lesson.quizzes[at], asked.seed).second.or_else(|| {
+        let next = &lesson.quizzes[(at + 1) % lesson.quizzes.len()];
+        Some(item(lesson, next, lesson.scenario.clone(), asked.seed, Some("Staying with this cluster:".into())))
+    })
 }
 
 pub(crate) fn item(lesson: &Lesson, template: &Template, scenario: String, seed: u64, says: Option<String>) -> Item {

@@ -17,7 +17,9 @@ pub fn complaints(files: &[PathBuf]) -> Result<Vec<String>> {
     let read = |file: &Path| {
         std::fs::read_to_string(crate::root().join(file)).with_context(|| format!("cannot read {}", file.display()))
     };
-    let order = modules(&read(&Path::new(SOURCES).join("lib.rs"))?);
+    let mut order = modules(&read(&Path::new(SOURCES).join("lib.rs"))?);
+    // Modules of every layer re-export their former names from it.
+    order.retain(|module| module != "deprecated");
     let mut sources = Vec::new();
     for file in files.iter().filter(|file| file.starts_with(SOURCES) && file.extension().is_some_and(|e| e == "rs")) {
         sources.push((file.as_path(), read(file)?));

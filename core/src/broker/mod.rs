@@ -66,6 +66,9 @@ use self::{
     forward::Forwarded, init_producer_id::ProducerIds, lifecycle::Lifecycle, produce::Validating, shutdown::Shutdown,
     txn_markers::MarkerChannel, verification::Verifier, write_txn_markers::Marking,
 };
+#[allow(deprecated)]
+pub use crate::deprecated::{HEARTBEAT_VERSION, REGISTRATION_VERSION};
+pub use crate::reply::Reply;
 use crate::{
     config::NodeConfig,
     controller,
@@ -77,7 +80,6 @@ use crate::{
     node::{StartError, check_formatted},
     raft::Raft,
     replica::manager::{Answer, ReplicaManager},
-    reply::Reply,
     seam::{Ctx, Input, Listener, Machine, Output, Time},
     transaction::{self, TransactionCoordinator},
     wire::{

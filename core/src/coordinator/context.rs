@@ -27,7 +27,7 @@ pub struct CoordinatorContext<S: CoordinatorShard> {
 
 /// How far the log has been replayed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Loading {
+pub struct Loading {
     pub next_offset: i64,
     pub records: u64,
     pub since: Time,
@@ -59,12 +59,12 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.loading.is_none()
     }
 
-    pub(super) fn loading(&self) -> Option<Loading> {
+    pub fn loading(&self) -> Option<Loading> {
         self.loading
     }
 
     /// Whether the high watermark is behind what was written.
-    pub(super) fn is_waiting(&self) -> bool {
+    pub fn is_waiting(&self) -> bool {
         !self.writes.is_empty() || self.high_watermark < self.last_written
     }
 

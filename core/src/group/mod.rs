@@ -43,7 +43,9 @@ pub use self::{
     txn_offset_commit::MarkerPart,
 };
 
-use crate::{coordinator, reply::Reply};
+#[allow(deprecated)]
+pub use crate::deprecated::group::{client_error, coordinator, member, placement, timers};
+use crate::reply::Reply;
 
 /// The topic that coordinators keep their state in.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -60,7 +62,7 @@ pub struct Caller {
 }
 
 /// What every step of a group may use.
-pub(crate) type Env<'a, 'c> = coordinator::Env<'a, 'c, Shard>;
+pub(crate) type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 
 impl Env<'_, '_> {
     /// Answers at once.

@@ -10,6 +10,8 @@ use super::{
     record::GroupRecord,
     timer::{GroupTimer, What},
 };
+#[allow(deprecated)]
+pub use crate::deprecated::group::Loading;
 use crate::{
     config::NodeConfig,
     coordinator::{self, CoordinatorShard},

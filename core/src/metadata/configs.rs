@@ -4,10 +4,15 @@
 use std::collections::BTreeMap;
 
 use super::image::{ConfigResource, MetadataImage};
+pub use crate::config::table::Kind;
 use crate::config::{
     NodeConfig, fields,
-    table::{self, ConfigKey, Kind, Scope, Synonym},
+    table::{self, ConfigKey, Scope, Synonym},
     value,
+};
+#[allow(deprecated)]
+pub use crate::deprecated::configs::{
+    BROKER_KEYS, BrokerKey, Keys, TOPIC_KEYS, TopicKey, Update, broker_key, topic_key,
 };
 
 pub const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";

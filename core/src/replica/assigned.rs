@@ -56,7 +56,7 @@ impl ReplicaManager {
     }
 
     /// The controller spoke of this partition, or its topic is gone.
-    fn apply(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
+    pub fn apply(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         let topic = image.topic_by_id(key.topic_id);
         let registration = topic.and_then(|t| t.partitions.get(&key.partition));
         let (Some(topic), Some(registration)) = (topic, registration) else {

@@ -24,6 +24,10 @@ mod fetcher;
 pub mod produce;
 mod walk;
 
+#[allow(deprecated)]
+pub use self::fetcher::deprecated::IsrQuestions;
+#[allow(deprecated)]
+pub use crate::deprecated::validate;
 use crate::{
     id::{NodeId, Uuid},
     metadata::image::MetadataImage,

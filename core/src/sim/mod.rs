@@ -39,6 +39,8 @@ pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
 pub use world::{Answer, Halt, World};
 
+#[allow(deprecated)]
+pub use crate::deprecated::SCENARIOS;
 use crate::trace::Event;
 
 /// Events that people see by default: all but background traffic.

@@ -2,6 +2,7 @@
 //! (Kafka: `ReplicaFetcherThread`, `AbstractFetcherThread`, `RemoteLeaderEndPoint`).
 
 mod answer;
+pub(super) mod deprecated;
 mod request;
 mod stall;
 

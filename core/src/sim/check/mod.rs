@@ -314,23 +314,33 @@ impl Checks {
 
     /// After a producer handled something, with what it was told of its batches.
     pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
-        told.iter().for_each(|delivery| self.delivered(id, producer, delivery, now, found));
+        told.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
         if let Some(verdict) = producer.last_verdict().filter(|_| self.losses.spare_transactions()) {
             self.committed.verdicts.compare(&id, verdict, found);
         }
     }
 
     /// Only acks=all promises anything.
-    fn delivered(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
+    fn check_delivery(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
         if delivery.result.is_err() {
             self.producers.gave_up(id, delivery, producer.records(), now.wall_ms);
         }
+        self.delivered(id, delivery, producer.acks_all(), found);
+    }
+
+    /// Checks an acknowledged batch against the committed log.
+    pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1: stored before, the broker no longer knows where.
-        let told = delivery.result.ok().filter(|offset| *offset >= 0 && producer.acks_all());
+        let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
         let Some(base_offset) = told else { return };
         if self.committed.acknowledged(delivery, base_offset, &self.losses, found) {
             self.acked.delivered(id, delivery, base_offset, &self.producers, found);
         }
+    }
+
+    #[deprecated(since = "0.2.0", note = "`answered` checks each vote")]
+    pub fn vote_granted(&mut self, voter: NodeId, epoch: i32, candidate: i32, found: &mut Findings) {
+        self.quorum.vote_once(voter, epoch, candidate, found);
     }
 
     /// Whether a consumer that had ended is back in its group, which has not rebalanced since.

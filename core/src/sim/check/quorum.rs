@@ -42,6 +42,13 @@ impl Quorum {
         }
     }
 
+    pub(super) fn vote_once(&mut self, voter: NodeId, epoch: i32, candidate: i32, found: &mut Findings) {
+        let first = *self.votes.entry((voter, epoch)).or_insert(candidate);
+        if first != candidate {
+            found.add("vote once", format!("{voter} voted for {first} and for {candidate} in epoch {epoch}"));
+        }
+    }
+
     /// `voter` told a candidate yes. Logs are compared by their last epochs, then by their ends (Raft 5.4.1).
     pub(super) fn vote_granted(
         &mut self,
@@ -53,10 +60,7 @@ impl Quorum {
     ) {
         let (epoch, candidate) = (asked.replica_epoch, asked.replica_id);
         if !asked.pre_vote {
-            let first = *self.votes.entry((voter, epoch)).or_insert(candidate);
-            if first != candidate {
-                found.add("vote once", format!("{voter} voted for {first} and for {candidate} in epoch {epoch}"));
-            }
+            self.vote_once(voter, epoch, candidate, found);
         }
         // Before its answer left, the voter may have copied from whoever won without it.
         let batches = raft.batches(disk, raft.log_start_offset(), usize::MAX);
