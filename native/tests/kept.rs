@@ -1,4 +1,4 @@
-//! What the first version (0.1.0, November 2026) left goes on: its data folder, links and recordings, kept in `tests/kept`.
+//! Data directories, links and recordings written by earlier releases still open. `tests/kept` has the files.
 
 use std::{fs, path::Path, process::Command};
 
@@ -8,84 +8,136 @@ mod lab;
 
 use kafka_lab::admin::Client;
 use lab::{Cluster, run, stderr, until};
-use lab_core::wire::{
-    api_versions::ApiVersionsRequest,
-    update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
+use lab_core::{
+    recording::Recording,
+    wire::{
+        api_versions::ApiVersionsRequest,
+        update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
+    },
 };
+use serde_json::Value;
 
-/// Where its cluster was, and the ports of its only node: they stand in its files.
-const FOLDER: &str = "/tmp/v1";
+const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
+/// The broker's port in the archived files. Its controller listens 100 above.
 const PORT: u16 = 34092;
 
-fn kept(name: &str) -> String {
-    format!("{}/tests/kept/{name}", env!("CARGO_MANIFEST_DIR"))
+/// Extracts one top-level entry of a release's archive into `directory`, without its own name.
+fn extract(release: &str, entry: &str, directory: &Path) {
+    let archive = format!("{}/tests/kept/{release}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    let depth = if entry.contains('.') { "--strip-components=1" } else { "--strip-components=2" };
+    let status =
+        Command::new("tar").args(["xzf", &archive, depth, "-C"]).arg(directory).arg(format!("./{entry}")).status();
+    assert!(status.expect("tar").success());
 }
 
-/// As if it had been made here. Its processes were killed.
-fn unpack(folder: &Path, port: u16) {
-    let unpacked = Command::new("tar").args(["xzf", &kept("first-version.tar.gz"), "-C"]).arg(folder).status();
-    assert!(unpacked.expect("tar").success());
-    for file in ["cluster.json", "node-1/server.properties"].map(|file| folder.join(file)) {
-        let text = fs::read_to_string(&file).unwrap().replace(FOLDER, &folder.to_string_lossy());
-        let text = [0, 100]
-            .iter()
-            .fold(text, |text, after| text.replace(&(PORT + after).to_string(), &(port + after).to_string()));
-        fs::write(file, text).unwrap();
-    }
+/// Only the ports are changed. The files keep the absolute paths of the directory in which they were written.
+fn start(release: &str) -> Cluster {
+    Cluster::prepared(&["--brokers", "1", "--combined"], |directory, port| {
+        extract(release, "cluster", directory);
+        for file in ["cluster.json", "node-1/server.properties"].map(|file| directory.join(file)) {
+            let mut text = fs::read_to_string(&file).unwrap();
+            for offset in [0, 100] {
+                text = text.replace(&(PORT + offset).to_string(), &(port + offset).to_string());
+            }
+            fs::write(file, text).unwrap();
+        }
+    })
 }
 
-#[test]
-fn its_data_folder_starts_with_all_that_was_acknowledged() {
-    let cluster = Cluster::prepared(&["--brokers", "1", "--combined"], unpack);
+/// Checks records, committed offsets and configurations, then writes one more record. Returns the broker's address.
+fn assert_whole(cluster: &Cluster) -> String {
     let bootstrap = format!("127.0.0.1:{}", cluster.port);
-    let ask = |args: &[&str]| {
+    let client = |args: &[&str]| {
         let output = run(&[args, &["--bootstrap", &bootstrap]].concat());
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
         String::from_utf8(output.stdout).unwrap()
     };
-    let topics = ask(&["topics", "list"]);
+    let topics = client(&["topics", "list"]);
     assert!(topics.lines().any(|topic| topic == "orders"), "{topics}");
     assert!(!topics.contains("gone"), "a deleted topic is back: {topics}");
-    let mut orders: Vec<String> = ask(&["consume", "orders", "--exit"]).lines().map(str::to_owned).collect();
+    let mut orders: Vec<String> = client(&["consume", "orders", "--exit"]).lines().map(str::to_owned).collect();
     let mut written: Vec<String> = (1..=20).map(|n| format!("order {n}")).collect();
     orders.sort();
     written.sort();
     assert_eq!(orders, written);
-    // Its offsets, too: nothing is left to read for the group.
-    let group = ask(&["groups", "describe", "billing"]);
-    let lag = |line: &str| line.split_whitespace().nth(4).map(str::to_owned);
-    let lags: Vec<String> = group.lines().filter(|line| line.starts_with("orders")).filter_map(lag).collect();
-    assert_eq!(lags, ["0", "0"], "{group}");
-    let configs = ask(&["configs", "describe", "--topic", "orders"]);
+    let configs = client(&["configs", "describe", "--topic", "orders"]);
     assert!(configs.lines().any(|line| line.starts_with("retention.ms") && line.contains("-1")), "{configs}");
-    ask(&["produce", "orders", "--value", "order 21"]);
-    assert_eq!(ask(&["consume", "orders", "--exit"]).lines().count(), 21);
-    is_lifted(&bootstrap);
-}
-
-/// It knew no transactions, and stays at their version 0 until somebody asks what `kafka-features upgrade` asks.
-fn is_lifted(bootstrap: &str) {
-    const FEATURE: &str = "transaction.version";
-    let connect = || Client::connect(bootstrap).expect("it listens");
-    let level = || {
-        let (client_software_name, client_software_version) = ("test".into(), "1".into());
-        let told = connect().call(&ApiVersionsRequest { client_software_name, client_software_version }).unwrap();
-        told.finalized_features.iter().find(|feature| feature.name == FEATURE).map_or(0, |f| f.max_version_level)
-    };
-    assert_eq!(level(), 0);
-    let update = FeatureUpdateKey { feature: FEATURE.into(), max_version_level: 2, ..Default::default() };
-    let answer =
-        connect().call(&UpdateFeaturesRequest { feature_updates: vec![update], ..Default::default() }).unwrap();
-    assert_eq!(answer.error_code, 0, "{answer:?}");
-    until("the new level", || (level() == 2).then_some(()));
+    client(&["produce", "orders", "--value", "order 21"]);
+    assert_eq!(client(&["consume", "orders", "--group", "billing", "--exit"]), "order 21\n");
+    bootstrap
 }
 
 #[test]
-fn its_links_open_and_its_recordings_say_who_made_them() {
-    let link = fs::read_to_string(kept("link.txt")).unwrap();
-    let opened = run(&["replay", link.trim()]);
-    assert!(opened.status.success(), "{}", stderr(&opened));
-    let replayed = run(&["replay", &kept("controller.recording")]);
-    let why = stderr(&replayed);
-    assert!(replayed.status.success() || why.contains("recorded by version 0.1.0"), "{why}");
+fn a_directory_of_0_2_0_starts_with_all_its_data() {
+    assert_whole(&start("0.2.0"));
+}
+
+/// That release had no transactions, so the feature stays at level 0 until `kafka-features upgrade`.
+#[test]
+fn a_directory_of_0_1_0_starts_with_all_its_data_and_can_be_upgraded() {
+    const FEATURE: &str = "transaction.version";
+    let cluster = start("0.1.0");
+    let bootstrap = assert_whole(&cluster);
+    let connect = || Client::connect(&bootstrap).expect("it listens");
+    let level = || {
+        let (client_software_name, client_software_version) = ("test".into(), "1".into());
+        let response = connect().call(&ApiVersionsRequest { client_software_name, client_software_version }).unwrap();
+        response.finalized_features.iter().find(|feature| feature.name == FEATURE).map_or(0, |f| f.max_version_level)
+    };
+    assert_eq!(level(), 0);
+    let update = FeatureUpdateKey { feature: FEATURE.into(), max_version_level: 2, ..Default::default() };
+    let response =
+        connect().call(&UpdateFeaturesRequest { feature_updates: vec![update], ..Default::default() }).unwrap();
+    assert_eq!(response.error_code, 0, "{response:?}");
+    until("the new level", || (level() == 2).then_some(()));
+}
+
+fn last_json(bytes: &[u8]) -> Value {
+    serde_json::from_str(String::from_utf8_lossy(bytes).lines().last().expect("a line")).expect("JSON")
+}
+
+#[test]
+fn links_open_at_their_place() {
+    for release in RELEASES {
+        let directory = tempfile::tempdir().unwrap();
+        extract(release, "link.txt", directory.path());
+        extract(release, "link.json", directory.path());
+        let output = run(&["replay", "--json", &directory.path().join("link.txt").to_string_lossy()]);
+        assert!(output.status.success(), "{release}: {}", stderr(&output));
+        let (then, now) =
+            (last_json(&fs::read(directory.path().join("link.json")).unwrap()), last_json(&output.stdout));
+        for key in ["scenario", "seed", "sim_ms"] {
+            assert!(!now[key].is_null() && now[key] == then[key], "{release}: {now} was {then}");
+        }
+    }
+}
+
+#[test]
+fn recordings_are_read_whole_and_replayed_up_to_their_first_difference() {
+    for release in RELEASES {
+        let directory = tempfile::tempdir().unwrap();
+        extract(release, "recordings", directory.path());
+        let mut programs = Vec::new();
+        for file in fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().path()) {
+            let recording = Recording::open(fs::read(&file).unwrap()).unwrap_or_else(|e| panic!("{file:?}: {e}"));
+            let inputs = recording.count_inputs().unwrap_or_else(|e| panic!("{release} {file:?}: {e}"));
+            assert!(inputs > 10 && recording.header.made_by == release, "{release} {file:?}");
+            programs.push(recording.header.program.name());
+
+            let output = run(&["replay", "--json", &file.to_string_lossy()]);
+            let (report, message) = (last_json(&output.stdout), stderr(&output));
+            if output.status.success() {
+                assert!(report["inputs"].as_u64().unwrap() + 1 >= inputs, "{release} {file:?}: {report}");
+            } else {
+                assert_eq!(report["recorded_inputs"], inputs, "{release} {file:?}: {message}");
+                let replayed = report["inputs"].as_u64().unwrap();
+                let is_numbered =
+                    message.contains(&format!("input {} (", replayed + 1)) || message.contains("input 0 (");
+                assert!(is_numbered && message.contains(&format!("recorded by version {release}")), "{message}");
+            }
+        }
+        programs.sort_unstable();
+        programs.dedup();
+        assert_eq!(programs, ["admin", "broker", "consumer", "controller", "producer"], "{release}");
+    }
 }

@@ -142,10 +142,13 @@ impl Replay<'_> {
         let mut ctx = Ctx { now, disk: &mut disk, out: &mut self.out };
         match (&mut self.process, input) {
             (Some(process), Some(input)) => process.handle(&mut ctx, input),
-            _ => {
-                let process = self.header.program.clone().start(&mut ctx);
-                self.process = Some(process.map_err(|error| ReplayError::NotStarted { why: error.to_string() })?);
-            }
+            _ => match self.header.program.clone().start(&mut ctx) {
+                Ok(process) => self.process = Some(process),
+                // Another version makes other disk calls, so a recorded error can hit the wrong one. The hashes below
+                // then report the difference.
+                Err(_) if self.header.made_by != VERSION && did.is_some() => {}
+                Err(error) => return Err(ReplayError::NotStarted { why: error.to_string() }),
+            },
         }
         let (errors, replayed) = self.watch.end_step(&mut self.disk, self.out.written());
         for output in self.out.drain() {
@@ -160,7 +163,7 @@ impl Replay<'_> {
             drop(process.take_results());
         }
         let Some((recorded_errors, recorded)) = did else { return Ok(()) };
-        if recorded != replayed || recorded_errors != errors {
+        if recorded != replayed || recorded_errors != errors || self.process.is_none() {
             let made_by = self.header.made_by.clone();
             let inputs = self.done.inputs;
             return Err(ReplayError::Differs { input: name, inputs, at: now.mono, recorded, replayed, made_by });
