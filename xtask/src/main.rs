@@ -3,6 +3,7 @@
 mod bench;
 mod chromium;
 mod compare;
+mod compat;
 mod exactly_once;
 mod hammer;
 mod interrupt;
@@ -35,6 +36,7 @@ cargo xtask test [STAGE]...                    set up what is missing, then run 
 cargo xtask pictures [--rewrite]               hold twelve screens of the page against their pictures, or take these anew
 cargo xtask tools                              only set up
 cargo xtask tidy                               only the checks of files and of the architecture
+cargo xtask compat   [--record]                check that no released command, flag or Rust path is gone, or add the current ones
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their folder)
 cargo xtask compare [--seeds N] [--start N]    ask Apache Kafka and the lab the same, and print where the answers differ
 cargo xtask hammer [KIND] [--inputs N] [--seed N]   hostile requests, responses, batches, snapshots and files
@@ -68,6 +70,7 @@ fn run() -> Result<()> {
         Some("pictures") => test::pictures(rest),
         Some("tools") => tools::ensure_all().map(drop),
         Some("tidy") => tidy::tidy().and_then(|()| invariants::check()),
+        Some("compat") => compat::compat(rest),
         Some("schemas") => schemas::run(rest),
         Some("hammer") => hammer::hammer(rest),
         Some("compare") => compare::compare(rest),

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use xshell::{Shell, cmd};
 
 use crate::{
-    invariants,
+    compat, invariants,
     lab::{self, Build},
     recording, schemas, tidy,
     tools::{self, Tools, say},
@@ -30,6 +30,7 @@ const STAGES: &[Stage] = &[
     // With the library of the binary beside it.
     ("page", page),
     ("binary", binary),
+    ("compat", |_, _| compat::check(&crate::root().join("target/release/kafka-lab")).map(|()| Outcome::Passed)),
     ("fuzz", fuzz),
     ("lessons", lessons),
     ("core", core),

@@ -1,0 +1,95 @@
+//! `cargo xtask compat`: fails when a command, flag or public Rust path of a release has disappeared.
+//!
+//! The released names are listed in `xtask/compat/`. Each line is `OWNER: NAME NAME ...`, where the owner is a command, a
+//! module or a type.
+
+mod commands;
+mod rust;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, Result, bail, ensure};
+
+/// Public names by their owner.
+type Names = BTreeMap<String, BTreeSet<String>>;
+
+/// `--record` adds today's names to the lists, which is a step of each release.
+pub fn compat(args: &[String]) -> Result<()> {
+    let is_recording = match args {
+        [] => false,
+        [flag] if flag == "--record" => true,
+        _ => bail!("compat takes only --record"),
+    };
+    let binary = crate::lab::build_for_clients(crate::lab::Build::Quick)?;
+    if !is_recording {
+        return check(&binary);
+    }
+    for (list, names) in current(&binary)? {
+        let mut all = read(&list)?;
+        for (owner, names) in names {
+            all.entry(owner).or_default().extend(names);
+        }
+        std::fs::write(list, print(&all))?;
+    }
+    Ok(())
+}
+
+pub fn check(binary: &Path) -> Result<()> {
+    let mut gone = Vec::new();
+    for (list, names) in current(binary)? {
+        gone.extend(missing(&read(&list)?, &names));
+    }
+    ensure!(
+        gone.is_empty(),
+        "released names have disappeared; keep each as a deprecated alias:\n  {}",
+        gone.join("\n  ")
+    );
+    Ok(())
+}
+
+/// Each list, with the names that the code has today.
+fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
+    let list = |name: &str| crate::root().join("xtask/compat").join(name);
+    Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])
+}
+
+fn missing(released: &Names, current: &Names) -> Vec<String> {
+    let is_present = |owner: &str, name: &str| current.get(owner).is_some_and(|names| names.contains(name));
+    let all = released.iter().flat_map(|(owner, names)| names.iter().map(move |name| (owner, name)));
+    all.filter(|(owner, name)| !is_present(owner, name)).map(|(owner, name)| format!("{owner}: {name}")).collect()
+}
+
+fn read(list: &Path) -> Result<Names> {
+    parse(&std::fs::read_to_string(list).with_context(|| format!("reading {}", list.display()))?)
+}
+
+fn parse(text: &str) -> Result<Names> {
+    let line = |line: &str| {
+        let (owner, names) = line.split_once(": ").with_context(|| format!("expected `OWNER: NAME...`: {line}"))?;
+        Ok((owner.to_owned(), names.split(' ').map(str::to_owned).collect()))
+    };
+    text.lines().map(line).collect()
+}
+
+fn print(names: &Names) -> String {
+    let line = |(owner, names): (&String, &BTreeSet<String>)| {
+        format!("{owner}: {}\n", names.iter().map(String::as_str).collect::<Vec<_>>().join(" "))
+    };
+    names.iter().filter(|(_, names)| !names.is_empty()).map(line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_names_that_disappeared_are_reported() {
+        let released = parse("lab up: --dir --port\na::B: new\n").unwrap();
+        let current = parse("lab up: --dir --host\na::C: new\n").unwrap();
+        assert_eq!(missing(&released, &current), ["a::B: new", "lab up: --port"]);
+        assert_eq!(parse(&print(&released)).unwrap(), released);
+    }
+}
