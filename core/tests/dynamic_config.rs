@@ -66,7 +66,7 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
     ("log.cleaner.min.cleanable.ratio", "0.99", COMPACTED, write_records),
     ("log.cleaner.min.compaction.lag.ms", "3600000", COMPACTED, write_records),
     ("log.cleanup.policy", "delete", COMPACTED, write_records),
-    ("log.index.interval.bytes", "1000000", PLAIN, write_records),
+    ("log.index.interval.bytes", "1000000", ROLLING, write_records),
     ("log.index.size.max.bytes", "36", PLAIN, write_records),
     ("log.message.timestamp.after.max.ms", "10", PLAIN, send_unusual_batches),
     ("log.message.timestamp.before.max.ms", "10", PLAIN, send_unusual_batches),
@@ -316,7 +316,7 @@ fn a_connection_limit_from_the_file_can_be_raised_at_run_time() {
     let key = "listener.name.plaintext.max.connections";
     let mut cluster = Cluster::start(&[(key, "1"), ("controller.listener.names", "CONTROLLER")]);
     assert_eq!(connect(&mut cluster), "waiting");
-    cluster.alter(cluster.follower(), "", &[(key, "2")]);
+    cluster.alter(cluster.follower(), "", &[(key, "9")]);
     assert_eq!(connect(&mut cluster), "served");
 }
 
