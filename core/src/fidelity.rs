@@ -1,4 +1,4 @@
-//! Where the lab differs from Apache Kafka 4.3.1, said once: the page and the documentation print these lists.
+//! The differences between the lab and Apache Kafka 4.3.1. The page displays these lists.
 //!
 //! Whoever simplifies something adds a line here in the same change; whoever builds it takes the line away.
 
@@ -103,7 +103,19 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Broker,
-        "Of a transactionalIdPattern, ListTransactions understands text with . and .*; Kafka takes all that RE2/J can read, and refuses the rest.",
+        "ListTransactions rejects a pattern with a Unicode class or a nested character class, and one above 16 KiB or of about 4,000 states. Kafka's RE2/J accepts them.",
+    ),
+    of(
+        Area::Broker,
+        "An OffsetCommit (versions 2 to 4) with retention_time_ms=9223372036854775807 keeps the offset forever. Kafka expires it at the next check.",
+    ),
+    of(
+        Area::Broker,
+        "A broker advertises only its first listener, to clients on every listener and to other brokers. Kafka responds with the addresses of the listener that received the request, and replicates over inter.broker.listener.name (KIP-103).",
+    ),
+    of(
+        Area::Broker,
+        "On a broker with several listeners, connection limits with a listener prefix have no effect, and the inter-broker listener is not exempt from max.connections. Overrides by host name work only for localhost.",
     ),
     of(
         Area::Broker,
@@ -129,7 +141,19 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
-        "A segment whose first record has no timestamp is not rolled by segment.ms. Kafka then counts from when it made the segment.",
+        "If a segment's first batch has no timestamp, segment.ms counts from the creation of its file, or after a restart from its last write. Kafka counts from when it opened the segment.",
+    ),
+    of(
+        Area::Replication,
+        "A fetch from beyond the high watermark or last stable offset gets its empty response after 10 ms, and later fetches of the same fetch session wait for fetch.max.wait.ms. Kafka responds to each immediately.",
+    ),
+    of(
+        Area::Replication,
+        "delete.retention.ms=9223372036854775807 sets a delete horizon that is never reached. Kafka sets none. Both keep the tombstone.",
+    ),
+    of(
+        Area::Replication,
+        "At startup, a broker deletes replicas that its checkpoints list and that are no longer assigned to it, and leaves other unknown directories as they are. Kafka renames both kinds to -stray.",
     ),
     of(
         Area::Replication,
@@ -145,10 +169,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
-        "A segment whose first batch has no time is not rolled for its age. Kafka counts from when its file was made.",
-    ),
-    of(
-        Area::Replication,
         "The folder of a partition and its files are made with its first record. Kafka makes them with the partition.",
     ),
     of(
@@ -161,7 +181,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
-        "To Kafka every failed write means a broken log directory, and it halts when it has no other. Here a full disk only refuses records, with KAFKA_STORAGE_ERROR, until there is room; after any other failure the partition is offline and the broker asks to be fenced.",
+        "Kafka treats every failed write as a failed log directory and halts when it has no other. Here a broker with a full disk stays up: it reports the directory as offline in its heartbeats (KIP-858), leaves every ISR that has another member, keeps serving reads of the other partitions, and rejoins when space is free. After any other disk failure the partition is offline and the broker asks to be fenced.",
     ),
     of(
         Area::Controller,
@@ -173,8 +193,21 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Clients,
-        "The console has thirteen of Kafka's command-line tools. An option that only Kafka's own tool has says so; JSON stands in the line where Kafka's wants a file of it; and wrong usage lists the names of the options, which Kafka's explains.",
+        "There are thirteen of Kafka's command-line tools. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
     ),
+    of(
+        Area::Clients,
+        "The command-line tools write every error to standard error and exit with 1. Kafka's print some errors to standard output, and its console tools, kafka-consumer-groups and kafka-delete-records exit with 0 after some.",
+    ),
+    of(
+        Area::Clients,
+        "kafka-console-consumer labels every timestamp CreateTime, also on a topic with LogAppendTime. With print.epoch it prints the leader epoch, where Kafka 4.3.1 printed NOT_PRESENT.",
+    ),
+    of(
+        Area::Clients,
+        "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a fixed text.",
+    ),
+    of(Area::Clients, "kafka-consumer-groups cannot describe groups of the KIP-848 protocol on Apache Kafka."),
     of(Area::Clients, "Assignors do not look at racks; Java's do where members have them."),
     of(
         Area::Configuration,
@@ -194,6 +227,15 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Configuration,
+        "Listeners cannot be changed at run time: the request is rejected. Kafka opens and closes them.",
+    ),
+    of(
+        Area::Configuration,
+        "A node without the controller role may omit controller.listener.names, and unescaped UTF-8 in server.properties is read as UTF-8. Kafka requires the key, and reads the file as ISO-8859-1.",
+    ),
+    of(Area::Configuration, "metadata.log.dir has no effect: the metadata log is kept in log.dirs."),
+    of(
+        Area::Configuration,
         "Subscriptions of client metrics and configurations of groups are kept and shown; no client is asked for metrics, and the protocols that groups' keys are for are not built.",
     ),
     of(
@@ -204,6 +246,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Missing,
         "Throttling of replication: leader.replication.throttled.replicas and its kin are stored and have no effect, so reassignments go as fast as they can.",
     ),
+    of(Area::Missing, "Cordoning: cordoned.log.dirs is stored and has no effect on the placement of new replicas."),
     of(
         Area::Missing,
         "Transactions of the lab's own clients are those of version 2 alone. An application that took too long over one goes on with another producer id, where a Java application aborts, or makes a new producer if it tried to commit. Clients from outside have transactions whole, but for two-phase commit (KIP-939).",
@@ -219,7 +262,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Missing,
-        "TLS, SASL, ACLs and delegation tokens: what is asked about them is answered as by a Kafka without them. SCRAM credentials are kept and shown, and nobody logs in with them.",
+        "TLS, SASL, ACLs and delegation tokens. A node configured with TLS, SASL or an authorizer does not start, and requests get the responses of a Kafka without them. SCRAM credentials are stored, but there is no login.",
     ),
     of(
         Area::Missing,
