@@ -3,7 +3,7 @@
 use std::{
     io::{self, Read, Write},
     net::{TcpStream, ToSocketAddrs},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use bytes::Bytes;
@@ -31,6 +31,7 @@ use crate::{
 
 const CLIENT_ID: &str = "kafka-lab";
 const CONNECT_WITHIN: Duration = Duration::from_secs(5);
+const CONTROLLER_WITHIN: Duration = Duration::from_secs(30);
 const ANSWER_WITHIN: Duration = Duration::from_secs(65);
 /// More than any answer of a sane cluster.
 const ANSWER_MAX: usize = 256 << 20;
@@ -120,9 +121,16 @@ impl Client {
         if client.has_quorum() {
             return Ok(client);
         }
-        let metadata = client.metadata(Some(&[]))?;
-        let controller = metadata.brokers.iter().find(|broker| broker.node_id == metadata.controller_id);
-        Self::connect_to_broker(controller.ok_or_else(|| Failure::new("the cluster has no controller at the moment"))?)
+        // A cluster that is starting, or electing a controller, has none for a moment.
+        let deadline = Instant::now() + CONTROLLER_WITHIN;
+        while Instant::now() < deadline {
+            let metadata = client.metadata(Some(&[]))?;
+            if let Some(controller) = metadata.brokers.iter().find(|broker| broker.node_id == metadata.controller_id) {
+                return Self::connect_to_broker(controller);
+            }
+            std::thread::sleep(Duration::from_millis(200));
+        }
+        Err(Failure::new(format!("the cluster has had no controller for {} s", CONTROLLER_WITHIN.as_secs())))
     }
 
     /// Whether the cluster has a KRaft quorum. Brokers under ZooKeeper do not offer DescribeQuorum.
