@@ -164,7 +164,10 @@ impl Consumer {
                 self.last_error.as_ref().filter(|_| position.failures > 0).map(|error| format!("{name}: {error}"))
             }
         });
-        let cause = group.or(partition)?;
+        let Some(cause) = group.or(partition) else {
+            // With an assignment, an unreachable broker matters only if it leads one of the partitions.
+            return self.links.connect_error().filter(|_| self.positions.is_empty());
+        };
         Some(self.links.connect_error().map_or_else(|| cause.clone(), |error| format!("{cause}; {error}")))
     }
 
