@@ -111,8 +111,9 @@ const LATER: &[&str] = &[
     "zlib_rs",
 ];
 /// But for these.
-const FIRST_TOO: [&str; 17] = [
+const FIRST_TOO: [&str; 19] = [
     "lab_core::broker::transactions::<impl lab_core::broker::coordinators::Coordinator",
+    "lab_core::log::partition_log::Log>::cleaned_to",
     "lab_core::log::cleaner::swap::finish_or_undo",
     "lab_core::sim::action::escape",
     "lab_core::sim::action::unescape",
@@ -125,6 +126,7 @@ const FIRST_TOO: [&str; 17] = [
     // Code that is the same for many types has the name of one of them.
     "core::ptr::drop_in_place",
     "Default>::default",
+    "Message>::format",
     "min_size",
     "PartialEq",
     "PropsBuilder",
