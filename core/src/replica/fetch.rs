@@ -50,7 +50,7 @@ pub struct FetchPlan {
     pub partitions: Vec<PlannedPartition>,
     pub session: SessionAnswer,
     /// Sorted indexes of the partitions that had records to read when the fetch began to wait.
-    pub(crate) behind: Vec<usize>,
+    pub behind: Vec<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
