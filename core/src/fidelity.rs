@@ -193,7 +193,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Clients,
-        "There are thirteen of Kafka's command-line tools. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
+        "There are sixteen of Kafka's command-line tools. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
     ),
     of(
         Area::Clients,
@@ -201,7 +201,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Clients,
-        "kafka-console-consumer labels every timestamp CreateTime, also on a topic with LogAppendTime. With print.epoch it prints the leader epoch, where Kafka 4.3.1 printed NOT_PRESENT.",
+        "With print.epoch, kafka-console-consumer prints the leader epoch, where Kafka 4.3.1 printed NOT_PRESENT.",
     ),
     of(
         Area::Clients,

@@ -27,7 +27,8 @@ struct Tools(Cluster, String);
 impl Tools {
     fn up() -> Self {
         let settings = ["--config", "group.initial.rebalance.delay.ms=0", "--config", "offsets.topic.num.partitions=1"];
-        let cluster = Cluster::up(&[&["--brokers", "1", "--controllers", "1"][..], &settings[..]].concat());
+        let nodes = ["--brokers", "1", "--controllers", "1", "--config", "transaction.state.log.num.partitions=1"];
+        let cluster = Cluster::up(&[&nodes[..], &settings[..]].concat());
         let address = format!("127.0.0.1:{}", cluster.port);
         Self(cluster, address)
     }
@@ -259,6 +260,138 @@ fn files_are_read_and_bad_input_fails_with_its_cause() {
     assert!(tools.text(&format!("kafka-consumer-groups --describe --group {group}")).contains(escaped));
 }
 
+#[test]
+fn features_are_described_and_changed() {
+    let tools = Tools::up();
+    let wait_for = |feature: &str, level: &str| {
+        until("the feature level", || {
+            let table = tools.text("kafka-features describe --node-id 1");
+            let row = table.lines().find(|row| row.starts_with(&format!("Feature: {feature:40}  Supported")))?;
+            row.contains(&format!("FinalizedVersionLevel: {level:15}  Epoch: ")).then_some(())
+        });
+    };
+    wait_for("metadata.version", "4.3-IV0");
+    let change = |line: &str| tools.text(&format!("kafka-features {line}"));
+    assert_eq!(change("disable --feature transaction.version --dry-run"), "transaction.version can be disabled.\n");
+    // The controller would reject this downgrade if the dry run had disabled the feature.
+    assert_eq!(change("downgrade --feature transaction.version=1"), "transaction.version was downgraded to 1.\n");
+    wait_for("transaction.version", "1");
+    assert_eq!(change("disable --feature transaction.version"), "transaction.version was disabled.\n");
+    wait_for("transaction.version", "0");
+    assert_eq!(change("upgrade --feature transaction.version=2"), "transaction.version was upgraded to 2.\n");
+    wait_for("transaction.version", "2");
+    for (line, message) in [
+        ("upgrade --feature transaction.version=9", "Could not upgrade transaction.version to 9. The update failed"),
+        ("upgrade --feature transaction.version", "equals sign not found"),
+        ("upgrade --feature a=1 --feature a=2", "more than once"),
+        ("upgrade --release-version 4.3", "--release-version is an option of Kafka's"),
+        ("version-mapping", "version-mapping is a command of Kafka's"),
+        ("disable", "at least one feature"),
+    ] {
+        tools.fails(&format!("kafka-features {line}"), message);
+    }
+}
+
+#[test]
+fn brokers_are_listed_and_unregistered() {
+    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1"]);
+    let address = format!("127.0.0.1:{}", cluster.port);
+    let tools = Tools(cluster, address);
+    let meta = std::fs::read_to_string(tools.0.dir.path().join("node-1/data/meta.properties")).unwrap();
+    let id = meta.lines().find_map(|line| line.strip_prefix("cluster.id=")).unwrap();
+    assert_eq!(tools.text("kafka-cluster cluster-id"), format!("Cluster ID: {id}\n"));
+
+    let wait_for = |flag: &str, expected: &[&str]| {
+        until("the endpoints", || {
+            let table = tools.text(&format!("kafka-cluster list-endpoints{flag}"));
+            let rows = table.lines().map(|row| row.split_whitespace().collect::<Vec<_>>());
+            let rows: Vec<String> = rows.map(|row| format!("{} {}", row[0], row[4])).collect();
+            (rows == expected).then_some(())
+        });
+    };
+    tools.0.ask(&["stop", "2"]);
+    wait_for(" --include-fenced-brokers", &["ID STATE", "1 unfenced", "2 fenced"]);
+    wait_for("", &["ID STATE", "1 unfenced"]);
+    assert_eq!(tools.text("kafka-cluster unregister -i 2"), "Broker 2 is no longer registered.\n");
+    wait_for(" --include-fenced-brokers", &["ID STATE", "1 unfenced"]);
+    tools.fails("kafka-cluster unregister --id 2", "BrokerIdNotRegisteredException: Broker ID 2 is not");
+    tools.fails("kafka-cluster unregister", "[id]");
+}
+
+#[test]
+fn storage_is_formatted_once_and_inspected() {
+    let dir = tempfile::tempdir().unwrap();
+    let config = "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:9093\n\
+                  listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093\n\
+                  controller.listener.names=CONTROLLER\nlog.dirs=data\n";
+    std::fs::write(dir.path().join("server.properties"), config).unwrap();
+    let storage = |line: &str, status: i32| {
+        let output = lab(&["tool", "kafka-storage.sh"]).args(line.split(' ')).current_dir(dir.path()).output().unwrap();
+        assert_eq!(output.status.code(), Some(status), "{line}: {}", stderr(&output));
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    let [id, other] = [(); 2].map(|()| storage("random-uuid", 0).trim().to_owned());
+    let format = |id: &str, more: &str, status| storage(&format!("format -c server.properties -t {id}{more}"), status);
+    assert!(format(&id, " --standalone", 1).contains("only Apache Kafka's kafka-storage has --standalone"));
+    assert!(format(&id, " --feature group.version=1", 1).contains("the lab formats group.version=0"));
+    assert!(format("short", "", 1).contains("22 characters"));
+    assert!(storage("info -c server.properties", 1).contains("data does not exist"));
+
+    let levels = " --feature group.version=0 -f transaction.version=2";
+    assert!(format(&id, levels, 0).contains("data with metadata.version 4.3-IV0.\n"));
+    let info = storage("info --config server.properties", 0);
+    assert!(info.contains(&format!("Found metadata: {{cluster.id={id}, directory.id=")), "{info}");
+    assert!(format(&id, "", 1).contains("is already formatted"));
+    assert!(format(&id, " --ignore-formatted", 0).contains("All of the log directories are already formatted."));
+    assert!(format(&other, " -g", 1).contains(&format!("Expected {other}, but read {id}")));
+    assert_eq!(storage("info -c server.properties", 0), info);
+}
+
+#[test]
+fn the_producer_writes_transactions_and_the_consumer_isolates_them() {
+    let tools = Tools::up();
+    tools.topic("t", b"");
+    let produce = "kafka-console-producer --topic t --command-property transactional.id=Mixed";
+    for (more, input) in [("", "first\n"), (" --command-property aborts=1 --sync", "aborted\n"), ("", "last\n")] {
+        let output = tools.feed(&format!("{produce}{more}"), input.as_bytes());
+        assert!(output.status.success(), "{}", stderr(&output));
+    }
+    assert!(tools.text("kafka-transactions list").contains("Mixed"));
+    let read = "kafka-console-consumer --topic t --partition 0 --offset 0 --max-messages 2 --isolation-level";
+    assert_eq!(tools.text(&format!("{read} read_committed")), "first\nlast\n");
+    assert_eq!(tools.text(&format!("{read} read_uncommitted")), "first\naborted\n");
+    tools.fails(&format!("{produce} --request-required-acks 1"), "transactional.id requires");
+}
+
+#[test]
+fn the_formatter_decodes_integers_and_labels_timestamps() {
+    let tools = Tools::up();
+    tools.topic("t", b"\xff\xfe\n\0\0\x01\0\n");
+    tools.write("topic.properties", "message.timestamp.type = LogAppendTime\ncleanup.policy=delete\n");
+    tools.text("kafka-configs --alter --topic t --add-config-file topic.properties");
+    let is_set = || tools.text("kafka-configs --describe --topic t").contains("timestamp.type=LogAppendTime");
+    until("the configuration", || is_set().then_some(()));
+    let produce = "kafka-console-producer --topic t --command-property max.in.flight.requests.per.connection=10";
+    assert!(tools.feed(produce, b"\0\0\0\x01\0\0\0\0\n").status.success());
+
+    let read = "kafka-console-consumer --topic t --partition 0 --offset";
+    let decode = "--max-messages 1 --value-deserializer org.apache.kafka.common.serialization.";
+    for (offset, class, number) in [(0, "Short", "-2\n"), (1, "Integer", "256\n"), (2, "Long", "4294967296\n")] {
+        assert_eq!(tools.text(&format!("{read} {offset} {decode}{class}Deserializer")), number);
+    }
+    tools.fails(&format!("{read} 0 {decode}LongDeserializer"), "expects 8 bytes, not 2");
+    let labels = "--max-messages 3 --formatter-property print.timestamp=true --formatter-property print.value=false";
+    let times = tools.text(&format!("{read} 0 {labels}"));
+    let types: Vec<&str> = times.lines().filter_map(|line| line.split(':').next()).collect();
+    assert_eq!(types, ["CreateTime", "CreateTime", "LogAppendTime"]);
+
+    tools.topic("other", b"more\n");
+    let both = "kafka-console-consumer --topic other --from-beginning --command-property subscribe=t --max-messages 4";
+    assert_eq!(tools.bytes(&format!("{both} --partition 0")).iter().filter(|byte| **byte == b'\n').count(), 4);
+    tools.fails(both, "subscribe requires --partition");
+    tools.text("kafka-topics --delete --topic other --exclude-internal");
+}
+
 /// Limits the APIs for which the tools need a fallback, or have none, to those of Kafka 2.8.
 fn older_versions(request: &RequestHead, response: Bytes) -> Bytes {
     if request.api_key != ApiKey::ApiVersions {
@@ -267,7 +400,10 @@ fn older_versions(request: &RequestHead, response: Bytes) -> Bytes {
     let (id, mut versions) = frame::parse_response::<ApiVersionsRequest>(request.api_version, &response).unwrap();
     versions.api_keys.retain_mut(|api| {
         api.max_version = match ApiKey::from_code(api.api_key) {
-            Some(ApiKey::DescribeTopicPartitions | ApiKey::ListTransactions) => return false,
+            Some(ApiKey::DescribeTopicPartitions | ApiKey::ListTransactions | ApiKey::UnregisterBroker) => {
+                return false;
+            }
+            Some(ApiKey::UpdateFeatures | ApiKey::DescribeCluster) => 0,
             Some(ApiKey::FindCoordinator) => 3,
             Some(ApiKey::DescribeGroups) => 5,
             Some(ApiKey::ListOffsets) => 6,
@@ -289,6 +425,11 @@ fn older_brokers_get_requests_of_their_version() {
     tools.text("kafka-consumer-groups --reset-offsets --execute --group g --topic t --shift-by -1");
     assert_eq!(tools.committed("g"), 1);
     tools.fails("kafka-consumer-groups --describe --group missing", "does not exist");
+    assert!(tools.text("kafka-cluster list-endpoints").contains("unfenced"));
+    tools.fails("kafka-cluster list-endpoints --include-fenced-brokers", "Cannot send DescribeCluster");
+    tools.fails("kafka-cluster unregister --id 1", "does not support UnregisterBroker");
+    tools.text("kafka-features upgrade --feature transaction.version=2");
+    tools.fails("kafka-features upgrade --feature transaction.version=2 --dry-run", "Cannot send UpdateFeatures");
     tools.fails("kafka-transactions list", "does not support ListTransactions");
     tools.fails("kafka-get-offsets --topic t --time max-timestamp", "does not support --time max-timestamp");
 }
@@ -312,7 +453,7 @@ fn help_lists_the_tools_and_their_options() {
         let output = run(args);
         assert_eq!(output.status.code(), Some(status), "{args:?}");
         let text = String::from_utf8(if status == 0 { output.stdout } else { output.stderr }).unwrap();
-        assert_eq!(text.lines().filter(|line| line.starts_with("  kafka-")).count(), 13, "{text}");
+        assert_eq!(text.lines().filter(|line| line.starts_with("  kafka-")).count(), 16, "{text}");
     }
     let output = run(&["tool", "kafka-topics.sh", "--help"]);
     assert!(output.status.success() && String::from_utf8(output.stdout).unwrap().contains("--topic <value>"));

@@ -1,7 +1,7 @@
 //! What the word that is being typed may become.
 
 use super::{
-    TOOLS, find,
+    Run, TOOLS, find,
     flags::{Kind, known},
     input::split,
 };
@@ -14,6 +14,11 @@ pub fn complete(line: &str, names: impl Fn(&str) -> Vec<String>) -> Vec<String> 
         let tools = TOOLS.iter().map(|tool| tool.name.to_owned()).filter(|name| name.starts_with(&begun));
         return if words.is_empty() && !begun.is_empty() { tools.collect() } else { Vec::new() };
     };
+    if matches!(tool.run, Run::OnFiles) {
+        return Vec::new();
+    }
+    let subcommands = || tool.subcommands().unwrap_or_default().split_whitespace();
+    let has_subcommand = subcommands().any(|name| words.iter().any(|word| word == name));
     let flags = || known(tool.flags).filter(|(_, kind)| *kind != Kind::Unsupported);
     let takes_value = |word: &String| {
         let name = word.strip_prefix("--")?;
@@ -21,7 +26,10 @@ pub fn complete(line: &str, names: impl Fn(&str) -> Vec<String>) -> Vec<String> 
     };
     let all = match words.last().and_then(takes_value) {
         Some(flag) => names(flag),
-        None => flags().map(|(flag, _)| format!("--{flag}")).collect(),
+        None => {
+            let subcommands = subcommands().filter(|_| !has_subcommand).map(str::to_owned);
+            subcommands.chain(flags().map(|(flag, _)| format!("--{flag}"))).collect()
+        }
     };
     all.into_iter().filter(|word| word.starts_with(&begun)).collect()
 }
@@ -40,6 +48,10 @@ mod tests {
             ("kafka-topics --topic ", &["orders", "payments"]),
             ("kafka-topics --topic orders --replica-", &["--replica-assignment"]),
             ("kafka-topics --config x", &[]),
+            ("kafka-features d", &["describe", "downgrade", "disable"]),
+            ("kafka-features disable d", &[]),
+            ("kafka-cluster unregister --i", &["--id", "--include-fenced-brokers"]),
+            ("kafka-storage --", &[]),
             ("kill ", &[]),
             ("", &[]),
         ] {

@@ -177,7 +177,7 @@ impl ConsoleConsumer {
             if self.left == Some(0) {
                 break;
             }
-            match self.format.line(record) {
+            match self.format.line(record, self.consumer.is_log_append_time(record)) {
                 Ok(line) => {
                     out.raw(&line);
                     bytes += line.len();

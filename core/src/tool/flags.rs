@@ -41,9 +41,10 @@ pub(super) enum Kind {
     Unsupported,
 }
 
-/// The flags in a tool's list, such as `"list topic= config*"`, and the common ones.
+/// The flags in a tool's list, such as `"list topic= config*"`, and the common ones. The list may also have aliases, such
+/// as `i:id`, which are left out here.
 pub(super) fn known(list: &'static str) -> impl Iterator<Item = (&'static str, Kind)> {
-    list.split_whitespace().chain(COMMON.split(' ')).map(|flag| {
+    list.split_whitespace().filter(|flag| !flag.contains(':')).chain(COMMON.split(' ')).map(|flag| {
         let marks = [('=', Kind::Value), ('*', Kind::Values), ('?', Kind::Optional), ('!', Kind::Unsupported)];
         marks
             .into_iter()
@@ -189,8 +190,9 @@ fn conflict(flag: &str, other: &str) -> Result<(), Stop> {
     misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
 }
 
-/// The flag of this name, or the only one that it abbreviates. Unsupported flags make no abbreviation ambiguous.
+/// The flag of this name or alias, or the only one that it abbreviates. Unsupported flags make no abbreviation ambiguous.
 fn find(list: &'static str, name: &str) -> Option<(&'static str, Kind)> {
+    let name = list.split_whitespace().find_map(|alias| alias.strip_prefix(name)?.strip_prefix(':')).unwrap_or(name);
     let candidates = || known(list).filter(|(flag, _)| !name.is_empty() && flag.starts_with(name));
     let mut supported = candidates().filter(|(_, kind)| *kind != Kind::Unsupported);
     candidates().find(|(flag, _)| *flag == name).or_else(|| match (supported.next(), supported.next()) {

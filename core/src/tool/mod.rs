@@ -29,10 +29,13 @@ mod offsets;
 mod quorum;
 
 mod election;
+mod features;
 mod json;
 mod log_dirs;
 mod reassign;
 mod records;
+mod registrations;
+mod storage;
 mod transactions;
 mod versions;
 
@@ -58,7 +61,7 @@ use crate::{
 };
 
 /// All there are.
-const TOOLS: [&Spec; 13] = [
+const TOOLS: [&Spec; 16] = [
     &topics::TOPICS,
     &produce::CONSOLE_PRODUCER,
     &consume::CONSOLE_CONSUMER,
@@ -72,10 +75,18 @@ const TOOLS: [&Spec; 13] = [
     &log_dirs::LOG_DIRS,
     &transactions::TRANSACTIONS,
     &versions::BROKER_API_VERSIONS,
+    &features::FEATURES,
+    &registrations::CLUSTER,
+    &storage::STORAGE,
 ];
 
-/// The tools that take a word besides their flags.
-const WITH_SUBCOMMANDS: [&str; 2] = [quorum::METADATA_QUORUM.name, transactions::TRANSACTIONS.name];
+/// The tools that take a word besides their flags, and those words, separated by spaces.
+const SUBCOMMANDS: [(&str, &str); 4] = [
+    (quorum::METADATA_QUORUM.name, "describe"),
+    (transactions::TRANSACTIONS.name, "list describe describe-producers abort find-hanging forceTerminateTransaction"),
+    (features::FEATURES.name, "describe upgrade downgrade disable"),
+    (registrations::CLUSTER.name, "cluster-id list-endpoints unregister"),
+];
 
 /// What Ctrl+C types, which ends a tool.
 pub const INTERRUPT: &str = "\u{3}";
@@ -97,11 +108,19 @@ struct Spec {
     refused: fn(&Refusal, &str) -> String,
 }
 
+impl Spec {
+    fn subcommands(&self) -> Option<&'static str> {
+        SUBCOMMANDS.into_iter().find(|(name, _)| *name == self.name).map(|(_, words)| words)
+    }
+}
+
 enum Run {
     /// Asks, prints and ends.
     Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut Out) -> Result<(), Stop>),
     Produces,
     Consumes,
+    /// The driver implements it: see [`is_storage_tool`].
+    OnFiles,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -149,18 +168,23 @@ fn find(word: &str) -> Option<&'static Spec> {
 pub fn only_looks(line: &str) -> bool {
     const WORK: [&str; 3] = ["kafka-console-producer", "kafka-leader-election", "kafka-delete-records"];
     const FLAGS: [&str; 6] = ["alter", "create", "delete", "delete-offsets", "execute", "cancel"];
-    const SUBCOMMANDS: [&str; 2] = ["abort", "forceTerminateTransaction"];
+    const WORDS: [&str; 6] = ["abort", "forceTerminateTransaction", "upgrade", "downgrade", "disable", "unregister"];
     let words = input::split(input::parts(line).0);
     let Some(spec) = words.first().and_then(|word| find(word)) else { return true };
     let flags = Flags::read(spec.flags, &words[1..]).unwrap_or_default();
     !(WORK.contains(&spec.name)
         || FLAGS.iter().any(|flag| flags.has(flag))
-        || flags.words.iter().any(|word| SUBCOMMANDS.contains(&word.as_str())))
+        || (flags.words.iter().any(|word| WORDS.contains(&word.as_str())) && !flags.has("dry-run")))
 }
 
 /// Whether `name` is a tool's name, with or without a directory and `.sh`.
 pub fn is_tool_name(name: &str) -> bool {
     find(name).is_some()
+}
+
+/// Whether `name` is `kafka-storage`, which a driver with files implements itself. As a [`Tool`] it only fails.
+pub fn is_storage_tool(name: &str) -> bool {
+    find(name).is_some_and(|spec| matches!(spec.run, Run::OnFiles))
 }
 
 impl Tool {
@@ -298,6 +322,9 @@ impl Tool {
         host: &dyn Host,
         ctx: &mut Ctx<'_>,
     ) -> Result<(), Stop> {
+        if matches!(self.spec.run, Run::OnFiles) {
+            return failed(format!("This console has no files. Run `kafka-lab tool {}` in a shell.", self.spec.name));
+        }
         self.flags = match Flags::read(self.spec.flags, words) {
             Ok(flags) => flags,
             // Only those two of Kafka's tools explain their options then.
@@ -312,7 +339,7 @@ impl Tool {
             return Ok(());
         }
         // Kafka ignores a stray word, although it is usually the rest of a value that lacks quotes.
-        if let Some(word) = self.flags.words.first().filter(|_| !WITH_SUBCOMMANDS.contains(&self.spec.name)) {
+        if let Some(word) = self.flags.words.first().filter(|_| self.spec.subcommands().is_none()) {
             return misused(format!("Unexpected argument '{word}'"));
         }
         self.flags.load_files(host).or_else(failed)?;
@@ -326,6 +353,7 @@ impl Tool {
             }
             Run::Produces => Work::Produces(Box::new(ConsoleProducer::start(flags, &client, is_piped, ctx, out)?)),
             Run::Consumes => Work::Consumes(Box::new(ConsoleConsumer::start(flags, &client, is_piped, ctx, out)?)),
+            Run::OnFiles => Work::Done,
         };
         Ok(())
     }

@@ -65,6 +65,8 @@ pub(super) struct ConsoleProducer {
     reader: Reader,
     /// `--sync`: one record at a time, and the first failure ends the input.
     is_sync: bool,
+    /// The `aborts` property is set, so an aborted transaction is not an error.
+    expects_aborts: bool,
     /// Input comes from a process's standard input, not from the page's console.
     is_piped: bool,
     /// The next record, for which the producer has no capacity yet.
@@ -102,7 +104,7 @@ impl ConsoleProducer {
                 "Warning: --{old} is deprecated and will be removed in a future version. Use --{new} instead."
             ));
         }
-        let lines = Lines::new(config.max_request_size);
+        let (lines, expects_aborts) = (Lines::new(config.max_request_size), config.aborts > 0);
         let mut producer = Producer::start(config, ctx);
         if is_piped {
             producer.confirm_writes();
@@ -113,6 +115,7 @@ impl ConsoleProducer {
             lines,
             reader,
             is_sync: flags.has("sync"),
+            expects_aborts,
             is_piped,
             held: None,
             sizes: BTreeMap::new(),
@@ -164,11 +167,15 @@ impl ConsoleProducer {
             self.close(ctx);
         }
         self.report(ctx, out);
-        if let Some(why) = self.producer.fatal_error().filter(|_| self.producer.waiting() > 0) {
+        let is_busy = self.producer.waiting() > 0 || !self.producer.has_ended();
+        if let Some(why) = self.producer.fatal_error().filter(|_| is_busy) {
             out.error(&format!("ERROR Cannot write to topic '{}': {}", printable(&self.topic), printable(&why)));
             ctx.out.push(Output::Exit);
-        } else if self.phase != Phase::Closing || self.producer.waiting() > 0 {
+        } else if self.phase != Phase::Closing || is_busy {
             return false;
+        }
+        if self.producer.is_fenced() {
+            out.error("ERROR The producer was fenced: its last transaction was not committed.");
         }
         if out.failed && self.is_piped {
             out.warn(&format!("Stored {} of the {} lines that were read.", self.stored, self.lines.number));
@@ -244,6 +251,9 @@ impl ConsoleProducer {
 
     /// Counts acknowledged records and prints an error for each failed one (`ErrorLoggingCallback`).
     fn report(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) {
+        if self.producer.take_outcome() == Some(false) && !self.expects_aborts {
+            out.error("ERROR A transaction was aborted: read_committed consumers skip its records.");
+        }
         for delivery in self.producer.take_deliveries() {
             let sizes: Vec<Sizes> = delivery.handles.iter().filter_map(|handle| self.sizes.remove(handle)).collect();
             let Err(code) = delivery.result else {
@@ -295,8 +305,19 @@ fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Result<Producer
     if is_required && (config.acks != Acks::All || config.retries == 0) {
         return failed("enable.idempotence=true requires acks=all and retries above 0");
     }
-    if config.enable_idempotence && config.acks == Acks::All && config.max_in_flight_requests_per_connection > 5 {
-        return failed("The idempotent producer requires max.in.flight.requests.per.connection of at most 5");
+    let is_idempotent = config.enable_idempotence && config.acks == Acks::All;
+    if config.transactional_id.is_some() && !is_idempotent {
+        return failed("transactional.id requires acks=all and enable.idempotence=true");
+    }
+    let mut keys = ["transaction.timeout.ms", "transaction", "aborts"].into_iter();
+    if let Some(key) = keys.find(|key| config.transactional_id.is_none() && properties::get(flags, key).is_some()) {
+        return failed(format!("{key} requires transactional.id"));
+    }
+    // Kafka's producer rejects this, because a broker remembers only the last five batches of a producer.
+    if is_idempotent && config.max_in_flight_requests_per_connection > 5 {
+        out.warn(
+            "WARN With max.in.flight.requests.per.connection above 5, a broker may not recognize a retried batch.",
+        );
     }
     Ok(config)
 }

@@ -29,12 +29,13 @@ const COMMON: &str = "bootstrap.servers client.id security.protocol request.time
 const ADMIN: &str = "default.api.timeout.ms";
 const PRODUCER: &str = "acks batch.size buffer.memory compression.type delivery.timeout.ms enable.idempotence linger.ms \
                         max.in.flight.requests.per.connection max.request.size metadata.max.age.ms retries \
-                        retry.backoff.max.ms key.serializer value.serializer";
+                        retry.backoff.max.ms key.serializer value.serializer transactional.id transaction.timeout.ms \
+                        transaction aborts";
 const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.offset.reset default.api.timeout.ms \
                         enable.auto.commit fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.id group.instance.id \
                         group.protocol heartbeat.interval.ms isolation.level max.partition.fetch.bytes \
                         max.poll.interval.ms max.poll.records metadata.max.age.ms partition.assignment.strategy \
-                        retry.backoff.max.ms session.timeout.ms key.deserializer value.deserializer";
+                        retry.backoff.max.ms session.timeout.ms key.deserializer value.deserializer subscribe";
 
 /// The configuration of one kind of client.
 pub(super) trait Configurable {
@@ -102,6 +103,11 @@ fn number<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
     parsed.map_or_else(|| invalid(key, value, "a number from 0 to 2147483647"), Ok)
 }
 
+/// As [`number`], but a larger one counts as the maximum.
+fn clamped<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
+    number(key, if value.parse::<u64>().is_ok_and(|number| number > i32::MAX as u64) { "2147483647" } else { value })
+}
+
 fn only(key: &str, value: &str, supported: &str) -> Result<(), Stop> {
     if value.eq_ignore_ascii_case(supported) {
         return Ok(());
@@ -162,11 +168,13 @@ impl Configurable for ProducerConfig {
             "reconnect.backoff.ms" => self.reconnect_backoff_ms = number(key, value)?,
             "reconnect.backoff.max.ms" => self.reconnect_backoff_max_ms = number(key, value)?,
             "socket.connection.setup.timeout.ms" => self.socket_connection_setup_timeout_ms = number(key, value)?,
-            "batch.size" => self.batch_size = number(key, value)?,
+            "batch.size" => self.batch_size = clamped(key, value)?,
             "buffer.memory" => self.buffer_memory = number(key, value)?,
             "max.request.size" => self.max_request_size = number(key, value)?,
             "retries" => self.retries = number(key, value)?,
             "enable.idempotence" => self.enable_idempotence = boolean(key, value)?,
+            "transactional.id" => self.set(key, value).or_else(failed)?,
+            "transaction" => self.transaction_ms = clamped(key, value)?,
             "compression.type" => only(key, value, "none")?,
             "key.serializer" | "value.serializer" => plain_bytes(key, value)?,
             _ => self.set(key, &value.to_ascii_lowercase()).or_else(failed)?,
@@ -187,7 +195,7 @@ impl Configurable for ConsumerConfig {
             "reconnect.backoff.ms" => self.reconnect_backoff_ms = number(key, value)?,
             "reconnect.backoff.max.ms" => self.reconnect_backoff_max_ms = number(key, value)?,
             "socket.connection.setup.timeout.ms" => self.socket_connection_setup_timeout_ms = number(key, value)?,
-            "auto.commit.interval.ms" => self.auto_commit_interval_ms = number(key, value)?,
+            "auto.commit.interval.ms" => self.auto_commit_interval_ms = clamped(key, value)?,
             "fetch.min.bytes" => self.fetch_min_bytes = number(key, value)?,
             "fetch.max.wait.ms" => self.fetch_max_wait_ms = number(key, value)?,
             "allow.auto.create.topics" => self.allow_auto_topic_creation = boolean(key, value)?,

@@ -48,8 +48,8 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         "list" => "topic exclude-internal",
         "describe" => describe::FLAGS,
         "create" => "topic partitions replication-factor replica-assignment config if-not-exists",
-        "alter" => "topic partitions replica-assignment if-exists",
-        _ => "topic if-exists",
+        "alter" => "topic partitions replica-assignment if-exists exclude-internal",
+        _ => "topic if-exists exclude-internal",
     };
     flags.only(action, used)?;
     match action {

@@ -12,7 +12,7 @@ use crate::{
     printable::printable,
     wire::{
         api::ApiKey,
-        api_versions::{ApiVersion, ApiVersionsRequest},
+        api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
     },
 };
 
@@ -38,13 +38,17 @@ fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), St
 }
 
 pub(super) fn api_versions(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<ApiVersion>, Stop> {
+    Ok(api_versions_of(To::Broker(broker), cluster)?.api_keys)
+}
+
+pub(super) fn api_versions_of(to: To, cluster: &mut Cluster<'_, '_>) -> Result<ApiVersionsResponse, Stop> {
     let request = ApiVersionsRequest {
         client_software_name: "kafka-lab".into(),
         client_software_version: crate::net::CLIENT_SOFTWARE_VERSION.into(),
     };
-    let answer = cluster.ask("apiVersions", To::Broker(broker), &request, |answer| answer.error_code)?;
+    let answer = cluster.ask("apiVersions", to, &request, |answer| answer.error_code)?;
     check(answer.error_code, None)?;
-    Ok(answer.api_keys)
+    Ok(answer)
 }
 
 /// What it speaks, and the newest version that the lab speaks too.

@@ -53,6 +53,7 @@ const ERRORS: &[(ErrorCode, &str, &str)] = &[
         "This most likely occurs because of a request being malformed by the client library or the message was sent to an incompatible broker. See the broker logs for more details.",
     ),
     (UnsupportedVersion, "UnsupportedVersion", "The version of API is not supported."),
+    (BrokerIdNotRegistered, "BrokerIdNotRegistered", "No broker with this id is registered."),
     (UnknownTopicId, "UnknownTopicId", "This server does not host this topic ID."),
 ];
 

@@ -2,11 +2,12 @@
 
 mod host;
 mod program;
+mod storage;
 
 use clap::Args;
 use lab_core::{
     printable::printable,
-    tool::{catalog, is_tool_name},
+    tool::{catalog, is_storage_tool, is_tool_name},
 };
 
 use super::Bootstrap;
@@ -27,6 +28,13 @@ pub(super) struct ToolArgs {
 
 pub(super) fn run(args: &ToolArgs) -> Outcome {
     let cause = match args.words.first() {
+        Some(name) if is_storage_tool(name) => {
+            if args.cluster.bootstrap.is_some() || args.cluster.dir.is_some() {
+                return Err(Failure::new("kafka-storage takes neither --bootstrap nor --dir")
+                    .next("Name the node's server.properties with --config."));
+            }
+            return storage::run(&args.words);
+        }
         Some(name) if is_tool_name(name) => {
             let status = block_on(program::run(&args.words, &host::System { cluster: &args.cluster }))?;
             return if status == 0 { Ok(()) } else { Err(Failure::exit(status)) };

@@ -191,6 +191,11 @@ impl Consumer {
         })
     }
 
+    /// Whether the broker set the timestamp of a record from the latest poll (`ConsumerRecord.timestampType`).
+    pub(crate) fn is_log_append_time(&self, record: &FetchedRecord) -> bool {
+        self.positions.get(&record.partition).is_some_and(|position| position.is_log_append_time(record.offset))
+    }
+
     /// What waits, at most `max.poll.records`, a partition after the other (`FetchCollector`).
     pub(super) fn hand_out(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         let mut records = Vec::new();
@@ -258,6 +263,9 @@ fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch
     position.fetch_offset = Some(next);
     batch.check_crc()?;
     let records = if header.is_control() { None } else { Some(batch.records()) };
+    if records.is_some() {
+        position.set_timestamp_type(next, header.is_log_append_time());
+    }
     for record in records.into_iter().flatten() {
         let record = record?;
         if record.offset < next && !bug!(BatchFromItsStart) {

@@ -18,6 +18,8 @@ pub(super) struct Position {
     pub(super) asked: Option<i64>,
     /// Fetched, and not given to the application yet.
     pub(super) records: VecDeque<FetchedRecord>,
+    /// For the latest fetched records: each offset at which the timestamp type changes, and whether it is LogAppendTime.
+    timestamp_types: Vec<(i64, bool)>,
     /// The application wants none of it for now (`KafkaConsumer.pause`).
     pub(super) paused: bool,
     /// Epoch of the last batch that was fetched.
@@ -42,6 +44,7 @@ impl Position {
             reset_to: timestamp(reset, now_ms),
             asked: None,
             records: VecDeque::new(),
+            timestamp_types: Vec::new(),
             paused: false,
             last_epoch: -1,
             given_epoch: committed.map_or(-1, |committed| committed.leader_epoch),
@@ -57,6 +60,19 @@ impl Position {
     pub(super) fn position(&self) -> Option<i64> {
         let waiting = self.records.front().filter(|_| !bug!(CommitOfUnread));
         waiting.map(|record| record.offset).or(self.fetch_offset)
+    }
+
+    /// Notes the timestamp type of the records from `offset` on, before they are added to `records`.
+    pub(super) fn set_timestamp_type(&mut self, offset: i64, is_log_append_time: bool) {
+        let kept = self.timestamp_types.partition_point(|(from, _)| *from < offset && !self.records.is_empty());
+        self.timestamp_types.truncate(kept);
+        if self.is_log_append_time(offset) != is_log_append_time {
+            self.timestamp_types.push((offset, is_log_append_time));
+        }
+    }
+
+    pub(super) fn is_log_append_time(&self, offset: i64) -> bool {
+        self.timestamp_types.iter().rfind(|(from, _)| *from <= offset).is_some_and(|(_, is)| *is)
     }
 
     /// What its group is to remember.

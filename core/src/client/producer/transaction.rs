@@ -60,7 +60,7 @@ impl Producer {
     }
 
     /// Nothing is left to be committed.
-    pub(super) fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         matches!(self.transactions.phase, Phase::Begun | Phase::Fenced)
     }
 

@@ -84,9 +84,10 @@ impl Format {
     }
 
     /// The error is that of a deserializer.
-    pub fn line(&self, record: &FetchedRecord) -> Result<Vec<u8>, String> {
+    pub fn line(&self, record: &FetchedRecord, is_log_append_time: bool) -> Result<Vec<u8>, String> {
+        let timestamp_type = if is_log_append_time { "LogAppendTime" } else { "CreateTime" };
         let labels = [
-            self.timestamp.then(|| format!("CreateTime:{}", record.timestamp)),
+            self.timestamp.then(|| format!("{timestamp_type}:{}", record.timestamp)),
             self.partition.then(|| format!("Partition:{}", record.partition.partition)),
             self.offset.then(|| format!("Offset:{}", record.offset)),
             // Only share groups count deliveries.

@@ -33,6 +33,10 @@ pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Resu
         }
         config.auto_offset_reset = OffsetReset::Earliest;
     }
+    // With `--partition`, the lab's `subscribe` property adds every partition of further topics.
+    if !config.topics.is_empty() && !flags.has("partition") {
+        return failed("The property subscribe requires --partition");
+    }
     match (flags.number::<i32>("partition")?, group(flags)?) {
         (Some(..0), _) => return misused("The partition must not be negative."),
         (Some(_), Some(_)) => return misused("Options group and partition cannot be specified together."),

@@ -1,0 +1,12 @@
+//! `kafka-storage` works on files and has no client, so the native program implements it. The console only knows its name.
+
+use super::{Run, Spec};
+
+pub(super) const STORAGE: Spec = Spec {
+    name: "kafka-storage",
+    about: "Format and inspect a data directory, and generate cluster ids",
+    usage: "(random-uuid | info | format) [OPTIONS]",
+    flags: "",
+    run: Run::OnFiles,
+    refused: |refusal, _| refusal.text.clone(),
+};
