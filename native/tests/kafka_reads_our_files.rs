@@ -11,7 +11,6 @@ use bytes::Bytes;
 use kafka_lab::disk::FileDisk;
 use lab_core::{
     assign::{Assignor, by_topic},
-    coordinator::CoordinatorRecord,
     disk::Disk,
     group::record::GroupRecord,
     id::{TopicPartition, Uuid},

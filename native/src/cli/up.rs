@@ -85,16 +85,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     }
     let layout = Layout::open(&dir, &wish)?;
     layout.format_nodes()?;
-    for entry in &layout.file.nodes {
-        let config = node::read_config(&entry.dir.join("server.properties"))?;
-        // Bound and let go: a port in use is better said here than in a node's log.
-        for endpoint in config.broker_listeners.iter().chain(&config.controller_listeners) {
-            drop(node::bind(endpoint)?);
-        }
-        if let Some(port) = args.metrics_port {
-            drop(http::bind_metrics(metrics_port(port, entry.id)?)?);
-        }
-    }
+    check_ports(&layout, args.metrics_port)?;
     let kept = if layout.existed { ", started again with its data" } else { "" };
     println!("cluster {} in {}{kept}", layout.file.cluster_id, layout.dir.display());
     for preset in &layout.file.presets {
@@ -126,6 +117,20 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     });
     runtime.shutdown_background();
     result
+}
+
+/// Binds and releases every port, so that one in use is reported here and not in a node's log.
+fn check_ports(layout: &Layout, first_metrics_port: Option<u16>) -> Outcome {
+    for entry in &layout.file.nodes {
+        let config = node::read_config(&entry.dir.join("server.properties"))?;
+        for endpoint in config.broker_listeners.iter().chain(&config.controller_listeners) {
+            drop(node::bind(endpoint)?);
+        }
+        if let Some(port) = first_metrics_port {
+            drop(http::bind_metrics(metrics_port(port, entry.id)?)?);
+        }
+    }
+    Ok(())
 }
 
 /// Scripts wait for this line: it must not stay in a buffer.

@@ -409,6 +409,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Performs what the machine wrote, in order, then writes to each connection that got output.
+    #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn perform(&self, state: &mut State<M, D>, now: Now) {
         let State { outbox, conns, links, peers, disk, dirty, traced, tap, counters, .. } = &mut *state;
         let mut listens = false;
