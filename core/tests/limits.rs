@@ -171,3 +171,15 @@ fn a_world_that_queues_too_many_records_halts() {
     let halt = timeline.world().halted().expect("a halt");
     assert!(halt.why.contains("more than 512 MiB"), "{halt}");
 }
+
+#[test]
+fn a_world_with_too_many_replicas_halts() {
+    let mut world = World::new(Scenario::parse("controllers=1,brokers=3").unwrap(), 1);
+    world.run_for(5000);
+    let create =
+        Action::CreateTopic { topic: "x".into(), partitions: 7000, replication_factor: 3, configs: Vec::new() };
+    world.act(&create).unwrap();
+    world.run_for(5000);
+    let halt = world.halted().expect("a halt");
+    assert!(halt.why.contains("more than 20000 replicas"), "{halt}");
+}

@@ -26,6 +26,10 @@ const MAX_MIB: u64 = 1024;
 const MAX_TIMELINE_MIB: u64 = 512;
 /// Files on all disks. A replica has about four, and so has each further segment.
 const MAX_FILES: usize = 100_000;
+/// Replicas of all partitions, however they were created.
+const MAX_REPLICAS: usize = 20_000;
+/// Replicas are counted after this many steps, because one request can create thousands.
+const COUNT_STEPS: u64 = 32;
 /// The frames kept for inspection are dropped beyond this size. Replay restores them.
 const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
 /// The estimated memory of a queued input or record, without its payload.
@@ -52,6 +56,8 @@ pub(super) struct Guard {
     /// Steps taken beyond [`STEPS_PER_MS`], as of `counted_ms`.
     excess_steps: u64,
     counted_ms: u64,
+    /// The metadata offset at which replicas were last counted.
+    counted_offset: i64,
     unmeasured_steps: u64,
     unmeasured_bytes: u64,
     /// Bytes of all frames so far.
@@ -104,6 +110,23 @@ impl World {
         } else if guard.unmeasured_steps >= MEASURE_STEPS || guard.unmeasured_bytes >= MEASURE_BYTES {
             (guard.unmeasured_steps, guard.unmeasured_bytes) = (0, 0);
             self.guard_memory();
+        } else if guard.unmeasured_steps.is_multiple_of(COUNT_STEPS) {
+            self.guard_replicas();
+        }
+    }
+
+    fn guard_replicas(&mut self) {
+        let images = self.nodes.iter().filter_map(|node| match &node.process {
+            Some(Process::Controller(controller)) => Some(controller.image()),
+            _ => None,
+        });
+        let Some(image) = images.max_by_key(|image| image.offset()) else { return };
+        if std::mem::replace(&mut self.guard.counted_offset, image.offset()) == image.offset() {
+            return;
+        }
+        let partitions = image.topics().flat_map(|topic| topic.partitions.values());
+        if partitions.map(|partition| partition.replicas.len()).sum::<usize>() > MAX_REPLICAS {
+            self.halt(format!("the cluster has more than {MAX_REPLICAS} replicas; create fewer partitions"));
         }
     }
 
