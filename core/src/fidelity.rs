@@ -208,6 +208,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a fixed text.",
     ),
     of(Area::Clients, "kafka-consumer-groups cannot describe groups of the KIP-848 protocol on Apache Kafka."),
+    of(
+        Area::Clients,
+        "A producer fails a whole batch that the broker rejects with MESSAGE_TOO_LARGE. The Java producer splits it and retries (KIP-126).",
+    ),
     of(Area::Clients, "Assignors do not look at racks; Java's do where members have them."),
     of(
         Area::Configuration,

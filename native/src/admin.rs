@@ -50,6 +50,8 @@ pub struct Client {
 /// `HOST:PORT,HOST:PORT`.
 pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
     let all = bootstrap.split(',').map(|text| {
+        // Kafka's clients accept a listener's URL here.
+        let text = text.trim().strip_prefix("PLAINTEXT://").unwrap_or(text);
         let endpoint = properties::address_of(text).filter(|endpoint| !endpoint.host.is_empty());
         endpoint.ok_or_else(|| {
             Failure::usage(format!("--bootstrap {bootstrap}: HOST:PORT is wanted, as in 127.0.0.1:9092"))

@@ -146,6 +146,15 @@ fn produce_takes_bytes_and_names_a_bad_line() {
 }
 
 #[test]
+fn consume_prints_nothing_before_the_requested_offset() {
+    let cluster = cluster();
+    let cli = Cli::of(&cluster);
+    cli.ok("produce t", b"a\nb\nc\n");
+    assert_eq!(cli.text("consume t --from 2 --exit"), "c\n");
+    assert_eq!(cli.text("consume t --from 999 --exit"), "");
+}
+
+#[test]
 fn failures_name_their_cause() {
     let cluster = cluster();
     let cli = Cli::of(&cluster);

@@ -104,6 +104,11 @@ fn links_open_at_their_place() {
         extract(release, "link.json", directory.path());
         let output = run(&["replay", "--json", &directory.path().join("link.txt").to_string_lossy()]);
         assert!(output.status.success(), "{release}: {}", stderr(&output));
+        let link = fs::read_to_string(directory.path().join("link.txt")).unwrap();
+        for (input, cause) in [("missing.recording", "there is no file"), (&format!("{}&if=a", link.trim()), "`&if=`")]
+        {
+            assert!(stderr(&run(&["replay", input])).contains(cause), "{input}");
+        }
         let (then, now) =
             (last_json(&fs::read(directory.path().join("link.json")).unwrap()), last_json(&output.stdout));
         for key in ["scenario", "seed", "sim_ms"] {

@@ -234,7 +234,9 @@ impl ConfigKey {
             }
             (Limit::OneOf { words, .. }, _) => format!("one of {}", of(words)),
             (Limit::List { words: Some(words), .. }, _) => format!("a list of {}", of(words)),
-            (Limit::List { empty: false, .. }, _) => "a list that is not empty".into(),
+            (Limit::List { empty: false, .. }, _) => {
+                "a list with at least one item, and without empty items or a trailing comma".into()
+            }
             (Limit::GzipLevel, _) => "a whole number from 1 to 9, or -1".into(),
             (Limit::NonEmpty, _) => "a text that is not empty".into(),
             (Limit::OffsetReset, _) => "earliest, latest or by_duration:PnDTnHnMn.nS".into(),

@@ -158,7 +158,7 @@ async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Sign
                 return Ok(());
             }
             status = signals.next() => return Err(Failure::exit(status)),
-            records = next_records(consumer, args.exit) => records?,
+            records = next_records(consumer, args) => records?,
         };
         if records.is_empty() {
             break;
@@ -190,8 +190,8 @@ async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Sign
     Ok(())
 }
 
-/// Waits for records. Returns none if `stop_at_end` is set and every partition has been read to its end.
-async fn next_records(consumer: &RunningConsumer, stop_at_end: bool) -> Outcome<Vec<FetchedRecord>> {
+/// Waits for records. Returns none with `--exit` once every partition has been read to its end.
+async fn next_records(consumer: &RunningConsumer, args: &ConsumeArgs) -> Outcome<Vec<FetchedRecord>> {
     let mut healthy_at = Instant::now();
     loop {
         // Checked before the poll, which returns whatever arrives in between.
@@ -202,8 +202,12 @@ async fn next_records(consumer: &RunningConsumer, stop_at_end: bool) -> Outcome<
         if let Some(error) = consumer.unreadable() {
             return Err(Failure::new(error).next("`--from` with an offset behind it goes on there."));
         }
-        let records = consumer.poll().await;
-        if !records.is_empty() || (stop_at_end && at_end) {
+        let mut records = consumer.poll().await;
+        // The consumer resets to the start of a partition that ends before the requested offset.
+        if let (OffsetReset::Offset(first), None) = (args.from, &args.group) {
+            records.retain(|record| record.offset >= first);
+        }
+        if !records.is_empty() || (args.exit && at_end) {
             return Ok(records);
         }
         match consumer.retry_cause() {

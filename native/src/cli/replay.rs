@@ -4,6 +4,7 @@ use std::{path::Path, time::Instant};
 
 use clap::Args;
 use lab_core::{
+    printable::printable,
     recording::{Recording, ReplayError},
     sim::{Session, World},
 };
@@ -28,6 +29,9 @@ pub(super) fn run(args: &ReplayArgs) -> Outcome {
     let path = Path::new(&args.what);
     let bytes = if path.exists() {
         std::fs::read(path).doing(|| format!("cannot read {}", path.display()))?
+    } else if !args.what.contains(['~', '#', '%']) && !args.what.starts_with("1/") {
+        return Err(Failure::new(format!("there is no file {}, and it is not a link", printable(&args.what)))
+            .next("A link is what the page's Share button copies; `kafka-lab up --record` writes recordings."));
     } else {
         args.what.clone().into_bytes()
     };
@@ -91,8 +95,21 @@ fn session(bytes: &[u8], as_json: bool) -> Outcome<String> {
     };
     let text = std::str::from_utf8(bytes).map_err(|_| no_session("it is not text".into()))?;
     // A whole address of the page will do: what counts follows `#s=`.
-    let text = text.trim().rsplit("#s=").next().unwrap_or_default();
-    let session = Session::from_link(text).map_err(|error| no_session(error.to_string()))?;
+    let text = text.trim_start_matches('\u{feff}').trim().rsplit("#s=").next().unwrap_or_default();
+    if text.contains("#scenario=") {
+        return Err(no_session("the address names only a scenario; run it with `kafka-lab sim --scenario`".into()));
+    }
+    if text.contains("&if=") {
+        return Err(no_session(
+            "`&if=` compares two runs, which only the page does; remove it to replay the first".into(),
+        ));
+    }
+    // Mail programs and chat clients may escape the tilde before the check digits.
+    let text = match text.rsplit_once("%7E") {
+        Some((before, check)) if !text.contains('~') => format!("{before}~{check}"),
+        _ => text.to_owned(),
+    };
+    let session = Session::from_link(&text).map_err(|error| no_session(error.to_string()))?;
     let began = Instant::now();
     let world = World::from_session(&session).map_err(Failure::new)?;
     simulate::report(&world, &session.scenario, began.elapsed().as_millis() as u64, as_json);

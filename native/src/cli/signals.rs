@@ -1,4 +1,4 @@
-//! SIGINT and SIGTERM, for commands that finish their work before they exit.
+//! SIGHUP, SIGINT and SIGTERM, for commands that finish their work before they exit.
 
 use tokio::{
     select,
@@ -8,22 +8,32 @@ use tokio::{
 use crate::failure::{Outcome, While};
 
 pub(super) struct Signals {
+    hangup: Option<Signal>,
     interrupt: Signal,
     terminate: Signal,
 }
 
 impl Signals {
-    /// Replaces the default action of both signals. Must be called on an event loop.
+    /// Replaces the default action of these signals. Must be called on an event loop.
     pub(super) fn install() -> Outcome<Self> {
         let listen = |kind| signal(kind).doing(|| "cannot listen for signals".into());
-        Ok(Self { interrupt: listen(SignalKind::interrupt())?, terminate: listen(SignalKind::terminate())? })
+        let hangup = handles_hangup().then(|| listen(SignalKind::hangup())).transpose()?;
+        Ok(Self { hangup, interrupt: listen(SignalKind::interrupt())?, terminate: listen(SignalKind::terminate())? })
     }
 
     /// Waits for a signal and returns the exit status that shells report for it: 128 plus its number.
     pub(super) async fn next(&mut self) -> u8 {
         select! {
+            Some(()) = async { self.hangup.as_mut()?.recv().await } => 129,
             _ = self.interrupt.recv() => 130,
             _ = self.terminate.recv() => 143,
         }
     }
+}
+
+/// Whether SIGHUP is known not to be ignored. A handler would undo `nohup`, so without `/proc` there is none.
+fn handles_hangup() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let ignored = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    ignored.is_some_and(|mask| mask & 1 == 0)
 }

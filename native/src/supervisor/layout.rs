@@ -129,7 +129,8 @@ pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
         return Ok(None);
     }
     let bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
-    let mut file: ClusterFile = serde_json::from_slice(&bytes).map_err(|error| {
+    let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
+    let mut file: ClusterFile = serde_json::from_slice(json).map_err(|error| {
         Failure::new(format!("{} cannot be read: {error}", path.display()))
             .next("Restore the file, or delete the cluster and its data with `kafka-lab up --fresh`.")
     })?;

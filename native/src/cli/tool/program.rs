@@ -5,8 +5,9 @@
 
 use std::{
     future::pending,
-    io::{self, ErrorKind, Read, Write},
+    io::{self, ErrorKind, Read},
     pin::pin,
+    thread::sleep,
     time::Duration,
 };
 
@@ -17,6 +18,7 @@ use lab_core::{
     seam::{Input, Outbox},
     tool::{Host, Stream, Tool},
 };
+use rustix::io::Errno;
 use tokio::{
     select,
     task::{JoinHandle, spawn_blocking},
@@ -32,6 +34,8 @@ use crate::{
 };
 
 const READ_BYTES: usize = 64 << 10;
+/// The pause before a non-blocking stream is tried again.
+const RETRY_AFTER: Duration = Duration::from_millis(1);
 /// How often time limits are checked.
 const TICK: Duration = Duration::from_millis(100);
 /// After a signal, how long a write may wait for a reader that has stalled.
@@ -200,7 +204,8 @@ fn read() -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; READ_BYTES];
     loop {
         match io::stdin().read(&mut bytes) {
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            // Another process may have made a shared terminal or pipe non-blocking.
+            Err(error) if matches!(error.kind(), ErrorKind::Interrupted | ErrorKind::WouldBlock) => sleep(RETRY_AFTER),
             result => {
                 bytes.truncate(result?);
                 return Ok(bytes);
@@ -209,9 +214,17 @@ fn read() -> io::Result<Vec<u8>> {
     }
 }
 
-fn write(stream: Stream, bytes: &[u8]) -> io::Result<()> {
-    match stream {
-        Stream::Stdout => io::stdout().write_all(bytes).and_then(|()| io::stdout().flush()),
-        Stream::Stderr => io::stderr().write_all(bytes),
+fn write(stream: Stream, mut bytes: &[u8]) -> io::Result<()> {
+    let fd = match stream {
+        Stream::Stdout => rustix::stdio::stdout(),
+        Stream::Stderr => rustix::stdio::stderr(),
+    };
+    while !bytes.is_empty() {
+        match rustix::io::write(fd, bytes) {
+            Ok(len) => bytes = &bytes[len..],
+            Err(Errno::INTR | Errno::AGAIN) => sleep(RETRY_AFTER),
+            Err(error) => return Err(error.into()),
+        }
     }
+    Ok(())
 }
