@@ -1,6 +1,7 @@
 //! What texts of scenarios say, and what is said of those that are wrong.
 
 use super::*;
+use crate::id::NodeKind;
 
 #[test]
 fn every_name_reads_back() {
@@ -106,6 +107,9 @@ fn what_is_written_down_is_the_scenario() {
         let mut scenario = Scenario::parse(&text).unwrap();
         // They are written by name.
         scenario.topics.iter_mut().for_each(|topic| topic.configs.sort());
+        // Clients are written by kind.
+        let kinds = [NodeKind::Producer, NodeKind::Consumer, NodeKind::Application];
+        scenario.clients.sort_by_key(|client| kinds.iter().position(|kind| *kind == client.kind()));
         let written = write(&scenario.lines());
         let mut again = Scenario::parse(&written).unwrap_or_else(|why| panic!("{text}: {why}\n{written}"));
         assert_eq!(again.lines(), scenario.lines(), "{text}\n{written}");
