@@ -222,6 +222,12 @@ impl Kafka {
         if repository.join(format!("org/apache/kafka/kafka-tools/{VERSION}")).join(&tools).exists() {
             let mut jars = Vec::new();
             collect_jars(&repository, &mut jars);
+            // The repository may also hold other releases of Kafka and of its libraries. The first on the class path wins.
+            jars.sort_by_cached_key(|jar| {
+                let version = jar.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
+                let numbers: Vec<u32> = version.split(['.', '-']).map_while(|part| part.parse().ok()).collect();
+                (version != VERSION, std::cmp::Reverse(numbers))
+            });
             let jars: Vec<String> = jars.iter().map(|jar| jar.display().to_string()).collect();
             return Some(Self { class_path: jars.join(":") });
         }
