@@ -19,6 +19,7 @@ pub use crate::deprecated::node_name;
 use crate::{
     id::{EventId, NodeId, TopicPartition},
     time::Time,
+    view::Payload,
 };
 
 /// One thing that happened, as the world recorded it.
@@ -524,6 +525,9 @@ pub struct FrameFacts {
     pub background: bool,
     /// Number of records carried, for Produce requests and Fetch responses.
     pub records: u32,
+    /// The records by partition, for Produce requests, their responses, and Fetch responses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub payloads: Vec<Payload>,
     /// A short sentence: "Fetch orders-0 from 42", "answers Fetch: orders-0 records 42-43, high watermark 42".
     pub label: String,
 }

@@ -5,12 +5,17 @@
 
 mod action;
 mod clients;
+mod records;
 mod reduce;
 mod typed;
 
 pub use self::{
     action::Action,
-    clients::{ApplicationView, ClientView, ConnectedClient, ConsumerView, ProducerView, TransactionPhase, Who},
+    clients::{
+        ApplicationPhase, ApplicationView, ClientView, ConnectedClient, ConsumerView, ProducerView, TransactionPhase,
+        Who,
+    },
+    records::{Payload, PendingBatch, RecordPreview},
     reduce::Headline,
     typed::Typed,
 };
@@ -90,6 +95,9 @@ pub struct ControllerView {
     /// Candidates: who granted so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
+    /// When a voter that is not the leader starts an election, unless it hears from a leader first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub election_at: Option<Time>,
     pub log_end_offset: i64,
     pub high_watermark: i64,
     /// The reason why the metadata log cannot be written, if there is one.
@@ -126,6 +134,9 @@ pub struct RegistrationView {
     pub last_heartbeat: Time,
     /// When the session ends if no heartbeat comes: the countdown of a dead broker.
     pub session_ends: Time,
+    /// The controller's first session check after `session_ends`, which is when it would fence the broker.
+    #[serde(default)]
+    pub fences_at: Time,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -288,6 +299,12 @@ pub struct ReplicaView {
     pub segments: Vec<i64>,
     /// Up to where the log was compacted: an offset before it that no record has held an older value. `None`: never.
     pub cleaned_to: Option<i64>,
+    /// Whether `cleanup.policy` includes `compact`.
+    #[serde(default)]
+    pub compacts: bool,
+    /// `retention.ms`, if the log deletes segments by age.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention_ms: Option<u64>,
     /// The newest records (at most 64): offset, epoch, key. Of a small log that was compacted, however far they lie apart.
     pub tail: Vec<RecordView>,
     /// Records that were cut off lately, newest last (at most 16).
@@ -306,6 +323,12 @@ pub struct RecordView {
     /// Since 1970; -1: none. Its producer's clock, or with `message.timestamp.type=LogAppendTime` the leader's.
     pub timestamp_ms: i64,
     pub value: String,
+    /// Whether the value is null, as opposed to empty.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub tombstone: bool,
+    /// The first headers, with their values as text.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub headers: Vec<(String, String)>,
     pub transaction: InTransaction,
 }
 
@@ -335,6 +358,8 @@ impl RecordView {
     pub const KEPT: usize = 64;
     /// So many that it cut off are told.
     pub const CUT: usize = 16;
+    /// Headers listed per record.
+    const HEADERS: usize = 8;
 
     /// The records of a batch, as people see them. What cannot be read is left out; markers say what they mean.
     pub fn of(batch: &Batch) -> impl Iterator<Item = Self> {
@@ -351,6 +376,8 @@ impl RecordView {
                 None if is_transactional => InTransaction::Open,
                 None => InTransaction::None,
             };
+            let headers = record.headers.iter().take(Self::HEADERS);
+            let headers = headers.map(|h| (h.key.clone(), h.value.as_ref().map(text).unwrap_or_default())).collect();
             Self {
                 offset: record.offset,
                 epoch,
@@ -358,6 +385,8 @@ impl RecordView {
                 producer_id,
                 timestamp_ms: record.timestamp,
                 value: verdict.map_or_else(|| record.value.as_ref().map(text).unwrap_or_default(), str::to_owned),
+                tombstone: record.value.is_none(),
+                headers,
                 transaction,
             }
         })

@@ -6,10 +6,16 @@ use std::collections::VecDeque;
 use bytes::{Bytes, BytesMut};
 
 use super::producer::Record;
-use crate::{id::EventId, wire::batch::BatchBuilder};
+use crate::{
+    id::EventId,
+    view::RecordPreview,
+    wire::batch::{self, BatchBuilder},
+};
 
 /// Overhead of a record beside key, value and headers, estimated from above as Kafka does.
 const RECORD_OVERHEAD: usize = 21;
+/// A larger batch is not copied for a preview.
+const MAX_PREVIEWED_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Debug)]
 pub(super) struct Batch {
@@ -47,6 +53,16 @@ impl Batch {
             Content::Filling(builder) => builder.size(),
             Content::Sealed(bytes) => bytes.len(),
         }
+    }
+
+    /// Its first records, for views.
+    pub(super) fn preview(&self) -> Vec<RecordPreview> {
+        let bytes = match &self.content {
+            Content::Sealed(bytes) => bytes.clone(),
+            Content::Filling(builder) if builder.size() <= MAX_PREVIEWED_BYTES => builder.clone().build(),
+            Content::Filling(_) => return Vec::new(),
+        };
+        batch::Batch::parse(&bytes).as_ref().map(RecordPreview::of).unwrap_or_default()
     }
 
     /// The bytes to send, with these numbers in them.

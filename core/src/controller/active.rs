@@ -88,6 +88,13 @@ impl Active {
         let Timers { no_op, fence, balance, unclean } = self.timers;
         no_op.min(fence).min(balance).min(unclean)
     }
+
+    /// The time of the first periodic check for expired broker sessions that comes after `at`.
+    pub(super) fn first_session_check_after(&self, at: Time, config: &NodeConfig) -> Time {
+        let (next, interval_us) = (self.timers.fence.0, fence_interval_ms(config).saturating_mul(1000));
+        let skipped = at.0.checked_sub(next).map_or(0, |late| late / interval_us + 1);
+        Time(next.saturating_add(skipped.saturating_mul(interval_us)))
+    }
 }
 
 impl Controller {

@@ -44,6 +44,7 @@ impl Controller {
             voted_for: raft.voted_for,
             votes: raft.votes,
             voters: raft.voters,
+            election_at: raft.election_at,
             log_end_offset: raft.log_end_offset,
             high_watermark: raft.high_watermark,
             storage_error: self.raft.is_disk_full().then(|| DiskError::Full.to_string()),
@@ -67,13 +68,15 @@ impl Controller {
         let brokers = active.image.brokers().map(|broker| {
             let session = active.sessions.get(broker.id).filter(|s| s.epoch == broker.epoch);
             let last_heartbeat = session.and_then(|s| s.last_contact);
+            let session_ends = last_heartbeat.map_or(now.mono, |at| at.plus_ms(session_ms));
             RegistrationView {
                 id: broker.id,
                 broker_epoch: broker.epoch,
                 fenced: broker.fenced,
                 in_controlled_shutdown: broker.in_controlled_shutdown,
                 last_heartbeat: last_heartbeat.unwrap_or_default(),
-                session_ends: last_heartbeat.map_or(now.mono, |at| at.plus_ms(session_ms)),
+                session_ends,
+                fences_at: active.first_session_check_after(session_ends, &self.config),
             }
         });
         ActiveView { brokers: brokers.collect(), partitions: Vec::new() }

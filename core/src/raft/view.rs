@@ -7,7 +7,7 @@ use crate::{
     disk::Disk,
     id::NodeId,
     metadata::record::MetadataRecord,
-    seam::Ctx,
+    seam::{Ctx, Time},
     trace::QuorumRole,
     wire::batch::{Batch, ControlType, Record},
 };
@@ -25,6 +25,8 @@ pub struct RaftView {
     /// Campaigning: who granted so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
+    /// When this voter starts an election, unless it leads or hears from a leader first.
+    pub election_at: Option<Time>,
     pub log_start_offset: i64,
     pub log_end_offset: i64,
     /// -1: not known.
@@ -46,6 +48,7 @@ impl Raft {
             voted_for: self.election.voted.map(|vote| vote.id),
             votes,
             voters: self.config.voters.iter().map(|voter| voter.id).collect(),
+            election_at: Some(self.role.deadline(self.now)).filter(|at| *at < Time::MAX && !self.is_leader()),
             log_start_offset: self.log.start_offset(),
             log_end_offset: self.log.end_offset(),
             high_watermark: self.high_watermark.unwrap_or(-1),

@@ -332,6 +332,8 @@ impl Partition {
             log_end_offset: end,
             lag: self.lag(),
             cleaned_to: self.log.cleaned_to(),
+            compacts: self.log.config().compacted,
+            retention_ms: u64::try_from(self.log.config().retention_ms).ok(),
             epochs: self.log.epochs().entries().to_vec(),
             followers: followers.collect(),
             ..ReplicaView::default()

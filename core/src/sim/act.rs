@@ -1,10 +1,13 @@
 //! What a person may do to the world: faults, and requests to its clients.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use super::{
     World,
-    limits::{check_duration, check_load},
+    limits::{MAX_BROKERS, check_duration, check_load},
     network::NodeIndex,
     node::Node,
     process::{ADMIN, Role},
@@ -41,6 +44,7 @@ impl World {
             Action::Kill { node } => self.kill(*node, false),
             Action::PowerLoss { node } => self.kill(*node, true),
             Action::LoseRack { rack } => self.lose_rack(rack),
+            Action::AddBroker { rack } => self.add_broker(rack.as_deref()),
             Action::Stop { node } => self.stop(*node),
             Action::Start { node } => self.start(*node),
             Action::Pause { node } => self.pause(*node),
@@ -157,13 +161,37 @@ impl World {
         let mut config = config.clone();
         let is_free = |name: &String| self.scenario.clients.iter().all(|client| client.name() != name);
         config.name = ('A'..='Z').map(String::from).find(is_free).ok_or("there are as many consumers as letters")?;
-        // Nodes are sorted by id, and others know them by their places.
-        config.id = NodeId(self.nodes.last().expect("there is one like it").id.0 + 1);
+        config.id = NodeId(self.nodes.iter().map(|node| node.id.0).max().expect("there is one like it") + 1);
         // Two with the same would shut each other out.
         config.group_instance_id = None;
         let (id, role) = (config.id, Role::Client(NodeKind::Consumer, self.scenario.clients.len()));
         Arc::make_mut(&mut self.scenario).clients.push(ClientConfig::Consumer(config));
         self.nodes.push(Node::new(id, role, self.tracing));
+        self.start(id)
+    }
+
+    /// Only existing racks are accepted, because the controllers' racks follow from the list of racks.
+    fn add_broker(&mut self, rack: Option<&str>) -> Result<(), String> {
+        let brokers = &self.scenario.brokers;
+        if brokers.len() >= MAX_BROKERS {
+            return Err(format!("the simulated cluster already has {MAX_BROKERS} brokers, which is the limit"));
+        }
+        let id = NodeId(brokers.iter().map(|id| id.0).max().unwrap_or_default() + 1);
+        let mut sizes: BTreeMap<String, usize> = BTreeMap::new();
+        brokers.iter().filter_map(|id| self.scenario.rack(*id)).for_each(|rack| *sizes.entry(rack).or_default() += 1);
+        let rack = match rack {
+            None => sizes.iter().min_by_key(|(_, size)| **size).map(|(rack, _)| rack.clone()),
+            Some(rack) if sizes.contains_key(rack) => Some(rack.to_owned()),
+            Some(_) if sizes.is_empty() => return Err("this cluster has no racks; add the broker without one".into()),
+            Some(rack) => {
+                let racks = sizes.into_keys().collect::<Vec<_>>().join(", ");
+                return Err(format!("there is no rack {rack}; the racks are {racks}"));
+            }
+        };
+        let scenario = Arc::make_mut(&mut self.scenario);
+        scenario.brokers.push(id);
+        scenario.of_one_broker.extend(rack.map(|rack| (id, "broker.rack".to_owned(), rack)));
+        self.nodes.push(Node::new(id, Role::Broker, self.tracing));
         self.start(id)
     }
 

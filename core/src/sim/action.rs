@@ -21,6 +21,8 @@ pub fn print_action(action: &Action) -> String {
         Action::Resume { node } => format!("resume:{node}"),
         Action::PowerLoss { node } => format!("power-loss:{node}"),
         Action::LoseRack { rack } => format!("lose-rack:{}", escape(rack)),
+        Action::AddBroker { rack: None } => "add-broker".into(),
+        Action::AddBroker { rack: Some(rack) } => format!("add-broker:{}", escape(rack)),
         Action::Cut { a, b, one_way: false } => format!("cut:{a}:{b}"),
         Action::Cut { a, b, one_way: true } => format!("cut:{a}:{b}:one-way"),
         Action::Slow { a, b, ms } => format!("slow:{a}:{b}:{ms}"),
@@ -75,6 +77,8 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "resume" => (Action::Resume { node: words.node(0)? }, 1),
         "power-loss" => (Action::PowerLoss { node: words.node(0)? }, 1),
         "lose-rack" => (Action::LoseRack { rack: words.text(0, "rack")? }, 1),
+        "add-broker" if words.0.is_empty() => (Action::AddBroker { rack: None }, 0),
+        "add-broker" => (Action::AddBroker { rack: Some(words.text(0, "rack")?) }, 1),
         "cut" => {
             let one_way = match words.0.get(2) {
                 None => false,
@@ -109,7 +113,7 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         _ => {
             return Err(
                 "begins with a verb this lab does not know; it knows kill, stop, start, pause, resume, power-loss, \
-                        lose-rack, cut, slow, heal, reset, disk-full, disk-free, slow-disk and those of clients"
+                        lose-rack, add-broker, cut, slow, heal, reset, disk-full, disk-free, slow-disk and those of clients"
                     .into(),
             );
         }

@@ -15,6 +15,7 @@ use crate::{
     metadata::record::MetadataRecord,
     seam::Time,
     trace::FrameFacts,
+    view::Payload,
     wire::{
         api::ApiKey,
         batch::{self, Batch},
@@ -112,7 +113,7 @@ pub fn describe(
         Some(key) => self::request(conn, names, key, request.api_version, frame),
         None => None,
     };
-    let Said { label, records, background } = told.unwrap_or_else(|| {
+    let Said { label, records, payloads, background } = told.unwrap_or_else(|| {
         let name = ApiKey::from_code(request.api_key).map_or("an unknown API", ApiKey::name);
         if sent.response { said(format!("answers {name}")) } else { said(name.to_string()) }
     });
@@ -122,6 +123,7 @@ pub fn describe(
         correlation_id: request.correlation_id,
         background,
         records,
+        payloads,
         label,
         ..unknown(sent, frame.len())
     };
@@ -141,6 +143,7 @@ pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
         arrives_at: sent.arrives_at,
         background: false,
         records: 0,
+        payloads: Vec::new(),
         label: "an unreadable frame".into(),
     }
 }
@@ -148,15 +151,16 @@ pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
 struct Said {
     label: String,
     records: u32,
+    payloads: Vec<Payload>,
     background: bool,
 }
 
 fn said(label: String) -> Said {
-    Said { label, records: 0, background: false }
+    Said { label, records: 0, payloads: Vec::new(), background: false }
 }
 
 fn quietly(label: String) -> Said {
-    Said { label, records: 0, background: true }
+    Said { background: true, ..said(label) }
 }
 
 fn acks_zero(frame: &Bytes) -> bool {

@@ -3,6 +3,7 @@
 
 pub(super) const MAX_SCENARIO_BYTES: usize = 64 * 1024;
 pub(super) const MAX_STATEMENTS: usize = 1000;
+pub(super) const MAX_BROKERS: usize = 9;
 /// Each may generate 10,000 keys.
 pub(super) const MAX_TRAFFIC_STATEMENTS: usize = 200;
 pub(super) const MAX_TOPIC_PARTITIONS: u64 = 100;

@@ -68,6 +68,15 @@ pub struct Traffic {
     pub topic: String,
     /// Drawn from the world's seed.
     pub keys: Vec<String>,
+    /// Used in turn. Without any, the records are numbered.
+    pub values: Vec<String>,
+}
+
+impl Traffic {
+    /// The value of the record that follows `count` others, if the scenario names values.
+    pub fn value(&self, count: usize) -> Option<String> {
+        self.values.get(count.checked_rem(self.values.len())?).cloned()
+    }
 }
 
 /// A stream for one producer to generate ([`crate::command::Command::Load`]).

@@ -142,6 +142,8 @@ mod tests {
             Action::Resume { node: a },
             Action::PowerLoss { node: b },
             Action::LoseRack { rack: "a:b c".into() },
+            Action::AddBroker { rack: None },
+            Action::AddBroker { rack: Some("a:b c".into()) },
             Action::AddConsumer { consumer: None },
             Action::AddConsumer { consumer: Some(b) },
             Action::AnotherConsumer { like: b },

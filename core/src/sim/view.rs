@@ -49,6 +49,7 @@ impl World {
                 Role::Toy => view.nodes.push(self.node_view(ix)),
             }
         }
+        view.nodes.sort_by_key(|node| node.id);
         view
     }
 

@@ -38,6 +38,10 @@ pub enum Action {
     LoseRack {
         rack: String,
     },
+    /// Starts a new broker with the next ID and an empty disk. Without `rack` it joins the rack with the fewest brokers.
+    AddBroker {
+        rack: Option<String>,
+    },
     Cut {
         a: NodeId,
         b: NodeId,

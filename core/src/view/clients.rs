@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-use super::{PositionView, ProcessState};
+use super::{PendingBatch, PositionView, ProcessState};
 use crate::{
     id::{NodeId, NodeKind, TopicPartition},
     time::Time,
@@ -105,6 +105,9 @@ pub struct ProducerView {
     pub acked: u64,
     /// Buffered or in flight.
     pub waiting: u64,
+    /// The oldest batches of the waiting records.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub batches: Vec<PendingBatch>,
     pub retries: u64,
     pub failed: u64,
     pub last_error: Option<String>,
@@ -139,6 +142,24 @@ impl TransactionPhase {
     }
 }
 
+/// Where an application is in its read-process-write loop.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ApplicationPhase {
+    #[default]
+    Polling,
+    Processing,
+    /// `sendOffsetsToTransaction`
+    SendingOffsets,
+    CommittingTransaction,
+    AbortingTransaction,
+    /// Without transactions: waiting for its output to be acknowledged.
+    Flushing,
+    /// Without transactions: `commitSync`.
+    CommittingOffsets,
+    Closing,
+}
+
 /// An application that reads, and writes what it makes of that.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ApplicationView {
@@ -149,6 +170,8 @@ pub struct ApplicationView {
     pub into: String,
     /// Otherwise at least once.
     pub exactly_once: bool,
+    #[serde(default)]
+    pub phase: ApplicationPhase,
     /// What it did outside of Kafka since it was started: one payment for each record that it worked on.
     pub effects: u64,
     /// Of these, for records that it had worked on before: no transaction takes them back.

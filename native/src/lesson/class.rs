@@ -193,7 +193,7 @@ fn record(traffic: &Traffic, count: usize, random: &mut fastrand::Rng) -> Record
     Record {
         topic: traffic.topic.clone(),
         key: key.map(Bytes::from),
-        value: Some(format!("{count}").into()),
+        value: Some(traffic.value(count).unwrap_or_else(|| format!("order {}", count + 1)).into()),
         ..Record::default()
     }
 }

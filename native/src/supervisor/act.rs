@@ -192,6 +192,7 @@ fn unable(action: &Action) -> &'static str {
     match action {
         Action::PowerLoss { .. } => "it would have to cut the power of this machine; Kill ends the process",
         Action::LoseRack { .. } => "all its nodes are on this machine; kill those of the rack one by one",
+        Action::AddBroker { .. } => "the number of brokers is fixed when the cluster is created",
         Action::Load { .. } => "load comes from a Kafka client, such as kafka-producer-perf-test",
         Action::AddConsumer { .. }
         | Action::AnotherConsumer { .. }

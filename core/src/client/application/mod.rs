@@ -18,7 +18,7 @@ use crate::{
     command::{Command, ConsumerCommand},
     id::TopicPartition,
     seam::{Ctx, Input, Machine, Time},
-    view::{ApplicationView, ConsumerView},
+    view::{ApplicationPhase, ApplicationView, ConsumerView},
 };
 
 #[derive(Clone, Debug)]
@@ -102,10 +102,24 @@ impl Application {
             producer: self.producer.view(),
             into: self.into.clone(),
             exactly_once: self.exactly_once,
+            phase: self.phase(),
             effects: self.effects,
             effects_again: self.effects_again,
             committed: self.committed,
             aborted: self.aborted,
+        }
+    }
+
+    fn phase(&self) -> ApplicationPhase {
+        match self.doing {
+            Doing::Polling => ApplicationPhase::Polling,
+            Doing::Working { .. } => ApplicationPhase::Processing,
+            Doing::Ending if self.producer.is_aborting() => ApplicationPhase::AbortingTransaction,
+            Doing::Ending if self.producer.is_sending_offsets() => ApplicationPhase::SendingOffsets,
+            Doing::Ending => ApplicationPhase::CommittingTransaction,
+            Doing::Flushing => ApplicationPhase::Flushing,
+            Doing::Committing => ApplicationPhase::CommittingOffsets,
+            Doing::Leaving => ApplicationPhase::Closing,
         }
     }
 

@@ -20,6 +20,8 @@ mod coordinator;
 mod offsets;
 mod transaction;
 
+mod view;
+
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -40,10 +42,8 @@ use super::{
 };
 use crate::{
     command::Command,
-    id::TopicPartition,
     net::NetworkEvent,
     seam::{Ctx, Input, Machine, Output, Time},
-    view::{ProcessState, ProducerView},
     wire::error::ErrorCode,
 };
 
@@ -236,37 +236,6 @@ impl Producer {
         let error = error.map(|error| format!("{} ({})", error.name(), error.message()));
         let causes: Vec<String> = error.into_iter().chain(self.links.connect_error()).collect();
         (!causes.is_empty()).then(|| causes.join("; "))
-    }
-
-    pub fn view(&self) -> ProducerView {
-        let (producer_id, producer_epoch) = self.identity.unwrap_or((-1, -1));
-        let mut acked_offsets = Vec::new();
-        for (name, topic) in &self.topics {
-            for (partition, queue) in topic.partitions.iter().enumerate() {
-                acked_offsets.extend(queue.acked_offset.map(|o| (TopicPartition::new(name, partition as i32), o)));
-            }
-        }
-        let topics = self.topics.iter();
-        let partitions =
-            topics.flat_map(|(name, topic)| (0..topic.partitions.len() as i32).map(|p| (name.as_str(), p)));
-        ProducerView {
-            id: self.config.id,
-            name: self.config.name.clone(),
-            foreign: false,
-            process: ProcessState::Alive,
-            acks: self.config.acks.name().into(),
-            producer_id,
-            producer_epoch,
-            acked: self.acked,
-            waiting: self.waiting(),
-            retries: self.retries,
-            failed: self.failed,
-            last_error: self.links.request_error().or(self.last_error.as_deref()).map(str::to_owned),
-            acked_offsets,
-            leaders: self.metadata.leaders(partitions),
-            transactional_id: self.config.transactional_id.clone(),
-            transaction: self.transaction_phase(),
-        }
     }
 
     /// Without acks=all idempotence is off, as in Kafka when it was not asked for.

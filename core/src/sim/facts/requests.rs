@@ -2,22 +2,26 @@
 
 use bytes::Bytes;
 
-use super::{ConnFacts, Said, TopicNames, count, plural, quietly, said, topic_name};
-use crate::wire::{
-    alter_partition::AlterPartitionRequest,
-    api::{ApiKey, Request},
-    begin_quorum_epoch::BeginQuorumEpochRequest,
-    broker_heartbeat::BrokerHeartbeatRequest,
-    broker_registration::BrokerRegistrationRequest,
-    create_topics::CreateTopicsRequest,
-    end_quorum_epoch::EndQuorumEpochRequest,
-    fetch::FetchRequest,
-    frame::{self, decode_body},
-    init_producer_id::InitProducerIdRequest,
-    list_offsets::ListOffsetsRequest,
-    metadata::MetadataRequest,
-    produce::ProduceRequest,
-    vote::VoteRequest,
+use super::{ConnFacts, Said, TopicNames, batches, count, plural, quietly, said, topic_name};
+use crate::{
+    id::TopicPartition,
+    view::{Payload, RecordPreview},
+    wire::{
+        alter_partition::AlterPartitionRequest,
+        api::{ApiKey, Request},
+        begin_quorum_epoch::BeginQuorumEpochRequest,
+        broker_heartbeat::BrokerHeartbeatRequest,
+        broker_registration::BrokerRegistrationRequest,
+        create_topics::CreateTopicsRequest,
+        end_quorum_epoch::EndQuorumEpochRequest,
+        fetch::FetchRequest,
+        frame::{self, decode_body},
+        init_producer_id::InitProducerIdRequest,
+        list_offsets::ListOffsetsRequest,
+        metadata::MetadataRequest,
+        produce::ProduceRequest,
+        vote::VoteRequest,
+    },
 };
 
 pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version: i16, frame: &Bytes) -> Option<Said> {
@@ -92,19 +96,26 @@ impl Body {
 
 fn produce(names: &TopicNames, request: &ProduceRequest) -> Said {
     let mut parts = Vec::new();
-    let mut records = 0;
+    let (mut records, mut payloads) = (0, Vec::new());
     for topic in &request.topic_data {
         let name = topic_name(names, &topic.name, topic.topic_id);
         for partition in &topic.partition_data {
             let counted = count(&partition.records);
             records += counted.records;
+            payloads.push(Payload {
+                name: TopicPartition::new(&name, partition.index),
+                base_offset: -1,
+                count: counted.records,
+                error: 0,
+                records: batches(&partition.records).next().as_ref().map(RecordPreview::of).unwrap_or_default(),
+            });
             let first = counted.first_sequence.filter(|s| *s >= 0);
             let sequence = first.map(|s| format!(", sequence {s}")).unwrap_or_default();
             parts.push(format!("{name}-{}: {}{sequence}", partition.index, plural(counted.records)));
         }
     }
     let acks = if request.acks == -1 { "all".into() } else { request.acks.to_string() };
-    Said { label: format!("Produce {} (acks={acks})", parts.join("; ")), records, background: false }
+    Said { label: format!("Produce {} (acks={acks})", parts.join("; ")), records, payloads, background: false }
 }
 
 fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Said {
@@ -116,7 +127,7 @@ fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Said {
         }
     }
     let label = if parts.is_empty() { "Fetch, nothing changed".into() } else { format!("Fetch {}", parts.join(", ")) };
-    Said { label, records: 0, background: conn.idle || parts.is_empty() }
+    Said { background: conn.idle || parts.is_empty(), ..said(label) }
 }
 
 fn list_offsets(request: &ListOffsetsRequest) -> Said {

@@ -4,7 +4,8 @@ use bytes::Bytes;
 
 use super::{ConnFacts, Counted, Said, TopicNames, count, count_metadata, error, quietly, said, topic_name};
 use crate::{
-    id::Uuid,
+    id::{TopicPartition, Uuid},
+    view::Payload,
     wire::{
         alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
         api::{ApiKey, Request},
@@ -79,20 +80,22 @@ fn parse<R: Request>(version: i16, frame: &Bytes) -> Option<R::Response> {
 }
 
 fn produce(names: &TopicNames, response: &ProduceResponse) -> Said {
-    let mut parts = Vec::new();
+    let (mut parts, mut payloads) = (Vec::new(), Vec::new());
     for topic in &response.responses {
         let name = topic_name(names, &topic.name, topic.topic_id);
         for p in &topic.partition_responses {
             let what = if p.error_code == 0 { format!("offset {}", p.base_offset) } else { error(p.error_code) };
             parts.push(format!("{name}-{} {what}", p.index));
+            let name = TopicPartition::new(&name, p.index);
+            payloads.push(Payload { name, base_offset: p.base_offset, error: p.error_code, ..Payload::default() });
         }
     }
-    said(format!("answers Produce: {}", parts.join("; ")))
+    Said { payloads, ..said(format!("answers Produce: {}", parts.join("; "))) }
 }
 
 fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse) -> Said {
     let mut parts = Vec::new();
-    let mut records = 0;
+    let (mut records, mut payloads) = (0, Vec::new());
     let mut news = response.error_code != 0;
     if news {
         parts.push(error(response.error_code));
@@ -109,8 +112,16 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
             if counted.worth_showing {
                 told.shown_end = counted.end;
             }
-            let name = format!("{}-{}", topic_name(names, &topic.topic, topic.topic_id), p.partition_index);
-            let (part, mut is_news) = partition_part(&name, p, &counted, passes);
+            let name = TopicPartition::new(&topic_name(names, &topic.topic, topic.topic_id), p.partition_index);
+            let (part, mut is_news) = partition_part(&name.to_string(), p, &counted, passes);
+            if counted.worth_showing {
+                payloads.push(Payload {
+                    name,
+                    base_offset: counted.first,
+                    count: counted.records,
+                    ..Payload::default()
+                });
+            }
             // Looking for the quorum's leader is a poll like any other, until it is found.
             is_news &= !(quorum && p.error_code == ErrorCode::NotLeaderOrFollower as i16);
             news |= is_news;
@@ -123,7 +134,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
     } else {
         format!("answers Fetch: {}", parts.join("; "))
     };
-    Said { label, records, background: !news }
+    Said { label, records, payloads, background: !news }
 }
 
 fn partition_part(name: &str, p: &PartitionData, counted: &Counted, passes: bool) -> (Option<String>, bool) {

@@ -226,6 +226,7 @@ impl Scenario {
         vec![
             Choice::always("every", traffic.every_ms),
             Choice::new("keys", keys, 0),
+            Choice::new("values", traffic.values.join(","), ""),
             Choice::new("by", self.names(&traffic.producers), self.names(&all)),
             Choice::new("from", traffic.from.as_ms(), super::parts::TRAFFIC_FROM.as_ms()),
         ]

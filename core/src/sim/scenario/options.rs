@@ -13,7 +13,7 @@ use crate::{
     },
     goal::closest,
     id::NodeId,
-    sim::limits::MAX_TOPIC_PARTITIONS,
+    sim::limits::{MAX_BROKERS, MAX_TOPIC_PARTITIONS},
 };
 
 const KNOWN: [&str; 14] = [
@@ -82,7 +82,7 @@ impl Scenario {
             ("linger", _) => return self.set_of_all("linger.ms", value),
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
-            ("brokers", _) => self.set_brokers(at_most("brokers", 9)?.max(1) as i32),
+            ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),
             ("controllers", _) => self.set_controllers(at_most("controllers", 9)?.max(1) as i32),
             ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,

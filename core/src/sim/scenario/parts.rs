@@ -171,12 +171,17 @@ impl Scenario {
             producers: self.producers().map(|p| p.id).collect(),
             topic: topic.into(),
             keys: Vec::new(),
+            values: Vec::new(),
         };
         for setting in settings {
             match pair(setting)? {
                 ("from", ms) => traffic.from = Time::from_ms(number(setting, ms)?),
                 ("every", ms) => traffic.every_ms = number::<u64>(setting, ms)?.max(1),
                 ("by", names) => traffic.producers = self.producers_called(names)?,
+                ("values", values) => {
+                    let values = values.split(',').map(str::trim).filter(|value| !value.is_empty());
+                    traffic.values = values.map(String::from).collect();
+                }
                 ("keys", keys) => {
                     traffic.keys = match keys.parse::<usize>() {
                         Ok(count) => (0..count.min(10_000)).map(|i| format!("key-{i}")).collect(),
@@ -185,7 +190,7 @@ impl Scenario {
                 }
                 _ => {
                     return Err(format!(
-                        "traffic has no setting {setting}; it has every=MS, keys, by=PRODUCER, from=MS"
+                        "traffic has no setting {setting}; it has every=MS, keys, values, by=PRODUCER, from=MS"
                     ));
                 }
             }

@@ -71,7 +71,7 @@ pub struct World {
     pub(in crate::sim) now: Time,
     queue: BinaryHeap<Reverse<Entry>>,
     next_entry: u64,
-    /// Sorted by id.
+    /// Those of the scenario by ID, then those added later. An index never changes.
     pub(in crate::sim) nodes: Vec<Node>,
     pub(in crate::sim) net: Network,
     /// Jitter, drawn once for each frame.
@@ -340,7 +340,7 @@ impl World {
     }
 
     pub(in crate::sim) fn index(&self, id: NodeId) -> Option<NodeIndex> {
-        self.nodes.binary_search_by_key(&id, |node| node.id).ok()
+        self.nodes.iter().position(|node| node.id == id)
     }
 
     pub(in crate::sim) fn clock(&self) -> Now {

@@ -14,7 +14,7 @@ impl World {
         let producer = traffic.producers[count as usize % traffic.producers.len()];
         if let Some(node) = self.index(producer) {
             let topic = traffic.topic.clone();
-            let value = format!("order {}", count + 1);
+            let value = traffic.value(count as usize).unwrap_or_else(|| format!("order {}", count + 1));
             self.answer(node, Input::Command(Command::Produce { topic, partition: None, key, value }));
         }
         self.plan(self.now.plus_ms(traffic.every_ms), What::Traffic(i));

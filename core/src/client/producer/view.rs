@@ -1,0 +1,81 @@
+//! The producer as the page shows it: its counters and the batches in its buffer.
+
+use super::Producer;
+use crate::{
+    id::TopicPartition,
+    seam::Time,
+    view::{PendingBatch, ProcessState, ProducerView, RecordPreview},
+};
+
+impl Producer {
+    pub fn view(&self) -> ProducerView {
+        let (producer_id, producer_epoch) = self.identity.unwrap_or((-1, -1));
+        let mut acked_offsets = Vec::new();
+        for (name, topic) in &self.topics {
+            for (partition, queue) in topic.partitions.iter().enumerate() {
+                acked_offsets.extend(queue.acked_offset.map(|o| (TopicPartition::new(name, partition as i32), o)));
+            }
+        }
+        let topics = self.topics.iter();
+        let partitions =
+            topics.flat_map(|(name, topic)| (0..topic.partitions.len() as i32).map(|p| (name.as_str(), p)));
+        ProducerView {
+            id: self.config.id,
+            name: self.config.name.clone(),
+            foreign: false,
+            process: ProcessState::Alive,
+            acks: self.config.acks.name().into(),
+            producer_id,
+            producer_epoch,
+            acked: self.acked,
+            waiting: self.waiting(),
+            batches: self.pending_batches(),
+            retries: self.retries,
+            failed: self.failed,
+            last_error: self.links.request_error().or(self.last_error.as_deref()).map(str::to_owned),
+            acked_offsets,
+            leaders: self.metadata.leaders(partitions),
+            transactional_id: self.config.transactional_id.clone(),
+            transaction: self.transaction_phase(),
+        }
+    }
+
+    /// The oldest unacknowledged batches. Records that wait for metadata follow, as one entry per topic.
+    fn pending_batches(&self) -> Vec<PendingBatch> {
+        let mut batches = Vec::new();
+        for (name, topic) in &self.topics {
+            for (partition, queue) in topic.partitions.iter().enumerate() {
+                let sent = queue.in_flight.iter().map(|batch| (batch, true));
+                let all = sent.chain(queue.pending.iter().map(|batch| (batch, false))).take(PendingBatch::LISTED);
+                batches.extend(all.map(|(batch, in_flight)| (name, partition, batch, in_flight)));
+            }
+        }
+        batches.sort_by_key(|(_, _, batch, _)| batch.serial);
+        let placed = batches.into_iter().map(|(name, partition, batch, in_flight)| PendingBatch {
+            name: TopicPartition::new(name, partition as i32),
+            count: batch.handles.len() as u32,
+            in_flight,
+            attempts: batch.attempts,
+            created: Time::from_ms(batch.created_ms),
+            records: batch.preview(),
+        });
+        let unplaced = self.topics.iter().filter_map(|(name, topic)| {
+            let first = topic.waiting.iter().take(RecordPreview::PER_BATCH);
+            Some(PendingBatch {
+                name: TopicPartition::new(name, -1),
+                count: topic.waiting.len() as u32,
+                created: Time::from_ms(topic.waiting.first()?.2),
+                records: first
+                    .map(|(record, ..)| RecordPreview::new(record.key.as_ref(), record.value.as_ref()))
+                    .collect(),
+                ..PendingBatch::default()
+            })
+        });
+        placed.chain(unplaced).take(PendingBatch::LISTED).collect()
+    }
+
+    /// Whether the group coordinator has yet to accept the offsets of the open transaction.
+    pub(in crate::client) fn is_sending_offsets(&self) -> bool {
+        self.offsets.is_some()
+    }
+}
