@@ -37,10 +37,12 @@ fn main() {
             let minutes = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let steps = lesson.get("step").and_then(Value::as_array).map_or(0, Vec::len);
             let boss = lesson.get("boss").and_then(Value::as_bool).unwrap_or_default();
+            let terms = lesson.get("terms").and_then(Value::as_array).into_iter().flatten();
+            let terms: Vec<&str> = terms.filter_map(Value::as_str).collect();
             let introduces = strong_in_steps(&words);
             writeln!(
                 list,
-                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {boss}, introduces: &{introduces:?} }},"
+                "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {boss}, terms: &{terms:?}, introduces: &{introduces:?} }},"
             )
             .expect("text grows");
         }
@@ -54,10 +56,12 @@ fn main() {
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
 }
 
-/// What stands **so** in the steps of a lesson's words.
+/// The words that a lesson's steps set in **bold** or [tie](part) to the scene.
 fn strong_in_steps(words: &str) -> Vec<&str> {
     let steps = words.split("\n## ").filter(|section| section.starts_with("step."));
-    steps.flat_map(|step| step.split("**").skip(1).step_by(2)).filter(|strong| !strong.contains('{')).collect()
+    let tied = steps.clone().flat_map(|step| step.split('[').skip(1)).filter_map(|rest| Some(rest.split_once("](")?.0));
+    let strong = steps.flat_map(|step| step.split("**").skip(1).step_by(2));
+    strong.chain(tied).filter(|word| !word.contains('{')).collect()
 }
 
 fn read(path: &std::path::Path) -> Table {

@@ -2,13 +2,14 @@
 //! the wrong ones fail at the goal they name, each question is true whenever it can be asked, each sentence is said at
 //! some time, and each word is introduced before it is used.
 //!
-//! Read `introduced` (words), `scripts` (what is done), `moments` (when somebody may ask), `questions` and `sentences`.
+//! Read `introduced` (words), `scripts` (what is done), `moments` (when somebody may ask), `questions`, `sentences` and `what_if`.
 
 mod introduced;
 mod moments;
 mod questions;
 mod scripts;
 mod sentences;
+mod what_if;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -76,6 +77,7 @@ pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario))
             for of_seed in on_each(1..=seeds, |seed| {
                 let mut check = Check::new(&lesson, moments);
                 check.seed(scenario.clone(), seed);
+                check.what_if(seed);
                 check
             }) {
                 check.add(of_seed);

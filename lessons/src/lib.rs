@@ -2,8 +2,8 @@
 //! (questions). No Rust belongs to a lesson; `README.md` beside this crate's manifest says how to write one.
 //!
 //! Read `course` (their order), `library` (their files), `raw` (what the files hold), `model` (what it means, or where it is wrong),
-//! `progress` (a lesson that somebody takes), `quiz` (questions computed from a cluster), `cause` (which event decided the answer),
-//! `reply` (ways to answer them), `output` (what Kafka's tools print), `stand_in` (questions of a cluster that cannot be copied),
+//! `scene` and `what_if` (what the scene view adds), `progress` (a lesson that somebody takes), `quiz` (questions computed from a cluster),
+//! `cause` (which event decided the answer), `reply` (ways to answer them), `output` (what Kafka's tools print), `stand_in` (questions of a cluster that cannot be copied),
 //! `interview` (questions of all lessons), `glossary` (the words they use), `coverage` (what interviewers ask) and `check` (whether
 //! a lesson keeps what it promises).
 #![forbid(unsafe_code)]
@@ -24,8 +24,10 @@ mod progress;
 pub mod quiz;
 mod raw;
 mod reply;
+mod scene;
 mod stand_in;
 mod trouble;
+pub mod what_if;
 mod words;
 
 pub use fill::Variables;
@@ -34,6 +36,7 @@ pub use line::{Line, read as read_line};
 pub use model::{AnsweredBy, Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
 pub use progress::{GoalState, Progress};
 pub use reply::{Kind, Reply};
+pub use scene::{Part, SCENE_VERBS, Scene, SceneStep};
 pub use stand_in::{StandIn, stand_in};
 pub use trouble::Trouble;
 pub use words::{Inline, Words, inline};

@@ -28,6 +28,8 @@ pub struct Entry {
     pub minutes: u32,
     pub steps: usize,
     pub boss: bool,
+    /// The standard terms that it teaches.
+    pub terms: &'static [&'static str],
     /// What its steps set in bold type, where they explain it.
     pub introduces: &'static [&'static str],
 }

@@ -2,6 +2,7 @@
 
 mod demands;
 mod reader;
+mod scenes;
 mod template;
 
 use std::collections::BTreeMap;
@@ -10,10 +11,11 @@ use lab_core::{goal::Expr, seam::Time};
 
 use self::reader::Reader;
 use crate::{
-    Folder, Kind, Words, line,
+    Folder, Kind, SceneStep, Words, line,
     output::Command,
     raw::{RawLesson, RawQuizzes},
     trouble::{Source, Trouble},
+    what_if::WhatIf,
 };
 
 /// Parts of the page that a lesson may bring in.
@@ -30,6 +32,8 @@ pub struct Lesson {
     /// An incident at the end of a module: whoever passes it in few acts knows the module.
     pub boss: bool,
     pub sources: Vec<String>,
+    /// The standard terms that the lesson teaches.
+    pub terms: Vec<String>,
     pub scenario: String,
     pub seed: u64,
     pub begins_at: Time,
@@ -40,6 +44,8 @@ pub struct Lesson {
     pub goals: Vec<Goal>,
     /// A setting with which the same seed can run again.
     pub turn: Option<String>,
+    /// The comparison on the last card of a scene lesson.
+    pub what_if: Option<WhatIf>,
     pub scripts: Vec<Script>,
     pub quizzes: Vec<Template>,
     pub words: Words,
@@ -57,6 +63,8 @@ pub struct Step {
     /// The partition that its words speak of: `orders-{home}`.
     pub about: Option<String>,
     pub show: Vec<String>,
+    /// Present in every step of a scene lesson, and in no other.
+    pub scene: Option<SceneStep>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -156,6 +164,11 @@ impl Lesson {
         reader.troubles.sort();
         reader.troubles.dedup();
         if reader.troubles.is_empty() { Ok(read) } else { Err(reader.troubles) }
+    }
+
+    /// Whether the lesson is shown on scenes, as opposed to beside the Sandbox's stage.
+    pub fn has_scenes(&self) -> bool {
+        self.steps.iter().any(|step| step.scene.is_some())
     }
 
     pub fn quiz(&self, name: &str) -> Option<&Template> {

@@ -7,7 +7,7 @@ use lab_core::{
     view::ClusterView,
 };
 
-use crate::{Goal, Lesson, StepKind, Variables, line};
+use crate::{Goal, Lesson, Part, StepKind, Variables, line};
 
 #[derive(Clone, Debug)]
 pub struct Progress {
@@ -129,11 +129,29 @@ impl Progress {
 
     /// The partition that the present step speaks of, once it is known.
     pub fn about(&self, lesson: &Lesson) -> Option<TopicPartition> {
-        let about = lesson.steps.get(self.step)?.about.as_ref()?;
+        // A scene keeps its partition until a later step names another.
+        let first = if lesson.has_scenes() { 0 } else { self.step };
+        let about = lesson.steps.get(first..=self.step)?.iter().rev().find_map(|step| step.about.as_ref())?;
         let variables = self.variables(lesson);
         let name = variables.knows(about).then(|| variables.fill(about))?;
         let (topic, partition) = name.rsplit_once('-')?;
         Some(TopicPartition::new(topic, partition.parse().ok()?))
+    }
+
+    /// The parts of the scene that the present step highlights, as far as their values are known.
+    pub fn highlights(&self, lesson: &Lesson, variables: &Variables) -> Vec<Part> {
+        let parts = lesson.steps.get(self.step).and_then(|step| step.scene.as_ref()).map(|scene| &scene.highlight);
+        let known = parts.into_iter().flatten().filter(|part| variables.knows(part));
+        known.map(|part| Part::parse(&variables.fill(part))).collect()
+    }
+
+    /// Reads a line of a step's action with the values of this moment. `None` while one of them is unknown.
+    pub fn read_line(&self, lesson: &Lesson, text: &str) -> Option<Result<line::Line, String>> {
+        let variables = self.variables(lesson);
+        if text.starts_with("until ") {
+            return Some(line::read(text, &variables.0.keys().map(String::as_str).collect::<Vec<_>>()));
+        }
+        variables.knows(text).then(|| line::read(&variables.fill(text), &[]))
     }
 
     pub fn answered(&mut self, quiz: &str, text: &str, right: bool) {

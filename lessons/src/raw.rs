@@ -20,8 +20,12 @@ pub(crate) struct RawLesson {
     pub boss: bool,
     /// What the lesson rests on, one a claim.
     pub sources: Vec<String>,
+    /// The standard terms that the lesson teaches, for the course page and for search.
+    #[serde(default)]
+    pub terms: Vec<String>,
     pub start: RawStart,
     /// Parts of the page that are there from the beginning.
+    #[serde(default)]
     pub show: Vec<Text>,
     /// Names for values at the start; words and scripts use them in braces.
     #[serde(default)]
@@ -35,6 +39,7 @@ pub(crate) struct RawLesson {
     pub goals: Vec<RawGoal>,
     /// A setting to turn once the lesson is passed, as in `min.insync.replicas=1`: the same seed runs again with it.
     pub turn: Option<Text>,
+    pub what_if: Option<Spanned<RawWhatIf>>,
     #[serde(rename = "script")]
     pub scripts: Vec<RawScript>,
 }
@@ -66,6 +71,46 @@ pub(crate) struct RawStep {
     /// Parts of the page that come in with this step.
     #[serde(default)]
     pub show: Vec<Text>,
+    pub scene: Option<Text>,
+    #[serde(default)]
+    pub highlight: Vec<Text>,
+    /// The action of a scene step.
+    #[serde(default, rename = "do")]
+    pub lines: Vec<Text>,
+    pub speed: Option<u32>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawWhatIf {
+    /// Lines that both runs perform after their own.
+    #[serde(default, rename = "do")]
+    pub lines: Vec<Text>,
+    #[serde(default, rename = "run")]
+    pub runs: Vec<RawRun>,
+    #[serde(default, rename = "figure")]
+    pub figures: Vec<RawFigure>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawRun {
+    pub name: Text,
+    pub setting: Option<Text>,
+    #[serde(default, rename = "do")]
+    pub lines: Vec<Text>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawFigure {
+    pub name: Text,
+    pub value: Text,
+    #[serde(default)]
+    pub peak: bool,
+    pub unit: Option<Text>,
+    pub better: Option<Text>,
+    pub favours: Option<Text>,
 }
 
 #[derive(Deserialize)]

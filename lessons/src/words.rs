@@ -1,7 +1,7 @@
 //! The words of a lesson, one file a language: `# Title`, then sections `## key: heading` with their text.
 //!
-//! A section's text is paragraphs, and items that begin with `- ` or `1. `. Inside stand `code`, **strong** words and
-//! {values}. Numbers belong in braces, so that none can contradict the cluster.
+//! A section's text is paragraphs, and items that begin with `- ` or `1. `. Inside stand `code`, **strong** words,
+//! `[ties](part)` and {values}. Numbers belong in braces, so that none can contradict the cluster.
 
 use crate::trouble::{Source, Trouble};
 
@@ -26,7 +26,7 @@ impl Words {
     pub(crate) fn read(text: &str) -> Self {
         let mut words = Self::default();
         let mut open = false;
-        for (number, line) in text.lines().enumerate() {
+        for (number, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
             let line = line.trim();
             if let Some(rest) = line.strip_prefix("## ") {
                 let (key, heading) = rest.split_once(':').unwrap_or((rest, ""));
@@ -79,6 +79,11 @@ impl Words {
         self.section(key).map_or(&[], |section| &section.items)
     }
 
+    /// The text of the item `- label: text`.
+    pub fn label(&self, key: &str, label: &str) -> Option<&str> {
+        self.items(key).iter().find_map(|item| item.strip_prefix(label)?.strip_prefix(": "))
+    }
+
     pub(crate) fn line(&self, key: &str) -> usize {
         self.section(key).map_or(1, |section| section.line)
     }
@@ -103,10 +108,34 @@ pub enum Inline {
     Plain(String),
     Code(String),
     Strong(String),
+    /// `[text](part)`: words that are tied to a part of the scene.
+    Tie {
+        text: String,
+        part: String,
+    },
 }
 
-/// Takes a text apart at its backticks and double stars.
+/// Splits a text at its backticks, double stars and ties.
 pub fn inline(text: &str) -> Vec<Inline> {
+    let with_ties = |piece| match piece {
+        Inline::Plain(text) => ties(&text),
+        other => vec![other],
+    };
+    emphasis(text).into_iter().flat_map(with_ties).collect()
+}
+
+fn ties(text: &str) -> Vec<Inline> {
+    let tie = || {
+        let (before, after) = text.split_once("](")?;
+        Some((before.rsplit_once('[')?, after.split_once(')')?))
+    };
+    let plain = |text: &str| (!text.is_empty()).then(|| Inline::Plain(text.into()));
+    let Some(((before, words), (part, after))) = tie() else { return plain(text).into_iter().collect() };
+    let tie = Inline::Tie { text: words.into(), part: part.into() };
+    plain(before).into_iter().chain([tie]).chain(ties(after)).collect()
+}
+
+fn emphasis(text: &str) -> Vec<Inline> {
     let mut pieces = Vec::new();
     let mut rest = text;
     while !rest.is_empty() {

@@ -51,7 +51,7 @@ impl Reading {
             }
         }
         let goals = lesson.goals.iter().map(|goal| format!("goal.{}", goal.name));
-        for key in goals.chain(["done".into()]) {
+        for key in goals.chain(["done", "takeaway", "what-if"].map(String::from)) {
             words.items(&key).iter().chain(words.paragraphs(&key)).for_each(|text| self.text(&key, text, false));
         }
         for quiz in lesson.quizzes.iter().map(|quiz| &quiz.name).filter(|name| !asked.contains(name)) {
@@ -79,6 +79,8 @@ impl Reading {
                     Some(word) => self.introduced.push(word.name),
                     None => self.uses(key, &strong, text),
                 },
+                // The scene shows what a tied word means.
+                Inline::Tie { text: tied, .. } => self.introduced.extend(glossary::word(&tied).map(|word| word.name)),
                 Inline::Plain(plain) => self.uses(key, &plain, text),
             }
         }

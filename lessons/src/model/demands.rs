@@ -5,6 +5,10 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{fill::holes, interview::follow_key, quiz::when_key, raw::Text, trouble::Source};
 
+/// The notes that every lesson but an incident has.
+const NOTES: [&str; 2] = ["simplified", "for-real"];
+const MAX_WORDS: usize = 80;
+
 impl Reader<'_> {
     /// The words that go with something: there, short enough, and with values that are known.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
@@ -22,7 +26,7 @@ impl Reader<'_> {
             .chain([self.words.heading(key)])
             .map(String::from)
             .collect();
-        if count > 75 {
+        if count > MAX_WORDS {
             let problem = format!("{key} has {count} words, more than fit beside a cluster");
             self.troubles.push(self.english.at_line(line, problem, "keep it to 60"));
         }
@@ -37,22 +41,21 @@ impl Reader<'_> {
         }
     }
 
-    /// Sections that nothing refers to are mistakes of spelling.
+    /// Sections that nothing refers to are mistakes of spelling. `sections` starts with the one that ends the lesson.
     pub(super) fn words_are_used(
         &mut self,
         steps: &[Step],
         goals: &[Goal],
         templates: &[Template],
-        turns: bool,
+        sections: &[&str],
         boss: bool,
     ) {
-        let mut known: BTreeSet<String> = ["simplified", "for-real", "done"].map(String::from).into();
+        let mut known: BTreeSet<String> = NOTES.iter().chain(sections).map(|key| (*key).to_owned()).collect();
         known.extend(steps.iter().map(|s| format!("step.{}", s.name)));
         known.extend(goals.iter().map(|g| format!("goal.{}", g.name)));
         known.extend(templates.iter().map(|t| format!("quiz.{}", t.name)));
         known.extend(templates.iter().filter(|t| t.follow.is_some()).map(|t| follow_key(&t.name)));
         known.extend(templates.iter().filter(|t| t.when.is_some()).map(|t| when_key(&t.name)));
-        known.extend(turns.then(|| "turn".to_owned()));
         let keys: Vec<String> = self.words.keys().map(String::from).collect();
         for key in keys {
             if !known.contains(&key) && self.troubles.is_empty() {
@@ -65,8 +68,8 @@ impl Reader<'_> {
                 ));
             }
         }
-        let wanted: &[&str] = if boss { &["done"] } else { &["simplified", "for-real", "done"] };
-        for key in wanted {
+        // The other sections were reported beside the settings that need them.
+        for key in NOTES.iter().filter(|_| !boss).chain(sections.first()) {
             if !self.words.has(key) {
                 self.troubles.push(self.english.at_line(
                     1,

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_core::{goal::Expr, seam::Time, sim::Scenario};
 use toml::Spanned;
 
-use super::{Goal, Lesson, REGIONS, Script, Step, StepKind};
+use super::{Goal, Lesson, REGIONS, Script, Step, StepKind, scenes};
 use crate::{
     Words, course,
     fill::holes,
@@ -52,12 +52,15 @@ impl<'a> Reader<'a> {
         let quiz_names: BTreeSet<String> = quizzes.quizzes.iter().map(|q| q.name.get_ref().clone()).collect();
         let goal_names: BTreeSet<String> = raw.goals.iter().map(|g| g.name.get_ref().clone()).collect();
         let mut steps = Vec::new();
-        for step in raw.steps {
+        let conditions: Vec<Option<String>> =
+            raw.steps.iter().map(|step| step.done.clone().map(Spanned::into_inner)).collect();
+        let scene_steps = self.scene_steps(&raw.steps, &names);
+        for (step, scene) in raw.steps.into_iter().zip(scene_steps) {
             let key = format!("step.{}", step.name.get_ref());
             place(key.clone(), &source, &step.name);
             self.section(source, &step.name, &key, &names);
             let count = self.words.items(&key).len();
-            if count != step.offer.len() {
+            if count != step.offer.len() && scene.is_none() {
                 let problem = format!("the step offers {} buttons and the words have {count} labels", step.offer.len());
                 self.report(source, &step.name, problem, format!("write one \"- label\" a button under ## {key}"));
             }
@@ -98,19 +101,22 @@ impl<'a> Reader<'a> {
             let show = self.regions(&step.show);
             let offer = step.offer.into_iter().map(Spanned::into_inner).collect();
             let about = step.about.map(Spanned::into_inner);
-            steps.push(Step { name: step.name.into_inner(), kind, done, offer, about, show });
+            steps.push(Step { name: step.name.into_inner(), kind, done, offer, about, show, scene });
         }
+        let has_scenes = steps.iter().any(|step| step.scene.is_some());
         let mut goals = Vec::new();
         for goal in raw.goals {
             let key = format!("goal.{}", goal.name.get_ref());
             place(key.clone(), &source, &goal.name);
             self.section(source, &goal.name, &key, &names);
-            let wanted = if raw.boss { 0 } else { 3 };
+            let wanted = if raw.boss || has_scenes { 0 } else { 3 };
             if self.words.items(&key).len() != wanted && self.words.has(&key) {
                 let line = self.words.line(&key);
                 let problem = format!("the goal has {} hints", self.words.items(&key).len());
                 let cure = if raw.boss {
                     "leave them away: nobody helps in an incident"
+                } else if has_scenes {
+                    "remove them, and give the step a \"- hint: ...\""
                 } else {
                     "write three, 1. to 3.: where to look, what to do, and the answer"
                 };
@@ -154,10 +160,22 @@ impl<'a> Reader<'a> {
                 self.report(source, turn, error, "write one of those");
             }
         }
+        let what_if = raw.what_if.as_ref().and_then(|what_if| {
+            place("what-if".into(), &source, &Spanned::new(what_if.span(), String::new()));
+            self.what_if(what_if, &scenario, &names)
+        });
+        if has_scenes && steps.last().is_some_and(|last| last.kind != StepKind::Explain) && !raw.boss {
+            let cure = "add a last step with kind = \"explain\"";
+            self.troubles.push(source.at_line(1, "a scene lesson ends with its summary card", cure));
+        }
         let show = self.regions(&raw.show);
-        self.words_are_used(&steps, &goals, &templates, raw.turn.is_some(), raw.boss);
+        let mut sections = vec![if has_scenes { "takeaway" } else { "done" }];
+        sections.extend(raw.turn.is_some().then_some("turn"));
+        sections.extend(raw.what_if.is_some().then_some("what-if"));
+        self.words_are_used(&steps, &goals, &templates, &sections, raw.boss);
         self.troubles.extend(loose_numbers(&self.english));
         self.enough(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
+        scripts.extend(scenes::walk(&steps, &conditions).filter(|_| has_scenes && !raw.boss));
         let (number, module) = course::place(name).unwrap_or_else(|| {
             let cure = "add it there where it is taught";
             self.troubles.push(source.at_line(1, "lessons/course.toml does not have this lesson", cure));
@@ -171,6 +189,7 @@ impl<'a> Reader<'a> {
             native: raw.native,
             boss: raw.boss,
             sources: raw.sources,
+            terms: raw.terms,
             scenario,
             seed: raw.start.seed,
             begins_at,
@@ -180,6 +199,7 @@ impl<'a> Reader<'a> {
             steps,
             goals,
             turn: raw.turn.map(Spanned::into_inner),
+            what_if,
             scripts,
             quizzes: templates,
             words: std::mem::take(&mut self.words),
@@ -257,7 +277,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn holes_are_known(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> bool {
+    pub(super) fn holes_are_known(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> bool {
         let unknown = holes(text.get_ref()).into_iter().find(|hole| !names.iter().any(|name| name == hole));
         if let Some(hole) = unknown {
             let problem = format!("{hole:?} is not defined");

@@ -1,0 +1,200 @@
+//! Reads what the scene view adds to a lesson: each step's scene and action, the takeaway, and the what-if comparison.
+
+use std::collections::BTreeSet;
+
+use lab_core::sim::Scenario;
+use toml::Spanned;
+
+use super::{Script, Step, StepKind, reader::Reader};
+use crate::{
+    Inline, Part, SCENE_VERBS, Scene, SceneStep, inline, line,
+    raw::{RawFigure, RawRun, RawStep, RawWhatIf, Text},
+    what_if::{Better, Figure, Run, WhatIf},
+};
+
+/// The labels that a scene step can have, as `- label: text` under its words.
+const LABELS: [&str; 5] = ["instruction", "button", "result", "hint", "aside"];
+const MAX_SPEED: u32 = 10;
+/// How long a walk through the steps pauses after each, as the page does to let records land.
+const PAUSE: &str = "wait 100ms";
+
+impl Reader<'_> {
+    /// The scene of each step, or nothing if the lesson names no scene. A step without one keeps the previous step's.
+    pub(super) fn scene_steps(&mut self, steps: &[RawStep], names: &[String]) -> Vec<Option<SceneStep>> {
+        let uses_scenes = |step: &&RawStep| {
+            step.scene.is_some() || !step.highlight.is_empty() || !step.lines.is_empty() || step.speed.is_some()
+        };
+        if steps.first().is_none_or(|first| first.scene.is_none()) {
+            if let Some(step) = steps.iter().find(uses_scenes) {
+                let problem = "scene, highlight, do and speed need a scene from the first step on";
+                self.report(self.lesson, &step.name, problem, "name one in the first step, as in scene = \"flow\"");
+            }
+            return vec![None; steps.len()];
+        }
+        let mut scene = Scene::Flow;
+        let read = |step: &RawStep| {
+            scene = step.scene.as_ref().and_then(|name| self.scene(name)).unwrap_or(scene);
+            Some(self.scene_step(step, scene, names))
+        };
+        steps.iter().map(read).collect()
+    }
+
+    fn scene(&mut self, name: &Text) -> Option<Scene> {
+        let scene = Scene::named(name.get_ref());
+        if scene.is_none() {
+            let known = Scene::ALL.map(Scene::name).join(", ");
+            self.report(
+                self.lesson,
+                name,
+                format!("there is no scene {:?}", name.get_ref()),
+                format!("write one of {known}"),
+            );
+        }
+        scene
+    }
+
+    fn scene_step(&mut self, step: &RawStep, scene: Scene, names: &[String]) -> SceneStep {
+        let (source, kind) = (self.lesson, step.kind.get_ref().as_str());
+        for part in &step.highlight {
+            self.holes_are_known(source, part, names);
+            if let Some((problem, cure)) = unknown_part(scene, part.get_ref()) {
+                self.report(source, part, problem, cure);
+            }
+        }
+        for text in &step.lines {
+            self.line(source, text, names, &BTreeSet::new());
+            let verb = text.get_ref().split_whitespace().next().unwrap_or_default();
+            if text.get_ref().contains("; ") || ["step", "mark"].contains(&verb) {
+                self.report(source, text, "a step cannot run this line", "write one action, wait or until per line");
+            } else if kind == "act" && line::is_act(text.get_ref()) && !SCENE_VERBS.contains(&verb) {
+                let cure = format!("write kind = \"observe\", or use one of {}", SCENE_VERBS.join(", "));
+                self.report(source, text, format!("scenes have no button for {verb:?}"), cure);
+            }
+        }
+        let mut require = |holds: bool, problem: &str, cure: &str| {
+            if !holds {
+                self.report(source, &step.name, problem, cure);
+            }
+        };
+        let (is_run, speed) = (["act", "observe"].contains(&kind), step.speed.unwrap_or(1));
+        require(step.offer.is_empty(), "a scene step has one action and no offers", "move the lines to do = [...]");
+        require(is_run || step.lines.is_empty(), "this kind of step runs no lines", "write kind = \"observe\"");
+        require(kind != "act" || !step.lines.is_empty(), "the expected action is missing", "write do = [\"kill 1\"]");
+        require((1..=MAX_SPEED).contains(&speed), "the speed is out of range", &format!("write 1 to {MAX_SPEED}"));
+        self.step_words(step, scene);
+        let texts = |texts: &[Text]| texts.iter().map(|text| text.get_ref().clone()).collect();
+        SceneStep { scene, highlight: texts(&step.highlight), lines: texts(&step.lines), speed }
+    }
+
+    /// Checks the labels of a step, and that its words link only to parts of its scene.
+    fn step_words(&mut self, step: &RawStep, scene: Scene) {
+        let key = format!("step.{}", step.name.get_ref());
+        let required: &[&str] = match step.kind.get_ref().as_str() {
+            "observe" => &["instruction", "button"],
+            "act" => &["instruction"],
+            _ => &[],
+        };
+        let mut found = self.label_mistakes(&key, &LABELS, required);
+        let texts = self.words.paragraphs(&key).iter().chain(self.words.items(&key));
+        found.extend(texts.flat_map(|text| inline(text)).filter_map(|piece| match piece {
+            Inline::Tie { part, .. } => unknown_part(scene, &part),
+            _ => None,
+        }));
+        self.report_words(&key, found);
+    }
+
+    /// Items of a section with a label that is not `known`, and `required` labels that no item has.
+    fn label_mistakes(&self, key: &str, known: &[&str], required: &[&str]) -> Vec<(String, String)> {
+        let has_label = |item: &&String| item.split_once(": ").is_some_and(|(label, _)| known.contains(&label));
+        let unknown = self.words.items(key).iter().filter(|item| !has_label(item));
+        let unknown = unknown
+            .map(|item| (format!("{item:?} has no known label"), format!("start it with one of {}", known.join(", "))));
+        let missing = required.iter().filter(|label| self.words.has(key) && self.words.label(key, label).is_none());
+        unknown
+            .chain(missing.map(|label| (format!("{key} has no {label}"), format!("add the line \"- {label}: ...\""))))
+            .collect()
+    }
+
+    fn report_words(&mut self, key: &str, found: Vec<(String, String)>) {
+        let line = self.words.line(key);
+        self.troubles.extend(found.into_iter().map(|(problem, cure)| self.english.at_line(line, problem, cure)));
+    }
+
+    pub(super) fn what_if(&mut self, raw: &Spanned<RawWhatIf>, scenario: &str, names: &[String]) -> Option<WhatIf> {
+        let (source, at) = (self.lesson, Spanned::new(raw.span(), String::new()));
+        let RawWhatIf { lines, runs, figures } = raw.get_ref();
+        let ([left, right], false) = (&runs[..], figures.is_empty()) else {
+            self.report(
+                source,
+                &at,
+                "a what-if needs two runs and a figure",
+                "write [[what_if.run]] twice, and [[what_if.figure]]",
+            );
+            return None;
+        };
+        self.section(source, &at, "what-if", names);
+        let labels = runs.iter().map(|run| &run.name).chain(figures.iter().map(|figure| &figure.name));
+        let labels: Vec<&str> = labels.map(|name| name.get_ref().as_str()).collect();
+        let found = self.label_mistakes("what-if", &labels, &labels);
+        self.report_words("what-if", found);
+        let runs = [left, right].map(|run| self.run(run, lines, scenario, names));
+        let figures = figures.iter().filter_map(|figure| self.figure(figure, &runs, names)).collect();
+        Some(WhatIf { runs, figures })
+    }
+
+    /// A run performs its own lines, then the shared ones.
+    fn run(&mut self, run: &RawRun, shared: &[Text], scenario: &str, names: &[String]) -> Run {
+        if let Some(setting) = &run.setting
+            && let Err(error) = Scenario::parse(&format!("{scenario},{}", setting.get_ref()))
+        {
+            self.report(self.lesson, setting, error, "write a setting as in a scenario");
+        }
+        let lines = run.lines.iter().chain(shared);
+        lines.clone().for_each(|line| self.line(self.lesson, line, names, &BTreeSet::new()));
+        let text = |text: &Text| text.get_ref().clone();
+        Run { name: text(&run.name), setting: run.setting.as_ref().map(text), lines: lines.map(text).collect() }
+    }
+
+    fn figure(&mut self, raw: &RawFigure, runs: &[Run; 2], names: &[String]) -> Option<Figure> {
+        let is_duration = raw.unit.as_ref().and_then(|unit| self.one_of(unit, &["ms"])).is_some();
+        let better = raw.better.as_ref().and_then(|better| self.one_of(better, &["lower", "higher"]));
+        let favours = raw.favours.as_ref().and_then(|run| self.one_of(run, &[&runs[0].name, &runs[1].name]));
+        Some(Figure {
+            name: raw.name.get_ref().clone(),
+            value: self.expr(self.lesson, &raw.value, names)?,
+            is_peak: raw.peak,
+            is_duration,
+            better: better.map(|index| [Better::Lower, Better::Higher][index]),
+            favours,
+        })
+    }
+
+    fn one_of(&mut self, text: &Text, allowed: &[&str]) -> Option<usize> {
+        let index = allowed.iter().position(|word| word == text.get_ref());
+        if index.is_none() {
+            let problem = format!("{:?} is not allowed here", text.get_ref());
+            self.report(self.lesson, text, problem, format!("write one of {}", allowed.join(", ")));
+        }
+        index
+    }
+}
+
+fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
+    let kind = Part::parse(text).kind;
+    let problem = || format!("the {} scene has no part {kind:?}", scene.name());
+    (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
+}
+
+/// The script of a learner who follows the steps, so that the check runs what the page's buttons run. `done` has the text of each
+/// step's condition.
+pub(super) fn walk(steps: &[Step], done: &[Option<String>]) -> Option<Script> {
+    let mut lines = Vec::new();
+    for (step, done) in steps.iter().zip(done) {
+        if let StepKind::Predict(quiz) = &step.kind {
+            lines.push(format!("answer {quiz} right"));
+        }
+        lines.extend(step.scene.as_ref()?.lines.iter().cloned());
+        lines.extend(done.iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()]));
+    }
+    Some(Script { name: "the steps in order".into(), fails: None, lines })
+}

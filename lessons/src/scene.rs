@@ -1,0 +1,113 @@
+//! What a step shows and does in the scene view: the scene, its highlighted parts, and the step's action.
+
+use std::fmt;
+
+/// One of the pictures that a cluster can be drawn as.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scene {
+    /// Records from a producer, through the partitioner and the logs, to a consumer.
+    Flow,
+    /// The replicas of one partition.
+    Replication,
+    /// Partitions wired to the members of a consumer group.
+    Group,
+    /// The controllers and the metadata log.
+    Quorum,
+    /// One whole log with its segments.
+    Log,
+    /// Topics, applications and external systems.
+    Pipeline,
+}
+
+impl Scene {
+    pub const ALL: [Self; 6] = [Self::Flow, Self::Replication, Self::Group, Self::Quorum, Self::Log, Self::Pipeline];
+
+    /// The name in `lesson.toml`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Flow => "flow",
+            Self::Replication => "replication",
+            Self::Group => "group",
+            Self::Quorum => "quorum",
+            Self::Log => "log",
+            Self::Pipeline => "pipeline",
+        }
+    }
+
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|scene| scene.name() == name)
+    }
+
+    /// The kinds of parts that this scene draws, which steps can highlight and link words to.
+    pub(crate) fn parts(self) -> &'static [&'static str] {
+        match self {
+            Self::Flow => &["producer", "buffer", "partitioner", "topic", "partition", "key", "consumer"],
+            Self::Replication => &["producer", "controller", "session-timer", "isr", "broker", "high-watermark", "key"],
+            Self::Group => &["phases", "partition", "committed-offset", "position", "lag", "group", "consumer", "key"],
+            Self::Quorum => &["quorum", "controller", "election-timer", "votes", "epoch", "metadata-log", "broker"],
+            Self::Log => &[
+                "producer",
+                "policy",
+                "segment",
+                "active-segment",
+                "log-start",
+                "high-watermark",
+                "last-stable-offset",
+                "key",
+                "consumer",
+            ],
+            Self::Pipeline => &["topic", "application", "code", "external", "consumer", "key"],
+        }
+    }
+}
+
+/// A part of a scene, written `KIND` or `KIND:NAME`, such as `isr` or `broker:2`. Without a name it means all of that kind.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Part {
+    pub kind: String,
+    pub name: Option<String>,
+}
+
+impl Part {
+    pub fn parse(text: &str) -> Self {
+        let (kind, name) = text.split_once(':').map_or((text, None), |(kind, name)| (kind, Some(name.to_owned())));
+        Self { kind: kind.to_owned(), name }
+    }
+
+    /// Whether both can mean the same part.
+    pub fn matches(&self, other: &Self) -> bool {
+        self.kind == other.kind && (self.name.is_none() || other.name.is_none() || self.name == other.name)
+    }
+}
+
+impl fmt::Display for Part {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.name {
+            Some(name) => write!(f, "{}:{name}", self.kind),
+            None => f.write_str(&self.kind),
+        }
+    }
+}
+
+/// The actions for which scenes have a button, by their verbs in scripts.
+pub const SCENE_VERBS: [&str; 7] = ["kill", "stop", "start", "pause", "resume", "add-consumer", "remove-consumer"];
+
+/// The part of a step that only the scene view uses.
+#[derive(Clone, Debug, PartialEq)]
+pub struct SceneStep {
+    pub scene: Scene,
+    /// Parts, which may contain `{values}`.
+    pub highlight: Vec<String>,
+    /// Script lines. The primary button of an `observe` step runs them; in an `act` step the learner performs them.
+    pub lines: Vec<String>,
+    /// How many times faster than real time waiting is played.
+    pub speed: u32,
+}
+
+impl SceneStep {
+    /// The verbs among its lines for which the scene has buttons.
+    pub fn verbs(&self) -> Vec<&'static str> {
+        let is_used = |verb: &&str| self.lines.iter().any(|line| line.split_whitespace().next() == Some(verb));
+        SCENE_VERBS.into_iter().filter(is_used).collect()
+    }
+}

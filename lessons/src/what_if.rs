@@ -1,0 +1,123 @@
+//! The comparison on a lesson's last card: the same cluster run in two ways, and the figures measured in each run.
+
+use lab_core::{
+    goal::{Evidence, Expr},
+    sim::{Scenario, Session, World},
+    trace::Event,
+};
+
+use crate::{
+    Lesson, Progress,
+    fork::{self, Reveal},
+};
+
+#[derive(Clone, Debug)]
+pub struct WhatIf {
+    pub runs: [Run; 2],
+    pub figures: Vec<Figure>,
+}
+
+/// One column of the comparison.
+#[derive(Clone, Debug)]
+pub struct Run {
+    pub name: String,
+    /// Scenario text that is appended to the lesson's scenario.
+    pub(crate) setting: Option<String>,
+    pub(crate) lines: Vec<String>,
+}
+
+/// One row of the comparison.
+#[derive(Clone, Debug)]
+pub struct Figure {
+    pub name: String,
+    pub(crate) value: Expr,
+    /// Whether the figure is the highest value during the run, instead of the value at its end.
+    pub(crate) is_peak: bool,
+    pub(crate) is_duration: bool,
+    pub(crate) better: Option<Better>,
+    /// The run that the lesson's text says is better, which `lesson check` verifies.
+    pub(crate) favours: Option<usize>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Better {
+    Lower,
+    Higher,
+}
+
+/// The result of one run.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Measured {
+    /// One cell for each figure.
+    pub cells: Vec<Cell>,
+    /// The run itself, with the cursor at its end.
+    pub session: Session,
+    /// The events since the lesson's start, without background traffic.
+    pub events: Vec<Event>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cell {
+    /// `None` if the run gave the figure no value.
+    pub text: Option<String>,
+    number: Option<i64>,
+}
+
+impl Figure {
+    /// The column with the better value, if there is one.
+    pub fn winner(&self, [left, right]: [&Cell; 2]) -> Option<usize> {
+        let (left, right) = (left.number?, right.number?);
+        let is_lower_better = self.better? == Better::Lower;
+        (left != right).then_some(usize::from((right < left) == is_lower_better))
+    }
+
+    fn number_text(&self, number: i64) -> String {
+        match number {
+            _ if !self.is_duration => number.to_string(),
+            ..1000 => format!("{number} ms"),
+            _ => format!("{:.1} s", number as f64 / 1000.0),
+        }
+    }
+}
+
+impl WhatIf {
+    /// Simulates one of the two runs from the lesson's start.
+    ///
+    /// # Errors
+    /// When a line of the run cannot be performed, or a figure cannot be evaluated.
+    pub fn measure(&self, lesson: &Lesson, run: usize, seed: u64) -> Result<Measured, String> {
+        let run = &self.runs[run];
+        let scenario = match &run.setting {
+            Some(setting) => format!("{},{setting}", lesson.scenario),
+            None => lesson.scenario.clone(),
+        };
+        let mut world = World::new(Scenario::parse(&scenario)?, seed);
+        world.set_checking(false);
+        world.run_until(lesson.begins_at);
+        let first_event = world.events().len();
+        let mut progress = Progress::begin(lesson, &world.view());
+        let facts = progress.facts.clone();
+        let mut peaks: Vec<Option<i64>> = vec![None; self.figures.len()];
+        let mut sample = |_: &World, evidence: &Evidence| {
+            for (figure, peak) in self.figures.iter().zip(&mut peaks).filter(|(figure, _)| figure.is_peak) {
+                *peak = (*peak).max(figure.value.eval(&facts.scope(evidence)).ok().and_then(|value| value.as_int()));
+            }
+        };
+        for line in run.lines.chunks(1) {
+            let variables = progress.variables(lesson);
+            fork::run(line, &variables, &mut world, &mut progress.evidence, &mut Reveal::default(), Some(&mut sample))?;
+        }
+        let variables = progress.variables(lesson);
+        let cell = |(figure, peak): (&Figure, Option<i64>)| {
+            let value = figure.value.eval(&variables.scope(&progress.evidence)).map_err(|error| error.to_string())?;
+            let number = peak.or(value.as_int());
+            let text = number.map(|number| figure.number_text(number));
+            Ok(Cell { text: text.or_else(|| (!value.is_none()).then(|| value.to_string())), number })
+        };
+        Ok(Measured {
+            cells: self.figures.iter().zip(peaks).map(cell).collect::<Result<_, String>>()?,
+            session: Session { scenario, seed, actions: world.actions().to_vec(), cursor: world.now() },
+            events: world.events_since(first_event).filter(|event| !event.kind.is_background()).cloned().collect(),
+        })
+    }
+}
