@@ -22,7 +22,10 @@ use crate::{
     memory::Memory,
     model,
     phone::Phone,
+    route::{Document, SANDBOX},
+    settings::Settings,
     shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
+    site::{DocumentPage, DocumentProps},
     stage::{Stage, WholeMirror},
     timeline::Timeline,
     ui::{Choose, Layout, Selection, Ui, UiHandle},
@@ -42,8 +45,21 @@ pub fn App() -> Html {
             move || drop(listener)
         });
     }
+    if let Some(document) = Document::of(&address) {
+        return html! { <WithoutCluster {document} /> };
+    }
     // Another address is another cluster: everything below starts anew.
     html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
+}
+
+/// A page without a cluster. Scripts still find `window.lab`, whose cluster starts when it is first used.
+#[component]
+fn WithoutCluster(props: &DocumentProps) -> Html {
+    use_effect_with(props.document.clone(), |_| {
+        Settings::load().apply();
+        bridge::install_with(|| Lab::open(SANDBOX).0);
+    });
+    html! { <DocumentPage document={props.document.clone()} /> }
 }
 
 /// Brings what the address is about before it is opened.

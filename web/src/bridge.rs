@@ -1,5 +1,7 @@
 //! `window.lab`: what scripts and tests may ask of the page, in the same words as everybody else.
 
+use std::{cell::LazyCell, rc::Rc};
+
 use js_sys::{Function, JSON, Object, Promise, Reflect};
 use lab_core::view::Action;
 use wasm_bindgen::{JsCast, JsValue, closure::Closure};
@@ -16,6 +18,13 @@ use crate::{
 /// `bench` takes `{scenario, seed, seconds, linger}` and gives what `kafka-lab sim --json` prints, or throws what is
 /// wrong with it. `replay` takes a recording of `kafka-lab up --record` as base64 and gives `{node, program, hash, inputs, matches, why}`.
 pub fn install(lab: &Lab) {
+    let lab = lab.clone();
+    install_with(move || lab);
+}
+
+/// As [`install`], for a cluster that is opened by the first call.
+pub(crate) fn install_with(open: impl FnOnce() -> Lab + 'static) {
+    let lab = Rc::new(LazyCell::new(open));
     let Some(window) = web_sys::window() else { return };
     let object = Object::new();
     let view = {

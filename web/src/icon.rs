@@ -14,6 +14,12 @@ pub fn Icon(props: &IconProps) -> Html {
     html! { <svg class={classes!("i", props.class.clone())} aria-hidden="true"><use href={format!("#{}", props.name)} /></svg> }
 }
 
+/// An icon of the larger set, which scenes and the site use.
+#[component]
+pub(crate) fn Glyph(props: &IconProps) -> Html {
+    html! { <svg class={classes!("ui-glyph", props.class.clone())} aria-hidden="true"><use href={format!("#g-{}", props.name)} /></svg> }
+}
+
 /// The crown of a leader; `was`: of one that led.
 #[component]
 pub fn Crown(props: &CrownProps) -> Html {

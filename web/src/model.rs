@@ -2,7 +2,9 @@
 
 mod api;
 pub mod group;
+pub(crate) mod health;
 mod journey;
+pub(crate) mod key;
 pub mod record;
 mod seen;
 mod strip;

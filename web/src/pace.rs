@@ -62,3 +62,8 @@ pub fn badge(speed: f64) -> String {
 pub fn seconds(at: Time) -> String {
     format!("{}.{:03} s", at.as_ms() / 1000, at.as_ms() % 1000)
 }
+
+/// `3.2 s`
+pub(crate) fn tenths(ms: u64) -> String {
+    format!("{}.{} s", ms / 1000, ms % 1000 / 100)
+}

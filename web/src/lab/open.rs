@@ -9,6 +9,7 @@ use super::{Lab, course::Course};
 use crate::{
     backend::{Backend, Live, Sim},
     memory::{Left, run},
+    route::SANDBOX,
 };
 
 /// Seed of the sandbox a page opens with, so that two people see the same.
@@ -25,7 +26,10 @@ impl Lab {
         if let Some(name) = fragment.strip_prefix("live&lesson=") {
             return Self::live_lesson(name);
         }
-        let is_free = fragment.is_empty() || fragment.starts_with("s=") || fragment.starts_with("scenario=");
+        let is_free = fragment.is_empty()
+            || fragment == SANDBOX
+            || fragment.starts_with("s=")
+            || fragment.starts_with("scenario=");
         if let Some(sim) = run::kept(fragment).filter(|_| is_free).and_then(|(session, head)| as_left(&session, head)) {
             return (Self::kept(Backend::Sim(Box::new(sim)), fragment), None);
         }
@@ -58,7 +62,7 @@ impl Lab {
                 }
             }
             Some(("question", path)) => return Self::question(sandbox(), path),
-            _ if fragment.is_empty() => (sandbox(), None),
+            _ if fragment.is_empty() || fragment == SANDBOX => (sandbox(), None),
             None if fragment == "interview" => {
                 let lab = Self::new(sandbox());
                 lab.resume_interview();

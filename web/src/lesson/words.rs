@@ -24,7 +24,7 @@ pub fn told<'a>(paragraphs: &'a [String], variables: &'a Variables) -> impl Iter
 /// One paragraph whose values are filled in.
 pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
     let pieces = inline(text).into_iter().map(|piece| match piece {
-        Inline::Plain(text) => linked(&text, known),
+        Inline::Plain(text) | Inline::Tie { text, .. } => linked(&text, known),
         Inline::Code(text) => html! { <code>{ text }</code> },
         Inline::Strong(text) => html! { <b>{ linked(&text, known) }</b> },
     });
@@ -52,7 +52,7 @@ pub fn filled(text: &str) -> Html {
     inline(text)
         .into_iter()
         .map(|piece| match piece {
-            Inline::Plain(text) => html! { { text } },
+            Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
             Inline::Code(text) => html! { <code>{ text }</code> },
             Inline::Strong(text) => html! { <b>{ text }</b> },
         })

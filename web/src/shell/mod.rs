@@ -3,6 +3,7 @@
 mod announcer;
 mod dialogs;
 mod elsewhere;
+mod health;
 mod message;
 mod progress;
 mod topbar;
@@ -11,6 +12,7 @@ mod word;
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
 pub use elsewhere::OneTab;
+pub(crate) use health::HealthLine;
 pub use message::Message;
 pub use topbar::{TopBar, share};
 pub use word::{LaterWords, WordCard};

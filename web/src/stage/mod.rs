@@ -192,7 +192,7 @@ fn Nothing(props: &NothingProps) -> Html {
     html! {
         <div class="empty" style="inset:200px 0 auto;display:block" role="status">
             <p style="font-size:14px;line-height:21px">{ text }</p>
-            <p style="margin-top:8px"><a href="#">{ "Open the sandbox" }</a></p>
+            <p style="margin-top:8px"><a href="#sandbox">{ "Open the sandbox" }</a></p>
         </div>
     }
 }

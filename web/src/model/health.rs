@@ -1,0 +1,298 @@
+//! The cluster's health in one line: its most serious problem, and the cause.
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::Names,
+    view::{ClusterView, GroupState, GroupView, NodeView, PartitionView, ProcessState},
+};
+
+use super::{brokers, controllers, headlines, is_internal};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Level {
+    Healthy,
+    /// Clients are served, with less redundancy than configured.
+    Degraded,
+    /// Some reads or writes are not served.
+    Outage,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Health {
+    pub level: Level,
+    /// What a client notices.
+    pub symptom: String,
+    pub cause: String,
+    /// What the cluster does next, and in how many milliseconds.
+    pub countdown: Option<(&'static str, u64)>,
+    /// The first affected partition.
+    pub partition: Option<TopicPartition>,
+}
+
+impl Health {
+    /// `focus` is reported first among equally affected partitions.
+    pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
+        if view.nodes.is_empty() {
+            return Self::new(Level::Outage, "Not connected", "no node has reported its state");
+        }
+        let mut partitions: Vec<PartitionView> = headlines(view).into_iter().map(|h| h.partition).collect();
+        partitions.retain(|partition| !is_internal(partition));
+        partitions.sort_by_key(|partition| Some(&partition.name) != focus);
+        let cluster = Cluster { view, partitions };
+        let checks = [
+            Cluster::lost_majority,
+            Cluster::unavailable,
+            Cluster::full_disk,
+            Cluster::under_min_isr,
+            Cluster::waiting_for_follower,
+            Cluster::no_active_controller,
+            Cluster::stalled_group,
+            Cluster::network_fault,
+            Cluster::under_replicated,
+            Cluster::node_down,
+        ];
+        checks.iter().find_map(|check| check(&cluster)).unwrap_or_else(|| {
+            let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
+            Self::new(Level::Healthy, "Healthy", cause)
+        })
+    }
+
+    fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
+        Self { level, symptom: symptom.into(), cause: cause.into(), countdown: None, partition: None }
+    }
+
+    fn about(self, partition: &PartitionView) -> Self {
+        Self { partition: Some(partition.name.clone()), ..self }
+    }
+}
+
+/// Milliseconds until the active controller fences a broker that it no longer hears from.
+pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
+    let controller = view.active_controller().filter(|node| runs(node))?;
+    let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
+    let registration = registrations.iter().find(|it| it.id == broker && !it.fenced && it.fences_at.0 > 0)?;
+    let is_silent = !view.node(broker).is_some_and(runs) || is_cut(view, broker, controller.id);
+    is_silent.then(|| registration.fences_at.ms_since(view.at))
+}
+
+/// Whether the link between two nodes is cut in either direction.
+pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
+    view.links.iter().any(|link| link.cut && [(link.a, link.b), (link.b, link.a)].contains(&(a, b)))
+}
+
+/// Whether a node's process responds to requests.
+pub(crate) fn runs(node: &NodeView) -> bool {
+    matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
+}
+
+struct Cluster<'a> {
+    view: &'a ClusterView,
+    /// Without Kafka's internal topics.
+    partitions: Vec<PartitionView>,
+}
+
+impl Cluster<'_> {
+    fn runs(&self, node: NodeId) -> bool {
+        self.view.node(node).is_some_and(runs)
+    }
+
+    fn state(&self, node: NodeId) -> &'static str {
+        match self.view.node(node).map(|node| node.process) {
+            Some(ProcessState::Paused) => "paused",
+            Some(ProcessState::Alive | ProcessState::Stopping) => "unreachable",
+            _ => "down",
+        }
+    }
+
+    fn affected(&self, is_affected: impl Fn(&PartitionView) -> bool) -> Option<(&PartitionView, usize)> {
+        let mut affected = self.partitions.iter().filter(|partition| is_affected(partition));
+        Some((affected.next()?, affected.count()))
+    }
+
+    fn has_leader(&self, partition: &PartitionView) -> bool {
+        self.runs(NodeId(partition.leader))
+    }
+
+    /// An in-sync follower that cannot fetch, which holds back the high watermark.
+    fn silent_follower(&self, partition: &PartitionView) -> Option<NodeId> {
+        partition.isr.iter().copied().find(|id| !self.runs(*id) || is_cut(self.view, *id, NodeId(partition.leader)))
+    }
+
+    fn lost_majority(&self) -> Option<Health> {
+        let voters = controllers(self.view).filter_map(|node| node.controller.as_ref()).map(|it| &it.voters);
+        let voters = voters.max_by_key(|voters| voters.len()).filter(|voters| !voters.is_empty())?;
+        let running = || voters.iter().filter(|id| self.runs(**id));
+        let reached = |from: &NodeId| running().filter(|to| !is_cut(self.view, *from, **to)).count();
+        let connected = running().map(reached).max().unwrap_or_default();
+        if connected > voters.len() / 2 {
+            return None;
+        }
+        let cause = format!("no controller majority ({connected} of {})", voters.len());
+        let is_stopped =
+            |p: &PartitionView| !self.has_leader(p) || self.silent_follower(p).is_some() || is_under_min(p);
+        Some(match self.affected(is_stopped) {
+            None => Health::new(Level::Degraded, "Failover and metadata changes stopped", cause),
+            Some((first, others)) if others + 1 == self.partitions.len() => {
+                Health::new(Level::Outage, "Writes stopped", cause).about(first)
+            }
+            Some((first, others)) => {
+                Health::new(Level::Outage, format!("Writes stopped on {}", names(first, others)), cause).about(first)
+            }
+        })
+    }
+
+    fn unavailable(&self) -> Option<Health> {
+        let (first, others) = self.affected(|partition| !self.has_leader(partition))?;
+        let leader = NodeId(first.leader);
+        let symptom = format!("{} {} unavailable", names(first, others), if others == 0 { "is" } else { "are" });
+        let cause = match (first.leader, others) {
+            (..0, _) => "no in-sync replica is available to lead".to_owned(),
+            (_, 0) => format!("its leader, broker {leader}, is {}", self.state(leader)),
+            _ => format!("broker {leader} is {}", self.state(leader)),
+        };
+        let next = if first.isr.iter().any(|id| self.runs(*id)) { "Election" } else { "Fencing" };
+        let countdown = fenced_in_ms(self.view, leader).map(|ms| (next, ms));
+        Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
+    }
+
+    fn full_disk(&self) -> Option<Health> {
+        let failing = self.view.nodes.iter().filter(|node| runs(node)).find_map(|node| {
+            let of_broker = node.broker.as_ref().and_then(|broker| broker.storage_error.as_ref());
+            Some((node, of_broker.or(node.controller.as_ref().and_then(|it| it.storage_error.as_ref()))?))
+        });
+        let (node, error) = failing?;
+        let leads = self.partitions.iter().any(|partition| partition.leader == node.id.0);
+        let level = if leads { Level::Outage } else { Level::Degraded };
+        Some(Health::new(level, format!("Storage error on {}", self.view.name(node.id)), error))
+    }
+
+    fn under_min_isr(&self) -> Option<Health> {
+        let (first, others) = self.affected(is_under_min)?;
+        let symptom = format!("Writes with acks=all are rejected on {}", names(first, others));
+        let cause = format!("{} in sync, min.insync.replicas={}", first.isr.len(), first.min_insync_replicas);
+        Some(Health::new(Level::Outage, symptom, cause).about(first))
+    }
+
+    fn waiting_for_follower(&self) -> Option<Health> {
+        let (first, others) = self.affected(|partition| self.silent_follower(partition).is_some())?;
+        let follower = self.silent_follower(first)?;
+        let symptom = format!("Writes with acks=all are waiting on {}", names(first, others));
+        let cause = format!("broker {follower} is {} but still in the ISR", self.state(follower));
+        let countdown = fenced_in_ms(self.view, follower).map(|ms| ("Fencing", ms));
+        Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
+    }
+
+    fn no_active_controller(&self) -> Option<Health> {
+        controllers(self.view).next()?;
+        let is_active = self.view.active_controller().is_some_and(runs);
+        let cause = "the quorum has to elect one. Brokers keep serving clients";
+        (!is_active).then(|| Health::new(Level::Degraded, "No active controller", cause))
+    }
+
+    fn stalled_group(&self) -> Option<Health> {
+        self.view.groups().iter().find_map(|group| self.dead_member(group).or_else(|| self.rebalance(group)))
+    }
+
+    fn dead_member(&self, group: &GroupView) -> Option<Health> {
+        let (member, consumer) =
+            group.members.iter().filter(|member| !member.partitions.is_empty()).find_map(|member| {
+                let consumer = self.view.consumers().find(|it| it.member_id.as_ref() == Some(&member.id))?;
+                matches!(consumer.process, ProcessState::Down | ProcessState::Paused).then_some((member, consumer))
+            })?;
+        let symptom = format!("Group {} is not reading {}", group.id, count(member.partitions.len(), "partition"));
+        let cause = format!("{} is {}", self.view.name(consumer.id), consumer.process.name());
+        let countdown = member.session_ends.map(|ends| ("Session timeout", ends.ms_since(self.view.at)));
+        Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause) })
+    }
+
+    fn rebalance(&self, group: &GroupView) -> Option<Health> {
+        let late = group.members.iter().filter(|member| !member.awaiting_join).map(|member| member.client_id.as_str());
+        let cause = match (group.state, &late.collect::<Vec<_>>()[..]) {
+            (GroupState::PreparingRebalance, []) => "the coordinator is waiting for more members".to_owned(),
+            (GroupState::PreparingRebalance, [one]) => format!("waiting for consumer {one} to rejoin"),
+            (GroupState::PreparingRebalance, many) => format!("waiting for {} members to rejoin", many.len()),
+            (GroupState::CompletingRebalance, _) => "the group leader is assigning partitions".to_owned(),
+            _ => return None,
+        };
+        Some(Health::new(Level::Outage, format!("Group {} is rebalancing", group.id), cause))
+    }
+
+    fn network_fault(&self) -> Option<Health> {
+        let link = self.view.links.iter().filter(|link| link.cut || link.extra_ms > 0).max_by_key(|link| link.cut)?;
+        let (a, b) = (self.view.name(link.a), self.view.name(link.b));
+        let is_client = [link.a, link.b].iter().any(|id| self.view.node(*id).is_none());
+        let level = if link.cut && is_client { Level::Outage } else { Level::Degraded };
+        Some(match link.cut {
+            true => Health::new(level, "Network partition", format!("{a} cannot reach {b}")),
+            false => Health::new(level, "Slow network", format!("{} ms extra between {a} and {b}", link.extra_ms)),
+        })
+    }
+
+    fn under_replicated(&self) -> Option<Health> {
+        let missing = |p: &PartitionView| p.replicas.iter().copied().find(|id| !p.isr.contains(id));
+        let (first, others) = self.affected(|partition| missing(partition).is_some())?;
+        let broker = missing(first)?;
+        let symptom = format!("{} {} under-replicated", names(first, others), if others == 0 { "is" } else { "are" });
+        let state = if self.runs(broker) { "not in sync yet" } else { self.state(broker) };
+        Some(Health::new(Level::Degraded, symptom, format!("broker {broker} is {state}")).about(first))
+    }
+
+    fn node_down(&self) -> Option<Health> {
+        let node = brokers(self.view).map(|(node, _)| node).chain(controllers(self.view)).find(|node| !runs(node))?;
+        let cause = format!("{} is {}", self.view.name(node.id), self.state(node.id));
+        Some(Health::new(Level::Degraded, "Serving with less redundancy", cause))
+    }
+}
+
+fn is_under_min(partition: &PartitionView) -> bool {
+    (partition.isr.len() as i32) < partition.min_insync_replicas
+}
+
+/// `orders-0`, or `orders-0 and 2 more`.
+fn names(first: &PartitionView, others: usize) -> String {
+    if others == 0 { first.name.to_string() } else { format!("{} and {others} more", first.name) }
+}
+
+/// `1 partition`, `2 partitions`
+pub(crate) fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    fn after(scenario: &str, lines: &[&str], wait_ms: u64) -> Health {
+        let mut sim = Sim::after(scenario, lines);
+        sim.seek(sim.now().plus_ms(wait_ms));
+        Health::of(&sim.view(), None)
+    }
+
+    #[test]
+    fn each_fault_is_named_with_its_cause() {
+        for (scenario, lines, wait_ms, level, text) in [
+            ("sandbox", &[][..], 0, Level::Healthy, "Healthy: all replicas are in sync"),
+            ("two-racks", &["lose-rack a"], 20_000, Level::Outage, "Writes stopped: no controller majority (1 of 3)"),
+            ("two-racks", &["lose-rack b"], 20_000, Level::Outage, "more: 1 in sync, min.insync.replicas=2"),
+            ("sandbox", &["kill 1"], 0, Level::Outage, "is unavailable: its leader, broker 1, is down"),
+            ("sandbox", &["kill 1"], 12_000, Level::Degraded, "and 2 more are under-replicated: broker 1 is down"),
+            ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
+            ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
+            ("groups", &["kill A"], 0, Level::Outage, "consumer A is down"),
+        ] {
+            let health = after(scenario, lines, wait_ms);
+            let line = format!("{}: {}", health.symptom, health.cause);
+            assert!(health.level == level && line.contains(text), "{scenario} {lines:?}: {health:?}");
+        }
+    }
+
+    #[test]
+    fn the_countdown_ends_at_the_election() {
+        let (_, left_ms) = after("sandbox", &["kill 1"], 0).countdown.expect("a countdown");
+        assert_eq!(after("sandbox", &["kill 1"], left_ms - 5).level, Level::Outage);
+        assert_eq!(after("sandbox", &["kill 1"], left_ms + 5).level, Level::Degraded);
+    }
+}

@@ -1,0 +1,54 @@
+//! The colour and letter of a record key, which are the same in every scene and in the Sandbox.
+
+/// The colour of each initial from A to Z. They mostly cycle, but the keys of the built-in scenarios all differ.
+const BY_INITIAL: &[u8; 26] = b"01234501234531234501234505";
+const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"];
+
+/// How a key is drawn.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct KeyStyle {
+    /// Sets the CSS variables `--k` (fill) and `--kd` (outline).
+    pub class: &'static str,
+    /// One or two characters, so that colour is never the only cue.
+    pub letter: String,
+}
+
+impl KeyStyle {
+    /// A numbered key such as `key-17` goes by its number, and any other by its initial.
+    pub(crate) fn of(key: Option<&str>) -> Self {
+        let Some(key) = key else { return Self { class: "key-none", letter: "–".into() } };
+        let digits = &key[key.trim_end_matches(|c: char| c.is_ascii_digit()).len()..];
+        let digits = &digits[digits.len().saturating_sub(2)..];
+        if let Ok(number) = digits.parse::<usize>() {
+            return Self { class: CLASSES[number % CLASSES.len()], letter: digits.into() };
+        }
+        let initial = key.chars().find(|c| c.is_alphanumeric()).unwrap_or('?').to_ascii_uppercase();
+        let by_table = (initial as usize).checked_sub('A' as usize).and_then(|index| BY_INITIAL.get(index));
+        let colour = by_table.map_or(initial as usize % CLASSES.len(), |digit| usize::from(digit - b'0'));
+        Self { class: CLASSES[colour], letter: initial.into() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn six_keys_of_a_scenario_get_six_colours() {
+        for keys in ["ana bob eve ida max zoe", "ana ben cho dev eve fay", "key-8 key-9 key-10 key-11 key-12 key-13"] {
+            let colours: BTreeSet<&str> = keys.split(' ').map(|key| KeyStyle::of(Some(key)).class).collect();
+            assert_eq!(colours.len(), 6, "{keys}");
+        }
+    }
+
+    #[test]
+    fn every_key_has_a_letter() {
+        let letters =
+            [Some("ana"), Some("order-12345"), Some(""), Some("ébène"), None].map(|key| KeyStyle::of(key).letter);
+        assert_eq!(letters, ["A", "45", "?", "é", "–"]);
+    }
+}

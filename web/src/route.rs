@@ -1,0 +1,46 @@
+//! The page's addresses: what the fragment after `#` opens.
+
+/// The address of the Sandbox.
+pub(crate) const SANDBOX: &str = "sandbox";
+
+/// An entry of the main navigation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Section {
+    Home,
+    Course,
+    Interview,
+    Handbook,
+    Sandbox,
+}
+
+impl Section {
+    /// The section that an address belongs to. An unknown address opens the Sandbox, which says what is wrong with it.
+    pub(crate) fn of(address: &str) -> Self {
+        let address = address.trim_start_matches('#');
+        match address.split_once('=').map_or(address, |(name, _)| name) {
+            "" if address.is_empty() => Self::Home,
+            "course" | "lesson" | "live&lesson" => Self::Course,
+            "interview" | "question" => Self::Interview,
+            "handbook" => Self::Handbook,
+            _ => Self::Sandbox,
+        }
+    }
+}
+
+/// A page that shows no cluster, with the text after `=` in its address.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Document {
+    Course(String),
+    Handbook(String),
+}
+
+impl Document {
+    pub(crate) fn of(address: &str) -> Option<Self> {
+        let address = address.trim_start_matches('#');
+        match address.split_once('=').unwrap_or((address, "")) {
+            ("course", place) => Some(Self::Course(place.into())),
+            ("handbook", place) => Some(Self::Handbook(place.into())),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! The status line above a scene and above the Sandbox's stage.
+
+use std::rc::Rc;
+
+use lab_core::id::TopicPartition;
+use yew::prelude::*;
+
+use crate::{
+    context::use_choose,
+    icon::Glyph,
+    lab::Snapshot,
+    model::health::{Health, Level},
+    pace,
+    ui::{Choose, Selection, Tab},
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct HealthLineProps {
+    pub snapshot: Rc<Snapshot>,
+    /// The partition on screen, which is named first.
+    pub focus: TopicPartition,
+    /// What is happening on screen. It follows the status while the cluster is healthy.
+    #[prop_or_default]
+    pub note: Option<String>,
+    /// Whether the line ends with a button that opens the inspector's Why tab.
+    #[prop_or_default]
+    pub has_why: bool,
+}
+
+#[component]
+pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
+    let (snapshot, choose) = (&props.snapshot, use_choose());
+    let health = Health::of(&snapshot.view, Some(&props.focus));
+    let (class, glyph) = match health.level {
+        Level::Healthy => ("is-healthy", "check"),
+        Level::Degraded => ("is-degraded", "info"),
+        Level::Outage => ("is-outage", "alert"),
+    };
+    // In an incident or a fault hunt, finding the cause is the exercise.
+    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed)
+        || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
+    let note = props.note.as_ref().filter(|_| health.level == Level::Healthy);
+    let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
+    let why = Callback::from(move |_: MouseEvent| {
+        choose.dispatch(Choose::Select(Selection::Partition(partition.clone())));
+        choose.dispatch(Choose::Tab(Tab::Why));
+    });
+    html! {
+        <div class={classes!("ui-health", class)}>
+            <Glyph name={glyph} />
+            <p role="status" aria-label="Cluster health">
+                if is_exercise || note.is_some() { <b>{ format!("{}.", health.symptom) }</b> } else {
+                    <b>{ format!("{}:", health.symptom) }</b>{ format!(" {}.", health.cause) }
+                }
+                // These change many times a second, which a screen reader must not announce.
+                <span aria-hidden="true">
+                    if let Some((next, ms)) = health.countdown.filter(|_| !is_exercise) { { format!(" {next} in {}.", pace::tenths(ms)) } }
+                    if let Some(note) = note { { format!(" {note}") } }
+                </span>
+            </p>
+            if props.has_why { <button onclick={why}>{ "Why?" }</button> }
+        </div>
+    }
+}
