@@ -108,6 +108,9 @@ impl Progress {
 
     /// The parts of the page that have come in so far.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
+        if lesson.has_scenes() {
+            return crate::REGIONS.to_vec();
+        }
         let steps = lesson.steps.iter().take(self.step + 1).flat_map(|step| &step.show);
         lesson.show.iter().chain(steps).map(String::as_str).collect()
     }

@@ -37,11 +37,13 @@ impl Reading {
     fn lesson(&mut self, lesson: &Lesson) {
         let words = &lesson.words;
         let mut asked = Vec::new();
+        // A scene lesson shows its goals only at the end.
+        let goals_after = if lesson.has_scenes() && !lesson.boss { lesson.steps.len() } else { 1 };
         for (i, step) in lesson.steps.iter().enumerate() {
             let key = format!("step.{}", step.name);
             self.text(&key, words.heading(&key), true);
             words.paragraphs(&key).iter().chain(words.items(&key)).for_each(|text| self.text(&key, text, true));
-            for goal in lesson.goals.iter().filter(|_| i == 0) {
+            for goal in lesson.goals.iter().filter(|_| i + 1 == goals_after) {
                 let key = format!("goal.{}", goal.name);
                 self.text(&key, words.heading(&key), false);
             }
