@@ -13,6 +13,8 @@ use crate::{
     bridge,
     console::DockBar,
     context::{Handles, Marked},
+    frame::Frame,
+    home::Home,
     hooks::{use_animation_frame, use_is_phone, use_keys},
     inspector::{Inspector, WireRoom},
     keys,
@@ -22,7 +24,7 @@ use crate::{
     memory::Memory,
     model,
     phone::Phone,
-    route::{Document, SANDBOX},
+    route::{Document, SANDBOX, Section},
     settings::Settings,
     shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
     site::{DocumentPage, DocumentProps},
@@ -111,7 +113,7 @@ struct ClusterProps {
 
 #[component]
 fn Cluster(props: &ClusterProps) -> Html {
-    let said = use_said();
+    let (said, is_home) = (use_said(), Section::of(&props.address) == Section::Home);
     let (lab, snapshot) = use_cluster(&props.address, &said);
     let first = opening_partition(&snapshot);
     let ui = use_reducer(|| {
@@ -149,7 +151,11 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
     {
         let (lab, ui, snapshot) = (lab.clone(), ui.clone(), (*snapshot).clone());
-        use_keys(Callback::from(move |event| keys::handle(&event, &lab, &ui, &snapshot)));
+        use_keys(Callback::from(move |event| {
+            if !is_home {
+                keys::handle(&event, &lab, &ui, &snapshot)
+            }
+        }));
     }
     let narrow = use_is_phone();
     let dismiss = Callback::from({
@@ -165,7 +171,11 @@ fn Cluster(props: &ClusterProps) -> Html {
         <ContextProvider<Handles> context={handles}>
         <ContextProvider<Marked> context={Marked { picked, mishaps }}>
             <a class="skip" href="#cluster" onclick={Callback::from(skip)}>{ "Skip to the cluster" }</a>
-            if narrow {
+            if is_home {
+                <Home snapshot={snapshot.clone()} />
+            } else if snapshot.course.as_ref().is_some_and(|course| course.scene.is_some()) {
+                <Frame snapshot={snapshot.clone()} ui={state.clone()} />
+            } else if narrow {
                 <Phone snapshot={snapshot.clone()} ui={state.clone()} />
             } else {
                 { desk(&snapshot, &state) }

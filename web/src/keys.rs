@@ -50,7 +50,7 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
             (Some(_), ..) => ui.dispatch(Choose::Dialog(None)),
             (None, true, _) => ui.dispatch(Choose::Wide(false)),
             (None, false, Some(_)) => ui.dispatch(Choose::Dock(None)),
-            (None, false, None) => {}
+            (None, false, None) => ui.dispatch(Choose::Inspect(false)),
         };
     }
     if ui.dialog.is_none() && !event.alt_key() && !event.ctrl_key() && roving::handle(event, target.as_ref()) {
@@ -64,8 +64,12 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
         return;
     }
     // The keys of a slider belong to the slider. Space is always Play: a focused button has Enter.
+    let has_scene = snapshot.course.as_ref().is_some_and(|course| course.scene.is_some());
     let is_taken = match key.as_str() {
         "ArrowRight" | "ArrowLeft" | "Home" | "End" => range,
+        // In a scene lesson, Space presses a focused button as usual, and the slash opens search.
+        " " => has_scene && ["BUTTON", "SUMMARY"].contains(&tag.as_str()),
+        "/" => has_scene,
         _ => false,
     };
     if !is_taken && shortcut(event, target.as_ref(), lab, ui, snapshot) {

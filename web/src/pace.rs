@@ -4,7 +4,7 @@
 //! [`HOP_MS`], and while nothing is under way it is compressed. Routine traffic, long after anything happened, hops
 //! faster. The page prints the factors: time is folded, never faked.
 
-use lab_core::seam::Time;
+use lab_core::{seam::Time, trace::FrameFacts};
 
 use crate::backend::Backend;
 
@@ -25,30 +25,52 @@ pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
 /// So long one frame of the screen may compute. What it does not reach then, it leaves: a page that is late does not get later.
 const FRAME_MS: f64 = 12.0;
 
-/// Plays `elapsed_ms` of screen time.
-pub fn advance(backend: &mut Backend, elapsed_ms: f64, speed: f64, attention_until: Time, background: bool) {
-    let (mut left_ms, begun_ms) = (elapsed_ms * speed, js_sys::Date::now());
-    // Each turn either uses up time or delivers a frame; the bound keeps a storm of frames from stopping the page.
-    for _ in 0..300 {
-        if left_ms <= 0.0 || js_sys::Date::now() - begun_ms > FRAME_MS {
-            break;
+/// How long hops and waiting take on the screen.
+pub(crate) struct Pace {
+    speed: f64,
+    /// How much faster than real time waiting is shown, before `speed`.
+    waiting: f64,
+    hop_ms: f64,
+    /// From then on, hops are routine.
+    attention_until: Time,
+}
+
+impl Pace {
+    pub(crate) fn of_stage(speed: f64, attention_until: Time) -> Self {
+        Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
+    }
+
+    /// A scene shows waiting in real time, so that its timers can be read, and every hop at full length.
+    pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
+        Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
+    }
+
+    /// Plays `elapsed_ms` of screen time, slowly while a frame that `is_shown` is on the network.
+    pub(crate) fn advance(&self, backend: &mut Backend, elapsed_ms: f64, is_shown: &dyn Fn(&FrameFacts) -> bool) {
+        let (mut left_ms, begun_ms) = (elapsed_ms * self.speed, js_sys::Date::now());
+        // Each turn either uses up time or delivers a frame; the bound keeps a storm of frames from stopping the page.
+        for _ in 0..300 {
+            if left_ms <= 0.0 || js_sys::Date::now() - begun_ms > FRAME_MS {
+                break;
+            }
+            let now = backend.now();
+            let Some((sent, arrives)) = backend.flight(is_shown) else {
+                let stride = STRIDE_US.min(left_ms * 1000.0 * self.waiting).max(1.0);
+                backend.run_until(Time(now.0 + stride as u64));
+                left_ms -= stride / 1000.0 / self.waiting;
+                continue;
+            };
+            let hop_ms = if now <= self.attention_until { self.hop_ms } else { ROUTINE_HOP_MS };
+            // A frame on a slow link does not make time pass faster than waiting does.
+            let us_per_ms = (arrives.0.saturating_sub(sent.0).max(1) as f64 / hop_ms).min(1000.0 * self.waiting);
+            let needed_ms = arrives.0.saturating_sub(now.0) as f64 / us_per_ms;
+            if needed_ms > left_ms {
+                backend.run_until(Time(now.0 + (left_ms * us_per_ms).max(1.0) as u64));
+                break;
+            }
+            backend.run_until(arrives);
+            left_ms -= needed_ms.max(0.01);
         }
-        let now = backend.now();
-        let Some((sent, arrives)) = backend.flight(background) else {
-            let stride = STRIDE_US.min(left_ms * 1000.0 * WAITING).max(1.0);
-            backend.run_until(Time(now.0 + stride as u64));
-            left_ms -= stride / 1000.0 / WAITING;
-            continue;
-        };
-        let hop_ms = if now <= attention_until { HOP_MS } else { ROUTINE_HOP_MS };
-        let us_per_ms = arrives.0.saturating_sub(sent.0).max(1) as f64 / hop_ms;
-        let needed_ms = arrives.0.saturating_sub(now.0) as f64 / us_per_ms;
-        if needed_ms > left_ms {
-            backend.run_until(Time(now.0 + (left_ms * us_per_ms).max(1.0) as u64));
-            break;
-        }
-        backend.run_until(arrives);
-        left_ms -= needed_ms.max(0.01);
     }
 }
 

@@ -90,6 +90,8 @@ pub struct Ui {
     /// On a phone: which sheet is open, and whether it is pulled up.
     pub sheet: Sheet,
     pub sheet_up: bool,
+    /// In a scene lesson: whether the inspector, timeline and console are open over the scene.
+    pub inspecting: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,6 +120,7 @@ pub enum Choose {
     Settings(Settings),
     Sheet(Sheet),
     SheetUp(bool),
+    Inspect(bool),
 }
 
 impl Ui {
@@ -136,6 +139,7 @@ impl Ui {
             settings: Settings::load(),
             sheet: Sheet::Lesson,
             sheet_up: false,
+            inspecting: false,
         }
     }
 }
@@ -145,7 +149,12 @@ impl Reducible for Ui {
 
     fn reduce(self: Rc<Self>, action: Choose) -> Rc<Self> {
         let mut ui = (*self).clone();
+        ui.inspecting |= matches!(
+            action,
+            Choose::Select(_) | Choose::Tab(_) | Choose::Frame(_) | Choose::Why(_) | Choose::Dock(Some(_))
+        );
         match action {
+            Choose::Inspect(inspecting) => ui.inspecting = inspecting,
             Choose::Layout(layout) => ui.layout = layout,
             Choose::Select(selection) => {
                 if let Selection::Partition(partition) | Selection::Record(RecordId { partition, .. }) = &selection {

@@ -8,10 +8,10 @@ mod worker;
 use bytes::Bytes;
 use lab_core::{
     goal::Evidence,
-    id::EventId,
+    id::{EventId, NodeId},
     seam::Time,
     sim::{World, write},
-    trace::Event,
+    trace::{Event, FrameFacts},
     view::{Action, ClusterView, Typed},
 };
 
@@ -243,11 +243,16 @@ impl Backend {
     }
 
     /// When the next frame that people see arrives, and when it left.
-    pub fn flight(&mut self, background: bool) -> Option<(Time, Time)> {
+    pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
         match self {
-            Self::Sim(sim) => sim.flight(background),
+            Self::Sim(sim) => sim.flight(is_shown),
             Self::Live(_) => None,
         }
+    }
+
+    /// The brokers of a simulated cluster, without the cost of a whole view.
+    pub(crate) fn brokers(&self) -> Vec<NodeId> {
+        self.world().map(|world| world.scenario().brokers.clone()).unwrap_or_default()
     }
 
     pub fn branches(&self) -> Vec<Branch> {

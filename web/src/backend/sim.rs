@@ -7,7 +7,7 @@ use lab_core::{
     seam::Time,
     sim::{self, Session, World, timeline::Timeline},
     tool::only_looks,
-    trace::{Event, EventKind},
+    trace::{Event, EventKind, FrameFacts},
     view::{Action, ClusterView, Typed},
 };
 
@@ -45,8 +45,8 @@ pub struct Sim {
 struct Flying {
     /// The branch, and how many of its events were looked at by when.
     seen: (usize, usize, Time),
-    /// When each was sent and arrives, and whether it is background.
-    frames: Vec<(Time, Time, bool)>,
+    /// Each with the time at which it was sent.
+    frames: Vec<(Time, FrameFacts)>,
 }
 
 /// The run that the shown one is a variation of, as far as it was wanted.
@@ -221,7 +221,7 @@ impl Sim {
         }
     }
 
-    pub fn flight(&mut self, background: bool) -> Option<(Time, Time)> {
+    pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
         let (now, events) = (self.now(), self.timeline.world().events());
         let (branch, seen, at) = self.flying.seen;
         let goes_on = branch == self.timeline.current_branch() && seen <= events.len() && at <= now;
@@ -230,14 +230,14 @@ impl Sim {
         }
         let from = if goes_on { seen } else { events.len().saturating_sub(LOOKED_BACK) };
         let sent = events.since(from).filter_map(|event| match &event.kind {
-            EventKind::Sent(frame) => Some((event.at, frame.arrives_at, frame.background)),
+            EventKind::Sent(frame) if frame.arrives_at > now => Some((event.at, (**frame).clone())),
             _ => None,
         });
         self.flying.frames.extend(sent);
-        self.flying.frames.retain(|(_, arrives, _)| *arrives > now);
+        self.flying.frames.retain(|(_, frame)| frame.arrives_at > now);
         self.flying.seen = (self.timeline.current_branch(), events.len(), now);
-        let shown = self.flying.frames.iter().filter(|(_, _, is_background)| background || !is_background);
-        shown.map(|(sent, arrives, _)| (*sent, *arrives)).min_by_key(|(_, arrives)| *arrives)
+        let shown = self.flying.frames.iter().filter(|(_, frame)| is_shown(frame));
+        shown.map(|(sent, frame)| (*sent, frame.arrives_at)).min_by_key(|(_, arrives)| *arrives)
     }
 
     pub fn branches(&self) -> Vec<Branch> {

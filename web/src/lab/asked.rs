@@ -281,6 +281,7 @@ impl Lab {
 
     /// Leaves the branch of an answer.
     pub fn back_to_my_run(&self) {
+        self.stop_watching();
         let back = self.0.state.borrow_mut().course.as_mut().and_then(|course| course.back_to.take());
         if let Some((branch, at)) = back {
             self.switch(branch);

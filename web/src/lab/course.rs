@@ -13,6 +13,7 @@ use lab_lessons::{GoalState, Lesson, Line, Progress, StepKind, Variables};
 use super::{
     Lab, State,
     asked::{Asked, Offered},
+    steps::{StepView, Stepper},
 };
 use crate::{
     backend::Backend,
@@ -47,6 +48,7 @@ pub struct Course {
     told: Option<usize>,
     /// What the browser keeps of where one is.
     left: Left,
+    pub(super) stepper: Stepper,
 }
 
 /// What the lesson's pane draws.
@@ -84,6 +86,8 @@ pub struct CourseView {
     pub showing: bool,
     /// What is shown is the lesson's cluster with another setting.
     pub turned: bool,
+    /// Present in a scene lesson.
+    pub scene: Option<StepView>,
 }
 
 impl CourseView {
@@ -105,6 +109,8 @@ impl Course {
         course.progress.step = left.step.min(course.lesson.steps.len().saturating_sub(1));
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
+        course.stepper =
+            Stepper::resume(course.progress.step, backend.now(), left.session.is_empty() || backend.acts() == Some(0));
         course.left = left;
         // A question is about the cluster as it is now.
         course.take_in(backend, &backend.view());
@@ -130,6 +136,7 @@ impl Course {
             restless: None,
             told: None,
             left: Left::default(),
+            stepper: Stepper::default(),
         }
     }
 
@@ -186,6 +193,8 @@ impl Course {
         let lesson = self.lesson.clone();
         if let Some(StepKind::Predict(quiz)) = lesson.steps.get(self.progress.step).map(|step| &step.kind)
             && let Some(template) = lesson.quiz(quiz)
+            // The cluster of a scene lesson has moved on by the time that the learner comes back to a question.
+            && !(lesson.has_scenes() && self.progress.evidence.learner.answers.contains_key(quiz))
         {
             self.ask(backend, template);
         }
@@ -278,7 +287,9 @@ impl Course {
         let (lesson, progress) = (&self.lesson, &self.progress);
         let shown = progress.shown(lesson);
         let evidence = self.aside.as_ref().map_or(&progress.evidence, |(_, evidence)| evidence);
+        let variables = progress.variables(lesson);
         CourseView {
+            scene: self.step_view(&variables, backend.seed().is_some()),
             title: lesson.words.title.clone(),
             number: lesson.number,
             boss: lesson.boss,
@@ -302,7 +313,7 @@ impl Course {
             about: progress.about(lesson),
             mishaps: if lesson.boss { Rc::default() } else { evidence.mishaps().into() },
             own_mishaps: if self.aside.is_some() { progress.evidence.mishaps() } else { Vec::new() },
-            variables: progress.variables(lesson),
+            variables,
             hidden: lab_lessons::REGIONS.iter().filter(|r| !shown.contains(r)).map(|r| format!("no-{r}")).collect(),
             produces: lesson.scripts.iter().take(1).flat_map(|it| &it.lines).any(|line| line.starts_with("produce ")),
             showing: self.back_to.is_some(),
@@ -368,6 +379,7 @@ impl Lab {
             let State { course: Some(course), backend, playing, .. } = state else { return };
             course.progress.step = step.min(course.lesson.steps.len().saturating_sub(1));
             course.progress.hints = 0;
+            course.stepper.open(course.progress.step, backend.now());
             course.predict(backend);
             // A step begins when it has been read.
             *playing = false;

@@ -9,6 +9,7 @@ mod interview;
 mod mystery;
 mod open;
 mod replay;
+mod steps;
 mod time;
 
 use std::{
@@ -37,10 +38,13 @@ pub use interview::{InterviewView, Place};
 pub use mystery::{Fault, Mystery};
 
 pub use self::replay::replay;
+use self::steps::Parked;
+pub(crate) use self::steps::StepPhase;
 use crate::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
     memory::{Memory, run},
     model, pace,
+    scene::Subject,
     story::Story,
 };
 
@@ -56,6 +60,10 @@ pub struct Snapshot {
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
+    /// How many times faster than real time a scene plays while nothing is on its wires.
+    pub waiting_speed: f64,
+    /// The run of a lesson's what-if comparison that is shown instead of the learner's cluster.
+    pub watching: Option<usize>,
     pub background: bool,
     /// Compared by version, read through [`Lab::story`].
     pub story: u64,
@@ -121,6 +129,9 @@ struct State {
     kept_at: Time,
     /// Whether the halt of the simulation has been reported.
     was_halted: bool,
+    /// The scene on screen, which sets the pace.
+    scene: Option<Subject>,
+    parked: Option<Parked>,
 }
 
 impl State {
@@ -168,6 +179,35 @@ impl State {
         if *kept != session {
             run::keep(address, &session, self.backend.head());
             *kept = session;
+        }
+    }
+
+    fn act(&mut self, action: &Action) -> Result<(), String> {
+        let in_the_past = self.backend.now() < self.backend.head();
+        self.backend.act(action)?;
+        if in_the_past {
+            self.story.clear();
+        }
+        self.attention_until = self.backend.now().plus_ms(pace::ATTENTION_MS);
+        self.jumps += 1;
+        self.produced |= matches!(action, Action::Produce { .. });
+        self.wish(action);
+        self.course.iter_mut().for_each(Course::note_action);
+        Ok(())
+    }
+
+    /// Shows the lesson what has happened, and stops time at the end of a step.
+    fn follow_lesson(&mut self, view: &ClusterView) {
+        let is_flying = self.scene_flight().is_some();
+        let Some(course) = self.course.as_mut().filter(|_| self.parked.is_none()) else { return };
+        course.observe(&self.backend, view, self.playing);
+        let has_ended = match course.scene_step() {
+            Some(_) => course.complete_step(view.at, self.playing, is_flying),
+            None => self.awaited.is_none() && course.has_come_to_an_end(view),
+        };
+        self.playing &= self.awaited.is_some() || !has_ended;
+        if !self.playing {
+            course.leave_here(&self.backend);
         }
     }
 
@@ -257,6 +297,8 @@ impl Lab {
             kept: None,
             kept_at: Time::ZERO,
             was_halted: false,
+            scene: None,
+            parked: None,
         };
         Self(Rc::new(Inner {
             state: RefCell::new(state),
@@ -323,13 +365,7 @@ impl Lab {
             mystery.mask(&mut view);
         }
         let view = Rc::new(view);
-        if let Some(course) = &mut state.course {
-            course.observe(&state.backend, &view, state.playing);
-            state.playing &= state.awaited.is_some() || !course.has_come_to_an_end(&view);
-            if !state.playing {
-                course.leave_here(&state.backend);
-            }
-        }
+        state.follow_lesson(&view);
         state.keep();
         let typed = state.backend.typed();
         if state.typed.as_deref() != typed.as_ref() {
@@ -349,6 +385,8 @@ impl Lab {
             acts_from,
             playing: state.playing,
             speed: state.speed,
+            waiting_speed: state.waiting_speed(),
+            watching: state.parked.as_ref().map(|parked| parked.run),
             background: state.background,
             story: state.story.version,
             position: (state.story.until(now).len(), state.story.all().len()),
@@ -386,6 +424,11 @@ impl Lab {
         result
     }
 
+    /// Draws the present again, for a live cluster whose clock has moved on.
+    pub(crate) fn redraw(&self) {
+        self.publish();
+    }
+
     // Reading.
 
     pub fn story<T>(&self, read: impl FnOnce(&Story) -> T) -> T {
@@ -420,20 +463,7 @@ impl Lab {
 
     /// Does it, and says why if it cannot be done.
     pub fn act(&self, action: &Action) -> Result<(), String> {
-        self.change(|state| {
-            let in_the_past = state.backend.now() < state.backend.head();
-            let result = state.backend.act(action);
-            if result.is_ok() {
-                if in_the_past {
-                    state.story.clear();
-                }
-                state.attention_until = state.backend.now().plus_ms(pace::ATTENTION_MS);
-                state.jumps += 1;
-                state.produced |= matches!(action, Action::Produce { .. });
-                state.wish(action);
-            }
-            result
-        })
+        self.change(|state| state.act(action))
     }
 
     pub fn is_live(&self) -> bool {

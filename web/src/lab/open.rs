@@ -8,6 +8,7 @@ use lab_lessons::Lesson;
 use super::{Lab, course::Course};
 use crate::{
     backend::{Backend, Live, Sim},
+    home,
     memory::{Left, run},
     route::SANDBOX,
 };
@@ -20,6 +21,9 @@ impl Lab {
     pub fn open(fragment: &str) -> (Self, Option<String>) {
         let fragment = fragment.trim_start_matches('#');
         let sandbox = || Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the sandbox is a scenario that exists")));
+        if fragment.is_empty() {
+            return (Self::home(), None);
+        }
         if fragment == "live" {
             return (Self::live(None), None);
         }
@@ -79,6 +83,14 @@ impl Lab {
             }
         };
         (if is_free { Self::kept(backend, fragment) } else { Self::new(backend) }, trouble)
+    }
+
+    /// The home page's cluster, which plays from the start.
+    fn home() -> Self {
+        let sim = Sim::scenario(home::SCENARIO, home::SEED).expect("the home page's scenario is valid");
+        let lab = Self::new(Backend::Sim(Box::new(sim)));
+        lab.0.state.borrow_mut().playing = true;
+        lab
     }
 
     fn live_lesson(name: &str) -> (Self, Option<String>) {
@@ -164,7 +176,7 @@ impl Lab {
             let lab = self.clone();
             gloo::timers::callback::Timeout::new(50, move || {
                 lab.0.pending.set(false);
-                lab.publish();
+                lab.change(super::State::run_due_actions).unwrap_or_else(|why| lab.say(why));
             })
             .forget();
         }

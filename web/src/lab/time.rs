@@ -7,7 +7,12 @@ use lab_core::{
 };
 
 use super::{Lab, State, awaited};
-use crate::{backend::Step, model, pace};
+use crate::{
+    backend::Step,
+    model,
+    pace::{self, Pace},
+    scene::Subject,
+};
 
 /// So many instants are passed over at most to find one that changes the picture.
 const PASSED_OVER: usize = 100;
@@ -18,6 +23,28 @@ const ANSWERED_PLAYING_MS: u64 = 100;
 const AT_ONCE: usize = 200;
 
 impl State {
+    pub(super) fn waiting_speed(&self) -> f64 {
+        let step = self.course.as_ref().filter(|_| self.parked.is_none()).and_then(|course| course.scene_step());
+        if self.backend.seed().is_some() { self.speed * f64::from(step.map_or(1, |step| step.speed)) } else { 1.0 }
+    }
+
+    /// The next frame that the scene on screen draws, if there is one on the network.
+    pub(super) fn scene_flight(&mut self) -> Option<(Time, Time)> {
+        let (scene, brokers) = (self.scene.as_ref()?, self.backend.brokers());
+        self.backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
+    }
+
+    /// Plays `elapsed_ms` of screen time, at the pace of what is on screen.
+    fn advance(&mut self, elapsed_ms: f64) {
+        let Some(scene) = &self.scene else {
+            let background = self.background;
+            let pace = Pace::of_stage(self.speed, self.attention_until);
+            return pace.advance(&mut self.backend, elapsed_ms, &|frame| background || !frame.background);
+        };
+        let (pace, brokers) = (Pace::of_scene(self.waiting_speed(), scene.hop_ms()), self.backend.brokers());
+        pace.advance(&mut self.backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
+    }
+
     /// Goes to the next event that is seen, or back to the one before.
     fn step(&mut self, step: Step) -> Option<Event> {
         let mut found = None;
@@ -46,9 +73,12 @@ impl Lab {
         if self.run_awaited(if is_replaying { awaited::REPLAY_FRAME_MS } else { awaited::FRAME_MS }) {
             return;
         }
-        self.change(|state| {
-            let before = state.backend.event_count();
-            pace::advance(&mut state.backend, elapsed_ms, state.speed, state.attention_until, state.background);
+        let result = self.change(|state| {
+            let (before, was_at) = (state.backend.event_count(), state.backend.now());
+            let result = state.run_due_actions();
+            state.advance(elapsed_ms);
+            state.playing &=
+                !state.parked.as_ref().is_some_and(|run| was_at < run.until && run.until <= state.backend.now());
             let new = state.backend.events_since(before);
             // Retries repeat for seconds: they are marks on the timeline, not reasons to slow down.
             let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
@@ -65,7 +95,14 @@ impl Lab {
                 // Nobody learns from a clock that runs by itself.
                 (state.playing, state.idle_at) = (false, Some(now));
             }
+            result
         });
+        result.unwrap_or_else(|why| self.say(why));
+    }
+
+    /// Sets the scene whose hops slow time down, or returns to the pace of the Sandbox's stage.
+    pub(crate) fn pace_for(&self, scene: Option<Subject>) {
+        self.0.state.borrow_mut().scene = scene;
     }
 
     /// Types a line for a tool of Kafka's. Time runs until it has answered, also where it stood.

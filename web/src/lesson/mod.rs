@@ -24,7 +24,7 @@ pub use list::LessonLinks;
 pub use map::CourseMap;
 use pane::Pane;
 use tour::{STEPS, done, missing_topic, perform};
-pub use words::filled;
+pub use words::{explained, filled};
 
 #[derive(Clone, Properties, PartialEq)]
 pub struct LessonProps {

@@ -40,12 +40,12 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
 /// What an option was, and whether it was chosen. `is_computed`: a cluster did it.
 fn told(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
     match (right, chosen) {
-        (true, false) if kind.takes_several() => "this is so, and you left it out",
-        (true, _) if kind.takes_several() => "this is so",
-        (true, _) if is_computed => "this happened",
-        (true, _) => "this is so",
-        (false, true) if kind.takes_several() => "this is not so",
-        (false, true) => "your answer",
+        (true, false) if kind.takes_several() => "Correct, but you did not select it",
+        (true, _) if kind.takes_several() => "Correct answer",
+        (true, _) if is_computed => "This is what happened",
+        (true, _) => "Correct answer",
+        (false, true) if kind.takes_several() => "Incorrect",
+        (false, true) => "Your answer",
         (false, false) => "",
     }
 }

@@ -30,6 +30,9 @@ pub struct QuestionFormProps {
     /// An interview also asks how sure one is; the answer to that, once there is one.
     #[prop_or_default]
     pub sure: Option<Option<bool>>,
+    /// In a scene lesson, the frame's primary button locks the answer in.
+    #[prop_or_default]
+    pub is_framed: bool,
 }
 
 /// What a way to answer is drawn from.
@@ -44,7 +47,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let lab = use_lab();
     let asked = &props.asked;
     let next = use_node_ref();
-    use_focus_after(asked.locked, &next);
+    use_focus_after(asked.locked && !props.is_framed, &next);
     use_subject(asked);
     let lock_in = use_seen_once_chosen(asked);
     let focus = use_focus_soon();
@@ -83,9 +86,9 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
                     Kind::Words => html! { <words::OwnWords ..answer /> },
                 } }
             </fieldset>
-            if let Some(cause) = &asked.cause { <cause::Cause key={asked.name.clone()} question={cause.clone()} /> }
+            if let Some(cause) = asked.cause.as_ref().filter(|_| !props.is_framed) { <cause::Cause key={asked.name.clone()} question={cause.clone()} /> }
             if let Some(sure) = props.sure { <Sure {sure} locked={asked.locked} /> }
-            if !asked.locked && !is_writing {
+            if !asked.locked && !is_writing && !props.is_framed {
                 <button ref={lock_in} class="btn main" disabled={!answered || props.sure == Some(None)}>{ "Lock in" }</button>
             }
         </form>
@@ -146,17 +149,17 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
     let says = match (asked.is_right(), asked.instead.is_some()) {
-        _ if question.source.is_some() => "No cluster computes this: it is looked up.",
-        _ if nothing_done => "Nothing had to happen to find out: the cluster as you see it says so.",
-        (true, _) if question.kind == Kind::Words => "You had every point, and nothing that is not so.",
-        (false, _) if question.kind == Kind::Words => "Read what you left out, or what is not so.",
-        (true, false) => "A copy of your cluster did the same.",
-        (false, false) => "A copy of your cluster did something else: read why, or watch it.",
+        _ if question.source.is_some() => "The answer comes from the source below.",
+        _ if nothing_done => "The cluster's current state shows the answer.",
+        (true, _) if question.kind == Kind::Words => "You covered every point.",
+        (false, _) if question.kind == Kind::Words => "Compare your points with those below.",
+        (true, false) => "A copy of this cluster did exactly that.",
+        (false, false) => "A copy of this cluster did something else.",
         (true, true) => "The simulated cluster did the same.",
         (false, true) => "The simulated cluster did something else: read why, or watch it.",
     };
     let class = classes!("result", if asked.is_right() { "right" } else { "wrong" });
-    let word = if asked.is_right() { "Right." } else { "Not this time." };
+    let word = if asked.is_right() { "Correct." } else { "Not quite." };
     let is_part = match asked.draft.reply(question.kind) {
         Some(lab_lessons::Reply::Options(chosen)) if question.kind != Kind::Order && !asked.is_right() => {
             !chosen.is_empty() && chosen.iter().all(|&i| question.options[i].right)
@@ -169,7 +172,7 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let told = html! {
         <>
             <p {class} role="status" tabindex={stop} ref={focus}><b>{ word }</b>{ " " }{ partly }{ says }</p>
-            if let Some(source) = &question.source { <details class="small dim"><summary>{ "Where it is written" }</summary>{ source }</details> }
+            if let Some(source) = &question.source { <details class="small dim"><summary>{ "Source" }</summary>{ source }</details> }
         </>
     };
     match &asked.instead {

@@ -1,0 +1,87 @@
+//! The text side of a scene lesson: where the learner is, the step's words or the summary, and the action below them.
+
+use std::rc::Rc;
+
+use lab_lessons::{Lesson, Part, StepKind};
+use web_sys::Element;
+use yew::prelude::*;
+
+use super::{action::ActionBar, prose::Prose, summary::Summary};
+use crate::{
+    context::use_lab,
+    icon::Glyph,
+    lab::{CourseView, StepPhase},
+    lesson::filled,
+    quiz::QuestionForm,
+};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct PaneProps {
+    pub course: Rc<CourseView>,
+    pub playing: bool,
+    /// The run of the what-if comparison that the scene shows.
+    pub watching: Option<usize>,
+    pub pointed: Option<Part>,
+}
+
+#[component]
+pub(super) fn Pane(props: &PaneProps) -> Html {
+    let (lab, course, body) = (use_lab(), &props.course, use_node_ref());
+    use_effect_with((course.step, body.clone()), |(_, body)| {
+        body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0))
+    });
+    let Some(lesson) = lab.lesson() else { return Html::default() };
+    let is_summary = course.step + 1 == course.steps && (!course.boss || course.passed);
+    let segment = |index: usize| match index.cmp(&course.step) {
+        std::cmp::Ordering::Less => "is-done",
+        std::cmp::Ordering::Equal if is_summary => "is-done",
+        std::cmp::Ordering::Equal => "is-current",
+        std::cmp::Ordering::Greater => "",
+    };
+    html! {
+        <aside class="ls-pane" aria-label="Lesson">
+            <div class="ls-place">
+                <nav aria-label="Lessons"><a class="ui-quiet" href="#course"><Glyph name="left" />{ &course.module }</a><span>{ format!("Step {} of {}", course.step + 1, course.steps) }</span></nav>
+                <h1>{ &course.title }</h1>
+                <div class="ui-steps" aria-hidden="true">{ for (0..course.steps).map(|index| html! { <i class={segment(index)}></i> }) }</div>
+            </div>
+            <div class="ls-prose" ref={body} tabindex="0" role="group" aria-label="Step">
+                if is_summary {
+                    <Summary course={course.clone()} watching={props.watching} />
+                } else {
+                    { step(&lesson, course, props.pointed.as_ref()) }
+                }
+                { goals(&lesson, course, course.boss && !is_summary || is_summary && !course.passed) }
+            </div>
+            <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
+        </aside>
+    }
+}
+
+fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
+    let Some(step) = lesson.steps.get(course.step) else { return Html::default() };
+    let (key, words, mut prose) =
+        (format!("step.{}", step.name), &lesson.words, Prose::new(&course.variables, pointed));
+    let is_done = course.scene.as_ref().is_some_and(|scene| scene.phase == StepPhase::Done);
+    let aside = words.label(&key, "aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
+    let text = prose.paragraphs(words.paragraphs(&key));
+    html! {
+        <>
+            <h2 aria-live="polite">{ filled(&course.variables.fill(words.heading(&key))) }</h2>
+            { text }
+            if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
+            else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
+            if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.tell(text) }</p></div> }
+        </>
+    }
+}
+
+/// The lesson's goals. The steps lead through them, so they are shown only in an incident and when one was missed.
+fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
+    let goal = |goal: &lab_lessons::GoalState| {
+        let label = filled(&course.variables.fill(lesson.words.heading(&format!("goal.{}", goal.name))));
+        let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
+        html! { <li key={goal.name.clone()} data-met={goal.met.to_string()}><Glyph name={glyph} /><span>{ label }<span class="hide">{ state }</span></span></li> }
+    };
+    html! { <ul class={if is_shown { "ls-goals" } else { "hide" }} aria-label="Goals">{ for course.goals.iter().map(goal) }</ul> }
+}

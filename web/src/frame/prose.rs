@@ -1,0 +1,76 @@
+//! A step's text. A tied word is drawn like its part of the scene, and pointing at either lights both.
+
+use lab_lessons::{Inline, Part, Variables, glossary, inline};
+use yew::prelude::*;
+
+use crate::{icon::Glyph, lesson::explained, model::key::KeyStyle};
+
+/// Writes the text of one step. Each glossary word is explained where it first appears.
+pub(super) struct Prose<'a> {
+    variables: &'a Variables,
+    pointed: Option<&'a Part>,
+    explained: Vec<&'static str>,
+}
+
+impl<'a> Prose<'a> {
+    pub(super) fn new(variables: &'a Variables, pointed: Option<&'a Part>) -> Self {
+        Self { variables, pointed, explained: Vec::new() }
+    }
+
+    /// The sentences whose values are known, or nothing if there are none.
+    pub(super) fn tell(&mut self, text: &str) -> Option<Html> {
+        let text = Some(self.variables.tell(text)).filter(|text| !text.is_empty())?;
+        let piece = |piece| match piece {
+            Inline::Plain(text) => explained(&text, &mut self.explained),
+            Inline::Strong(text) => html! { <b>{ explained(&text, &mut self.explained) }</b> },
+            Inline::Code(text) => html! { <code>{ text }</code> },
+            Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed),
+        };
+        Some(inline(&text).into_iter().map(piece).collect())
+    }
+
+    pub(super) fn paragraphs(&mut self, texts: &[String]) -> Html {
+        texts.iter().filter_map(|text| self.tell(text)).map(|text| html! { <p>{ text }</p> }).collect()
+    }
+}
+
+fn tie(text: &str, part: &Part, pointed: Option<&Part>) -> Html {
+    let lit = pointed.is_some_and(|pointed| pointed.matches(part)).then_some("is-lit");
+    let word = glossary::word(text).or_else(|| glossary::word(&part.kind.replace('-', " ")));
+    let (class, mark) = if part.kind == "key" {
+        let key = KeyStyle::of(part.name.as_deref());
+        (classes!("is-key", key.class), html! { <i aria-hidden="true">{ key.letter }</i> })
+    } else {
+        let (glyph, tone) = look(&part.kind);
+        (classes!(tone), html! { <Glyph name={glyph} /> })
+    };
+    html! {
+        <button type="button" class={classes!("ls-tie", class, lit)} data-part={part.to_string()}
+            data-word={word.map(|word| word.name)} aria-description={word.map(|word| word.means)}>{ mark }{ text }</button>
+    }
+}
+
+/// The icon and colour that the scenes give a kind of part.
+fn look(kind: &str) -> (&'static str, Option<&'static str>) {
+    match kind {
+        "producer" | "buffer" => ("producer", None),
+        "partitioner" => ("split", Some("is-active")),
+        "consumer" => ("consumer", None),
+        "broker" => ("broker", None),
+        "controller" | "quorum" | "epoch" => ("hex", None),
+        "session-timer" | "election-timer" => ("timer", Some("is-warning")),
+        "isr" => ("isr", Some("is-good")),
+        "votes" => ("check", Some("is-good")),
+        "high-watermark" | "last-stable-offset" => ("hw", Some("is-mark")),
+        "committed-offset" => ("mark", Some("is-mark")),
+        "position" => ("play", Some("is-mark")),
+        "lag" => ("pulse", None),
+        "group" => ("group", None),
+        "phases" => ("dot", Some("is-active")),
+        "policy" => ("sliders", None),
+        "active-segment" => ("log", Some("is-active")),
+        "application" | "code" => ("app", None),
+        "external" => ("external", None),
+        _ => ("log", None),
+    }
+}

@@ -1,0 +1,58 @@
+//! The last card of a lesson: the takeaway, the what-if comparison, and what there is to read beyond the steps.
+
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use super::{prose::Prose, what_if::WhatIfTable};
+use crate::{
+    context::use_lab,
+    icon::Glyph,
+    lab::CourseView,
+    quiz::{QuestionForm, Questions},
+};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct SummaryProps {
+    pub course: Rc<CourseView>,
+    pub watching: Option<usize>,
+}
+
+#[component]
+pub(super) fn Summary(props: &SummaryProps) -> Html {
+    let (lab, course) = (use_lab(), &props.course);
+    let Some(lesson) = lab.lesson() else { return Html::default() };
+    if !course.passed {
+        return html! { <><h2>{ "Not finished yet" }</h2><p>{ "This run has missed a goal. Go back and replay a step, or restart the lesson." }</p></> };
+    }
+    let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
+    let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
+    let takeaway = words.paragraphs("takeaway").iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
+    let mut note = |key: &'static str| {
+        html! {
+            <details key={key}><summary>{ words.heading(key) }</summary>{ prose.paragraphs(words.paragraphs(key)) }
+                if key == "for-real" && lesson.native && !lab.is_live() { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on the running cluster" }</a></p> }
+            </details>
+        }
+    };
+    let notes: Html = ["simplified", "for-real"].into_iter().filter(|key| words.has(key)).map(&mut note).collect();
+    html! {
+        <div class="ls-summary">
+            <h2 aria-live="polite"><Glyph name="done" />{ if course.boss { "Incident solved" } else { words.heading(&key) } }</h2>
+            if !course.boss { { prose.paragraphs(words.paragraphs(&key)) } }
+            <section class="ls-takeaway" aria-labelledby="takeaway">
+                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ words.heading("takeaway") }</h3>
+                { for takeaway.map(|text| html! { <p>{ text }</p> }) }
+            </section>
+            if lesson.what_if.is_some() { <WhatIfTable watching={props.watching} /> }
+            if !course.questions.is_empty() {
+                <details><summary>{ "Check your understanding" }</summary>
+                    <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />
+                    if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
+                </details>
+            }
+            { notes }
+            <details><summary>{ "Sources" }</summary><ul>{ for lesson.sources.iter().map(|source| html! { <li>{ source }</li> }) }</ul></details>
+        </div>
+    }
+}

@@ -1,0 +1,253 @@
+//! The steps of a scene lesson: running a step's action, stopping time when its goal is met, and replaying it.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use lab_core::{seam::Time, view::Action};
+use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
+
+use super::{Lab, State, course::Course};
+use crate::backend::{Backend, Session, Sim};
+
+/// After a step's goal is met, time runs at least this long, and at most until the second limit while records still travel.
+const SETTLE_MS: (u64, u64) = (30, 200);
+
+/// How far the learner is with the steps.
+#[derive(Default)]
+pub(super) struct Stepper {
+    /// The number of steps that have been completed. Rewinding does not lower it.
+    completed: usize,
+    /// Whether the present step's action has been started.
+    has_started: bool,
+    /// The lines of that action that are still to run, and when the first of them, a wait, is over.
+    queue: VecDeque<String>,
+    wait_until: Option<Time>,
+    /// When the present step's goal was met.
+    met_at: Option<Time>,
+    /// When each step was first opened.
+    starts: BTreeMap<usize, Time>,
+}
+
+impl Stepper {
+    /// Continues at a step of which the action may have been performed already.
+    pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
+        let starts = is_fresh.then_some((step, now)).into_iter().collect();
+        Self { completed: step, starts, ..Self::default() }
+    }
+
+    pub(super) fn open(&mut self, step: usize, now: Time) {
+        let mut starts = std::mem::take(&mut self.starts);
+        if step >= self.completed {
+            starts.entry(step).or_insert(now);
+        }
+        *self = Self { completed: self.completed.max(step), starts, ..Self::default() };
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StepPhase {
+    /// Waits for the primary button, an action on the scene, or an answer.
+    Ready,
+    Started,
+    Done,
+}
+
+/// What the lesson frame draws of the present step.
+#[derive(Clone, PartialEq)]
+pub(crate) struct StepView {
+    pub scene: Scene,
+    pub highlights: Vec<Part>,
+    /// The verbs that have buttons on the scene.
+    pub verbs: Vec<&'static str>,
+    pub phase: StepPhase,
+    pub can_replay: bool,
+}
+
+/// The learner's own cluster, set aside while a run of the what-if comparison is watched.
+pub(super) struct Parked {
+    backend: Backend,
+    pub run: usize,
+    /// The end of that run.
+    pub until: Time,
+}
+
+impl Course {
+    pub(super) fn scene_step(&self) -> Option<&SceneStep> {
+        self.lesson.steps.get(self.progress.step)?.scene.as_ref()
+    }
+
+    fn kind(&self) -> Option<&StepKind> {
+        self.lesson.steps.get(self.progress.step).map(|step| &step.kind)
+    }
+
+    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> Option<StepView> {
+        let (scene, step, stepper) = (self.scene_step()?, self.progress.step, &self.stepper);
+        // After a reload it is not known whether the learner has acted, so the step can be continued either way.
+        let may_have_acted = self.kind() == Some(&StepKind::Act) && !stepper.starts.contains_key(&step);
+        let phase = match () {
+            () if step < stepper.completed => StepPhase::Done,
+            () if stepper.has_started || may_have_acted => StepPhase::Started,
+            () => StepPhase::Ready,
+        };
+        let verbs = match self.kind() {
+            _ if self.lesson.boss => SCENE_VERBS.to_vec(),
+            Some(StepKind::Act) if phase != StepPhase::Done && self.back_to.is_none() => scene.verbs(),
+            _ => Vec::new(),
+        };
+        let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
+        let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
+        Some(StepView {
+            scene: scene.scene,
+            highlights: self.progress.highlights(&self.lesson, variables),
+            verbs,
+            phase,
+            can_replay,
+        })
+    }
+
+    /// Completes the present step once its goal is met and, while time plays, what is on the wires has landed. Whether it just did.
+    pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
+        let step = self.progress.step;
+        let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
+        if !is_open || self.stepper.met_at.is_none() && !self.progress.step_done(&self.lesson) {
+            return false;
+        }
+        let waited = now.ms_since(*self.stepper.met_at.get_or_insert(now));
+        let has_settled = !is_playing || waited >= if is_flying { SETTLE_MS.1 } else { SETTLE_MS.0 };
+        if has_settled {
+            self.stepper.completed = step + 1;
+        }
+        has_settled
+    }
+
+    /// Takes the next action off the queue, unless a wait stands before it.
+    fn next_action(&mut self, now: Time) -> Option<Result<Action, String>> {
+        loop {
+            let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
+            let is_waiting = match &line {
+                Ok(Line::Wait(ms)) => now < *self.stepper.wait_until.get_or_insert(now.plus_ms(*ms)),
+                Ok(Line::Until(condition)) => {
+                    !self.progress.variables(&self.lesson).holds(condition, &self.progress.evidence)
+                }
+                _ => false,
+            };
+            if is_waiting {
+                return None;
+            }
+            self.stepper.queue.pop_front();
+            self.stepper.wait_until = None;
+            match line {
+                Ok(Line::Act(action) | Line::Try(action)) => return Some(Ok(action)),
+                Err(why) => return Some(Err(why)),
+                Ok(_) => {}
+            }
+        }
+    }
+
+    /// Notes that the learner has acted, which is all that an `act` step waits for.
+    pub(super) fn note_action(&mut self) {
+        self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
+    }
+}
+
+impl State {
+    /// Performs the actions of the present step that are due.
+    pub(super) fn run_due_actions(&mut self) -> Result<(), String> {
+        let now = self.backend.now();
+        while let Some(action) =
+            self.course.as_mut().filter(|_| self.parked.is_none()).and_then(|course| course.next_action(now))
+        {
+            self.act(&action?)?;
+        }
+        Ok(())
+    }
+
+    /// Simulated time plays; a live cluster runs by itself.
+    fn resume(&mut self) {
+        (self.playing, self.busy_at) = (self.backend.seed().is_some(), self.backend.now());
+    }
+}
+
+impl Lab {
+    /// The primary button: starts the step's action, unless that is the learner's to do, and plays until the step's goal is met.
+    pub(crate) fn run_step(&self) {
+        self.start_step(|kind| *kind == StepKind::Observe);
+    }
+
+    /// Performs the action that a hint describes.
+    pub(crate) fn solve_step(&self) {
+        self.start_step(|_| true);
+    }
+
+    fn start_step(&self, performs: impl Fn(&StepKind) -> bool) {
+        let result = self.change(|state| {
+            if let Some(course) = &mut state.course {
+                let is_due = course
+                    .kind()
+                    .is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !course.stepper.has_started));
+                if is_due {
+                    course.stepper.queue =
+                        course.scene_step().map(|step| step.lines.clone()).unwrap_or_default().into();
+                }
+                course.stepper.has_started = true;
+            }
+            state.resume();
+            state.run_due_actions()
+        });
+        result.unwrap_or_else(|why| self.say(why));
+    }
+
+    /// A button on a scene: performs the action and plays on, so that its effect is seen.
+    pub(crate) fn act_on_scene(&self, action: &Action) {
+        match self.act(action) {
+            Ok(()) => self.change(State::resume),
+            Err(why) => self.say(why),
+        }
+    }
+
+    /// Returns the cluster to where the present step began, without what was done since.
+    pub(crate) fn replay_step(&self) {
+        let result = self.change(|state| {
+            let State { course: Some(course), backend, .. } = state else { return Ok(()) };
+            let step = course.progress.step;
+            let Some(&start) = course.stepper.starts.get(&step) else { return Ok(()) };
+            // The step's first action happened at its very start, so the new branch leaves just before that.
+            backend.seek(Time(start.0.saturating_sub(1)));
+            backend.fork()?;
+            backend.run_until(start);
+            course.stepper.starts.retain(|earlier, _| *earlier <= step);
+            course.stepper.completed = step;
+            course.stepper.open(step, start);
+            state.playing = false;
+            state.jumps += 1;
+            state.story.clear();
+            Ok::<(), String>(())
+        });
+        result.unwrap_or_else(|why| self.say(why));
+    }
+
+    /// Plays a run of the what-if comparison on the scene, from the lesson's start.
+    pub(crate) fn watch(&self, run: usize, session: &Session) {
+        self.back_to_my_run();
+        let Some(lesson) = self.lesson() else { return };
+        match Sim::session(&Session { cursor: lesson.begins_at, ..session.clone() }) {
+            Err(why) => self.say(format!("This run cannot be shown: {why}")),
+            Ok(sim) => self.change(|state| {
+                let backend = std::mem::replace(&mut state.backend, Backend::Sim(Box::new(sim)));
+                state.parked = Some(Parked { backend, run, until: session.cursor });
+                state.story.clear();
+                state.resume();
+            }),
+        }
+    }
+
+    /// Returns from a what-if run to the learner's own cluster.
+    pub(super) fn stop_watching(&self) {
+        let parked = self.0.state.borrow_mut().parked.take();
+        if let Some(Parked { backend, .. }) = parked {
+            self.change(|state| {
+                (state.backend, state.playing) = (backend, false);
+                state.story.clear();
+            });
+        }
+    }
+}

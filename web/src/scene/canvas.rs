@@ -1,0 +1,186 @@
+//! The layers of a scene: cards at the back, wires over them, then marks, and what travels on top.
+
+use lab_core::id::NodeId;
+use yew::prelude::*;
+
+use super::{
+    context::Cx,
+    flight::Flight,
+    geometry::{Point, Rect, Wire},
+    record::{Chip, Shape},
+};
+use crate::icon::Glyph;
+
+/// Chips shown of a travelling batch.
+const BATCH_CHIPS: usize = 3;
+
+#[derive(Default)]
+pub(super) struct Canvas {
+    cards: Vec<Html>,
+    wires: Vec<Html>,
+    marks: Vec<Html>,
+    flying: Vec<Html>,
+    /// The nodes that have a card.
+    pub nodes: Vec<NodeId>,
+    /// What is happening, for the status line.
+    pub note: Option<String>,
+}
+
+/// A box of the scene.
+#[derive(Default)]
+pub(super) struct Card {
+    /// Its part, as lessons name it. No two cards of a scene have the same.
+    pub part: String,
+    pub rect: Rect,
+    pub class: Classes,
+    /// Its accessible name and description.
+    pub name: Option<(String, String)>,
+    pub node: Option<NodeId>,
+}
+
+impl Card {
+    pub(super) fn new(part: impl Into<String>, rect: Rect, class: impl Into<Classes>) -> Self {
+        Self { part: part.into(), rect, class: class.into(), ..Self::default() }
+    }
+
+    pub(super) fn named(self, name: impl Into<String>, description: impl Into<String>) -> Self {
+        Self { name: Some((name.into(), description.into())), ..self }
+    }
+
+    pub(super) fn of_node(self, node: NodeId) -> Self {
+        Self { node: Some(node), ..self }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Line {
+    Idle,
+    /// Carries traffic.
+    Flowing,
+    Broken,
+}
+
+impl Canvas {
+    pub(super) fn card(&mut self, cx: &Cx<'_>, card: Card, content: Html) {
+        let Card { part, rect, class, name, node } = card;
+        self.nodes.extend(node);
+        let (role, (label, description)) = (name.is_some().then_some("group"), name.unzip());
+        self.cards.push(html! {
+            <div key={part.clone()} class={classes!("sc-placed", class, cx.lit(&part))} style={rect.style()} data-part={part.clone()}
+                {role} aria-label={label} aria-description={description.filter(|text| !text.is_empty())} data-node={node.map(|node| node.to_string())}>
+                { content }
+            </div>
+        });
+    }
+
+    /// A card with markup of its own, which needs a key.
+    pub(super) fn custom(&mut self, card: Html) {
+        self.cards.push(card);
+    }
+
+    /// A label or marker over the wires. It glides when its rectangle changes.
+    pub(super) fn mark(&mut self, cx: &Cx<'_>, part: &str, rect: Rect, class: &'static str, content: Html) {
+        self.marks.push(html! {
+            <div key={part.to_owned()} class={classes!("sc-placed", class, cx.lit(part))} style={rect.style()} data-part={part.to_owned()}>{ content }</div>
+        });
+    }
+
+    fn path(&mut self, wire: &Wire, class: &'static str) {
+        self.wires.push(html! { <path {class} d={wire.path()} /> });
+    }
+
+    pub(super) fn wire(&mut self, wire: &Wire, line: Line) {
+        match line {
+            Line::Idle => [wire, &wire.arrowhead()].into_iter().for_each(|part| self.path(part, "is-idle")),
+            Line::Flowing => [wire, &wire.arrowhead()].into_iter().for_each(|part| self.path(part, "is-flowing")),
+            Line::Broken => self.path(wire, "is-broken"),
+        }
+    }
+
+    /// A broken wire, with an icon and the reason at its middle.
+    pub(super) fn broken(&mut self, cx: &Cx<'_>, key: &str, wire: &Wire, glyph: &'static str, why: &str) {
+        self.wire(wire, Line::Broken);
+        let content = html! { <><Glyph name={glyph} />if !why.is_empty() { <b>{ why.to_owned() }</b> }</> };
+        self.mark(cx, &format!("fault:{key}"), Rect::around(wire.at(0.5), (24.0, 24.0)), "sc-fault", content);
+    }
+
+    /// Draws a flight on `wire`, which is solid behind it and dotted ahead.
+    pub(super) fn fly(&mut self, cx: &Cx<'_>, flight: &Flight, wire: &Wire, content: Html) {
+        self.fly_via(cx, flight, wire, &[], None, content);
+    }
+
+    /// As [`Self::fly`], for a flight that passes the points `before` on its way to the wire, and may end beyond it.
+    pub(super) fn fly_via(
+        &mut self,
+        cx: &Cx<'_>,
+        flight: &Flight,
+        wire: &Wire,
+        before: &[Point],
+        end: Option<Point>,
+        content: Html,
+    ) {
+        if !cx.has_motion {
+            return self.wire(wire, Line::Flowing);
+        }
+        let route = wire.between(before, end);
+        let lead_in = wire.between(before, None).length() - wire.length();
+        let (behind, ahead) = wire.split(route.length() * eased(flight) - lead_in);
+        self.path(&behind, "is-behind");
+        self.path(&ahead, "is-ahead");
+        self.path(&wire.arrowhead(), "is-behind");
+        self.fly_bare(cx, flight, &route, content);
+    }
+
+    /// Draws a flight along `route` without lighting a wire.
+    pub(super) fn fly_bare(&mut self, cx: &Cx<'_>, flight: &Flight, route: &Wire, content: Html) {
+        let t = eased(flight);
+        let ((x, y), tilt) = (route.at(t), (-24.0 * t * (1.0 - t)) as i32);
+        let style = format!("translate:{}px {}px;--tilt:{tilt}deg", x as i32, y as i32);
+        self.flying.extend(cx.has_motion.then(|| html! { <div class="sc-flying" {style}>{ content }</div> }));
+    }
+
+    /// The destination of a flight.
+    pub(super) fn target(&mut self, cx: &Cx<'_>, slot: Rect) {
+        if cx.has_motion {
+            self.flying.insert(0, html! { <div class="sc-target" style={slot.style()}></div> });
+        }
+    }
+
+    pub(super) fn finish(self, width: f64, height: f64) -> Html {
+        let view_box = format!("0 0 {} {}", (width * 10.0) as i32, (height * 10.0) as i32);
+        html! {
+            <>
+                <div>{ for self.cards }</div>
+                <svg class="sc-wires" viewBox={view_box} aria-hidden="true">{ for self.wires }</svg>
+                <div class="sc-marks">{ for self.marks }</div>
+                <div class="sc-flights" aria-hidden="true">{ for self.flying }</div>
+            </>
+        }
+    }
+}
+
+/// Slow at both ends.
+fn eased(flight: &Flight) -> f64 {
+    let t = flight.progress.clamp(0.0, 1.0);
+    t * t * (3.0 - 2.0 * t)
+}
+
+/// Travelling records: one chip of this size, or a batch of small ones.
+pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
+    if let ([chip], ..=1) = (chips, count) {
+        let style = format!("width:{}px;height:{}px", width as i32, height as i32);
+        return html! { <div class="sc-single" {style}>{ chip.inline(Shape::fitting(width, height)) }</div> };
+    }
+    html! { <div class="sc-batch">{ letters(chips, count, BATCH_CHIPS) }</div> }
+}
+
+/// At most `limit` chips of a batch, and the number of its other records.
+pub(super) fn letters(chips: &[Chip], count: u32, limit: usize) -> Html {
+    let more = (count as usize).saturating_sub(chips.len().min(limit));
+    html! { <>{ for chips.iter().take(limit).map(|chip| chip.inline(Shape::Letter)) }if more > 0 { <small>{ format!("+{more}") }</small> }</> }
+}
+
+/// A travelling message without records.
+pub(super) fn message(glyph: &'static str, text: impl Into<AttrValue>, class: &'static str) -> Html {
+    html! { <span class={classes!("sc-message", class)}><Glyph name={glyph} />{ text.into() }</span> }
+}

@@ -1,0 +1,206 @@
+//! What a scene is drawn from: the view, the events up to now, the flights, and the parts to light.
+
+use std::{cell::OnceCell, collections::BTreeMap};
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::{Event, EventKind},
+    view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
+};
+use lab_lessons::Part;
+
+use super::{
+    Subject,
+    flight::{Flight, Hop},
+    record::Chip,
+};
+use crate::{
+    lab::Lab,
+    model::{self, RecordId},
+};
+
+pub(super) struct Cx<'a> {
+    pub subject: &'a Subject,
+    pub view: &'a ClusterView,
+    pub events: &'a [Event],
+    pub headlines: Vec<Headline>,
+    pub flights: Vec<Flight>,
+    pub width: f64,
+    /// The height to fill. A scene that needs more makes the page scroll.
+    pub height: f64,
+    pub highlights: &'a [Part],
+    pub pointed: Option<&'a Part>,
+    /// The verbs that have buttons.
+    pub verbs: &'a [&'static str],
+    pub picked: Option<&'a RecordId>,
+    pub has_motion: bool,
+    pub lab: &'a Lab,
+    pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
+}
+
+/// Below this width a scene is laid out vertically.
+const NARROW: f64 = 700.0;
+
+impl<'a> Cx<'a> {
+    pub(super) fn is_narrow(&self) -> bool {
+        self.width < NARROW
+    }
+
+    /// The first value in a wide scene, and the second in a narrow one.
+    pub(super) fn pick<T>(&self, wide: T, narrow: T) -> T {
+        if self.is_narrow() { narrow } else { wide }
+    }
+
+    pub(super) fn is_lit(&self, part: &str) -> bool {
+        let part = Part::parse(part);
+        self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
+    }
+
+    /// The class of a part that is lit.
+    pub(super) fn lit(&self, part: &str) -> Option<&'static str> {
+        self.is_lit(part).then_some("is-lit")
+    }
+
+    /// Fades a record when the step is about other keys, and lights it when its key is pointed at.
+    pub(super) fn styled(&self, chip: Chip) -> Chip {
+        let is_its = |part: &Part| part.kind == "key" && part.name.is_some() && part.name == chip.key;
+        let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
+        let is_faded = chip.is_faded || keys.peek().is_some() && !keys.any(is_its);
+        Chip { is_faded, is_lit: self.pointed.is_some_and(is_its), ..chip }
+    }
+
+    pub(super) fn partition(&self, name: &TopicPartition) -> Option<&PartitionView> {
+        self.headlines.iter().map(|headline| &headline.partition).find(|partition| partition.name == *name)
+    }
+
+    pub(super) fn partitions_of(&self, topic: &str) -> Vec<TopicPartition> {
+        self.headlines.iter().map(|h| &h.partition.name).filter(|name| name.topic == topic).cloned().collect()
+    }
+
+    /// The leader's replica of a partition or, without a leader, the longest one.
+    pub(super) fn log(&self, name: &TopicPartition) -> Option<&'a ReplicaView> {
+        let of_leader = self.partition(name).and_then(|partition| self.view.replica(NodeId(partition.leader), name));
+        let replicas = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(name));
+        of_leader.or_else(|| replicas.max_by_key(|replica| replica.log_end_offset))
+    }
+
+    pub(super) fn record(&self, name: &TopicPartition, offset: i64) -> Option<&'a RecordView> {
+        let tail = &self.log(name)?.tail;
+        tail.binary_search_by_key(&offset, |record| record.offset).ok().map(|index| &tail[index])
+    }
+
+    /// The record at an offset. One that has left the log is looked up in the request that produced it.
+    pub(super) fn chip_at(&self, name: &TopicPartition, offset: i64) -> Option<Chip> {
+        let produced =
+            || self.produced.get_or_init(|| produced(self.events)).get(&(name, offset)).map(|it| Chip::preview(it));
+        self.record(name, offset).map(Chip::of).or_else(produced).map(|chip| self.styled(chip))
+    }
+
+    /// The flights of one kind that have left.
+    pub(super) fn flying(&self, hop: Hop) -> impl Iterator<Item = &Flight> {
+        self.flights.iter().filter(move |flight| flight.hop == hop && flight.progress >= 0.0)
+    }
+
+    /// The records that a flight carries.
+    pub(super) fn cargo(&self, flight: &Flight) -> Vec<Chip> {
+        let payload = &flight.payload;
+        let chips: Vec<Chip> = match flight.hop {
+            Hop::Produce => payload.records.iter().map(Chip::preview).collect(),
+            _ => {
+                let tail = self.log(&payload.name).map_or(&[][..], |log| &log.tail);
+                let carried = tail.iter().filter(|record| flight.offsets().contains(&record.offset));
+                carried.take(RecordPreview::PER_BATCH).map(|record| Chip { tag: None, ..Chip::of(record) }).collect()
+            }
+        };
+        if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
+    }
+
+    /// The offset at which the records of a Produce request land.
+    pub(super) fn destination(&self, flight: &Flight) -> i64 {
+        let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
+        let first = flight.payload.records.first().filter(|_| flight.is_past);
+        let stored = first.and_then(|first| log.tail.iter().rev().find(|record| is_preview_of(first, record)));
+        stored.map_or(log.log_end_offset, |record| record.offset)
+    }
+
+    /// Whether a record is still drawn on its way to a node that in fact has it.
+    pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
+        let is_server = self.view.node(node).is_some();
+        let carries = |flight: &Flight| match flight.hop {
+            Hop::Produce if flight.frame.to == node => {
+                let first = self.destination(flight);
+                (first..first + i64::from(flight.payload.count)).contains(&offset)
+            }
+            Hop::Replicate => flight.frame.to == node && flight.offsets().contains(&offset),
+            Hop::Consume => !is_server && flight.offsets().contains(&offset),
+            _ => false,
+        };
+        self.has_motion
+            && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
+    }
+
+    /// The consumer that a Fetch response goes to. A live broker knows a client by its name, so there it is the one that reads
+    /// the partition.
+    pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
+        let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
+        let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);
+        if is_known {
+            among.iter().position(|consumer| consumer.id == flight.frame.to)
+        } else {
+            among.iter().position(reads)
+        }
+    }
+
+    /// The last `limit` records that a consumer was given since it started, oldest first.
+    pub(super) fn received(
+        &self,
+        consumer: &'a ConsumerView,
+        is_wanted: impl Fn(&TopicPartition) -> bool,
+        limit: usize,
+    ) -> Vec<(&'a TopicPartition, i64)> {
+        let own = self.events.iter().rev().filter(|event| event.node == consumer.id);
+        let read = own.take_while(|event| event.kind != EventKind::Started).filter_map(|event| match &event.kind {
+            EventKind::RecordsRead { partition, from, to } => Some((partition, *from, *to)),
+            _ => None,
+        });
+        // Another program's consumer reports nothing; its fetch positions tell what it has received.
+        let positions = consumer.positions.iter().filter(|_| consumer.foreign);
+        let fetched = positions.map(|it| (&it.name, (it.position - 2).max(0), it.position - 1));
+        let ranges = read.chain(fetched).filter(|(partition, ..)| is_wanted(partition));
+        let records = ranges.flat_map(|(partition, from, to)| (from..=to).rev().map(move |offset| (partition, offset)));
+        let landed = records.filter(|(partition, offset)| !self.is_arriving(consumer.id, partition, *offset));
+        let mut received: Vec<_> = landed.take(limit).collect();
+        received.reverse();
+        received
+    }
+
+    /// The newest event for which `find` gives a value, and how many milliseconds ago it happened.
+    pub(super) fn last<T>(&self, find: impl Fn(&'a Event) -> Option<T>) -> Option<(T, u64)> {
+        self.events.iter().rev().find_map(|event| Some((find(event)?, self.view.at.ms_since(event.at))))
+    }
+}
+
+fn is_preview_of(preview: &RecordPreview, record: &RecordView) -> bool {
+    let starts = |whole: &str, start: &Option<String>| whole.starts_with(start.as_deref().unwrap_or_default());
+    starts(record.key.as_deref().unwrap_or_default(), &preview.key) && starts(&record.value, &preview.value)
+}
+
+/// Pairs each Produce request with its response, which has the offset.
+fn produced(events: &[Event]) -> BTreeMap<(&TopicPartition, i64), &RecordPreview> {
+    let (mut requests, mut records) = (BTreeMap::new(), BTreeMap::new());
+    for event in events {
+        let EventKind::Sent(frame) = &event.kind else { continue };
+        if frame.payloads.is_empty() {
+            continue;
+        }
+        if !frame.response {
+            requests.insert((frame.from, frame.to, frame.correlation_id), &frame.payloads);
+        } else if let Some(sent) = requests.remove(&(frame.to, frame.from, frame.correlation_id)) {
+            for stored in frame.payloads.iter().filter(|stored| stored.error == 0) {
+                let previews = sent.iter().filter(|sent| sent.name == stored.name).flat_map(|sent| &sent.records);
+                records.extend((stored.base_offset..).zip(previews).map(|(offset, it)| ((&stored.name, offset), it)));
+            }
+        }
+    }
+    records
+}

@@ -1,0 +1,189 @@
+//! The frames that a scene draws on its wires, and how far each has come.
+//!
+//! In the simulator, time is slowed while such a frame is on the network, so its place follows from the clock. A live cluster
+//! cannot be slowed, and a consumer group has too much traffic for it. There, each frame is shown for one hop's time after it
+//! was sent, and the hops of one record follow each other.
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::{Event, EventKind, FrameFacts},
+    view::{ClusterView, Payload},
+    wire::api::ApiKey,
+};
+use lab_lessons::Scene;
+
+use super::Subject;
+use crate::model::health::is_cut;
+
+const METADATA_TOPIC: &str = "__cluster_metadata";
+/// More flights than these would only be a cloud.
+const MAX_FLIGHTS: usize = 24;
+/// How far a frame gets on a link that is cut.
+const BEFORE_CUT: f64 = 0.35;
+/// The most hops that one record makes in a scene.
+const MAX_HOPS: f64 = 3.0;
+
+/// What a frame means in a scene.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hop {
+    Produce,
+    Ack,
+    Replicate,
+    Consume,
+    Metadata,
+    Election,
+    Membership,
+    Commit,
+}
+
+impl Hop {
+    fn of(frame: &FrameFacts, brokers: &[NodeId]) -> Option<Self> {
+        Some(match (ApiKey::from_code(frame.api_key)?, frame.response) {
+            (ApiKey::Produce, false) => Self::Produce,
+            (ApiKey::Produce, true) => Self::Ack,
+            (ApiKey::Fetch, true) if frame.payloads.first()?.name.topic == METADATA_TOPIC => Self::Metadata,
+            (ApiKey::Fetch, true) if brokers.contains(&frame.to) => Self::Replicate,
+            (ApiKey::Fetch, true) => Self::Consume,
+            (ApiKey::Vote, _) | (ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch, false) => Self::Election,
+            (ApiKey::JoinGroup | ApiKey::LeaveGroup, false) | (ApiKey::SyncGroup, _) => Self::Membership,
+            (ApiKey::TxnOffsetCommit | ApiKey::EndTxn | ApiKey::OffsetCommit, false) => Self::Commit,
+            _ => return None,
+        })
+    }
+}
+
+impl Subject {
+    /// The hops that the scene draws, in the order in which one record makes them.
+    fn hops(&self) -> &'static [&'static [Hop]] {
+        match self.scene {
+            Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
+            Scene::Replication => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack]],
+            Scene::Flow => &[&[Hop::Produce], &[Hop::Ack, Hop::Consume]],
+            Scene::Group => &[&[Hop::Consume, Hop::Membership]],
+            Scene::Quorum => &[&[Hop::Metadata, Hop::Election]],
+            Scene::Log => &[&[Hop::Produce], &[Hop::Consume]],
+            Scene::Pipeline => &[&[Hop::Produce, Hop::Commit], &[Hop::Consume]],
+        }
+    }
+
+    fn shows(&self, partition: &TopicPartition) -> bool {
+        match self.scene {
+            Scene::Replication | Scene::Log => *partition == self.partition,
+            Scene::Flow | Scene::Group => partition.topic == self.partition.topic,
+            Scene::Quorum => partition.topic == METADATA_TOPIC,
+            Scene::Pipeline => !partition.topic.starts_with("__"),
+        }
+    }
+
+    /// What the frame means, and how many hops come before it, if the scene draws it.
+    fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
+        let hop = Hop::of(frame, brokers)?;
+        let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
+        let is_shown = frame.payloads.is_empty() || frame.payloads.iter().any(|payload| self.shows(&payload.name));
+        is_shown.then_some((hop, stage))
+    }
+
+    fn is_slowed(&self, hop: Hop) -> bool {
+        (self.scene, hop) != (Scene::Group, Hop::Consume)
+    }
+
+    /// Whether simulated time is slowed while this frame is on the network.
+    pub(crate) fn slows_for(&self, frame: &FrameFacts, brokers: &[NodeId]) -> bool {
+        self.drawn(frame, brokers).is_some_and(|(hop, _)| self.is_slowed(hop))
+    }
+
+    /// Milliseconds on screen that a hop takes at normal speed.
+    pub(crate) fn hop_ms(&self) -> f64 {
+        match self.scene {
+            // Two hops in one: through the partitioner, and on to the log.
+            Scene::Flow => 1000.0,
+            Scene::Log => 450.0,
+            _ => 600.0,
+        }
+    }
+}
+
+/// One frame, or the part of it that concerns one partition.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Flight {
+    pub hop: Hop,
+    pub frame: FrameFacts,
+    /// Empty for frames without records.
+    pub payload: Payload,
+    /// From 0 to 1. Negative while it waits for the hop before it.
+    pub progress: f64,
+    /// Whether the frame has in fact arrived, so that the view already shows its effect.
+    pub is_past: bool,
+}
+
+impl Flight {
+    pub(super) fn offsets(&self) -> std::ops::Range<i64> {
+        self.payload.base_offset..self.payload.base_offset + i64::from(self.payload.count)
+    }
+}
+
+/// The flights of this instant. `events` are those up to now, and `speed` is how fast waiting is played.
+pub(super) fn flights(
+    subject: &Subject,
+    view: &ClusterView,
+    events: &[Event],
+    speed: f64,
+    is_live: bool,
+) -> Vec<Flight> {
+    let brokers: Vec<NodeId> = crate::model::brokers(view).map(|(node, _)| node.id).collect();
+    let mut flights = Vec::new();
+    let mut add = |frame: &FrameFacts, hop, progress, is_past| {
+        let none = frame.payloads.is_empty().then(Payload::default);
+        let payloads = frame.payloads.iter().filter(|payload| subject.shows(&payload.name)).cloned().chain(none);
+        flights.extend(payloads.map(|payload| Flight { hop, frame: frame.clone(), payload, progress, is_past }));
+    };
+    for frame in view.in_flight.iter().filter(|_| !is_live) {
+        if let Some((hop, _)) = subject.drawn(&frame.facts, &brokers).filter(|(hop, _)| subject.is_slowed(*hop)) {
+            let (sent, arrives) = (frame.sent_at.0 as f64, frame.facts.arrives_at.0 as f64);
+            let limit = if is_cut(view, frame.facts.from, frame.facts.to) { BEFORE_CUT } else { 1.0 };
+            add(&frame.facts, hop, ((view.at.0 as f64 - sent) / (arrives - sent).max(1.0)).clamp(0.0, limit), false);
+        }
+    }
+    let hop_us = subject.hop_ms() * 1000.0 * speed;
+    let age = |event: &Event| (view.at.0 as f64 - event.at.0 as f64) / hop_us;
+    for event in events.iter().rev().take_while(|event| age(event) < MAX_HOPS) {
+        let EventKind::Sent(frame) = &event.kind else { continue };
+        let Some((hop, stage)) = subject.drawn(frame, &brokers) else { continue };
+        let progress = age(event) - stage as f64;
+        if (is_live || !subject.is_slowed(hop)) && progress < 1.0 {
+            add(frame, hop, progress, true);
+        }
+    }
+    flights.truncate(MAX_FLIGHTS);
+    flights
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    #[test]
+    fn a_record_is_produced_then_replicated_then_acknowledged() {
+        let mut sim = Sim::after("sandbox,quiet", &["produce orders key=ana value=warm-up"]);
+        sim.act(&crate::words::parse("produce orders key=ana value=tea", &sim.view()).unwrap()).unwrap();
+        let subject = Subject::new(Scene::Replication, TopicPartition::new("orders", 1));
+        let mut seen: Vec<(Hop, Payload)> = Vec::new();
+        for _ in 0..60 {
+            sim.seek(sim.now().plus_ms(1));
+            for flight in flights(&subject, &sim.view(), &[], 1.0, false) {
+                if seen.iter().all(|(hop, _)| *hop != flight.hop) {
+                    seen.push((flight.hop, flight.payload));
+                }
+            }
+        }
+        let hops: Vec<(Hop, i64)> = seen.iter().map(|(hop, payload)| (*hop, payload.base_offset)).collect();
+        assert_eq!(hops, [(Hop::Produce, -1), (Hop::Replicate, 1), (Hop::Ack, 1)]);
+        assert_eq!(seen[0].1.records[0].value.as_deref(), Some("tea"));
+        let other = Subject::new(Scene::Replication, TopicPartition::new("orders", 0));
+        assert_eq!(flights(&other, &sim.view(), &sim.events_since(0), 1.0, true), []);
+        assert_eq!(flights(&subject, &sim.view(), &sim.events_since(0), 1.0, true).len(), 4 + 3);
+    }
+}

@@ -1,0 +1,229 @@
+//! Rectangles, wires and offset axes, in CSS pixels from the scene's top left corner.
+
+use std::fmt::Write as _;
+
+pub(super) type Point = (f64, f64);
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) struct Rect {
+    pub x: f64,
+    pub y: f64,
+    pub w: f64,
+    pub h: f64,
+}
+
+pub(super) const fn rect(x: f64, y: f64, w: f64, h: f64) -> Rect {
+    Rect { x, y, w, h }
+}
+
+impl Rect {
+    pub(super) fn around((x, y): Point, (w, h): (f64, f64)) -> Self {
+        rect(x - w / 2.0, y - h / 2.0, w, h)
+    }
+
+    pub(super) fn right(self) -> f64 {
+        self.x + self.w
+    }
+
+    pub(super) fn bottom(self) -> f64 {
+        self.y + self.h
+    }
+
+    pub(super) fn center(self) -> Point {
+        (self.x + self.w / 2.0, self.y + self.h / 2.0)
+    }
+
+    /// This rectangle, given relative to `outer`, in the coordinates that `outer` is given in.
+    pub(super) fn within(self, outer: Self) -> Self {
+        Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
+    }
+
+    /// One of `count` equal columns.
+    pub(super) fn column(self, index: usize, count: usize, gap: f64) -> Self {
+        let w = (self.w - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
+        Self { x: self.x + index as f64 * (w + gap), w, ..self }
+    }
+
+    /// One of `count` equal rows.
+    pub(super) fn row(self, index: usize, count: usize, gap: f64) -> Self {
+        let h = (self.h - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
+        Self { y: self.y + index as f64 * (h + gap), h, ..self }
+    }
+
+    /// The position is a translation, so that a change can be animated without layout.
+    pub(super) fn style(self) -> String {
+        let [x, y, w, h] = [self.x, self.y, self.w.max(0.0), self.h.max(0.0)].map(|length| length.round() as i32);
+        format!("translate:{x}px {y}px;width:{w}px;height:{h}px")
+    }
+}
+
+/// A path as a list of points, so that any part of it can be drawn and any place on it found.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Wire(Vec<Point>);
+
+const CORNER_RADIUS: f64 = 16.0;
+
+impl Wire {
+    /// Straight lines through the points, with rounded corners.
+    pub(super) fn through(corners: &[Point]) -> Self {
+        let mut points: Vec<Point> = corners.first().copied().into_iter().collect();
+        for window in corners.windows(3) {
+            let (before, corner, after) = (window[0], window[1], window[2]);
+            let radius = CORNER_RADIUS.min(distance(before, corner) / 2.0).min(distance(corner, after) / 2.0);
+            let toward = |to: Point| mix(corner, to, radius / distance(corner, to).max(f64::EPSILON));
+            let (start, end) = (toward(before), toward(after));
+            points.extend(steps(6).map(|t| mix(mix(start, corner, t), mix(corner, end, t), t)));
+        }
+        points.extend(corners.last());
+        Self(points)
+    }
+
+    /// A cubic Bézier curve.
+    pub(super) fn curve([a, b, c, d]: [Point; 4]) -> Self {
+        let at = |t| {
+            let (ab, bc, cd) = (mix(a, b, t), mix(b, c, t), mix(c, d, t));
+            mix(mix(ab, bc, t), mix(bc, cd, t), t)
+        };
+        Self(steps(24).map(at).collect())
+    }
+
+    /// A curve that leaves and arrives horizontally.
+    pub(super) fn across(from: Point, to: Point) -> Self {
+        let middle = f64::midpoint(from.0, to.0);
+        Self::curve([from, (middle, from.1), (middle, to.1), to])
+    }
+
+    /// A curve that leaves and arrives vertically.
+    pub(super) fn down(from: Point, to: Point) -> Self {
+        let middle = f64::midpoint(from.1, to.1);
+        Self::curve([from, (from.0, middle), (to.0, middle), to])
+    }
+
+    pub(super) fn reversed(&self) -> Self {
+        Self(self.0.iter().rev().copied().collect())
+    }
+
+    /// The same wire with more points before and after it.
+    pub(super) fn between(&self, before: &[Point], after: Option<Point>) -> Self {
+        Self(before.iter().chain(&self.0).copied().chain(after).collect())
+    }
+
+    pub(super) fn length(&self) -> f64 {
+        self.0.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
+    }
+
+    /// The parts before and after the point at `length` from the start.
+    pub(super) fn split(&self, length: f64) -> (Self, Self) {
+        let mut left = length.max(0.0);
+        for (index, pair) in self.0.windows(2).enumerate() {
+            let step = distance(pair[0], pair[1]);
+            if left < step {
+                let point = mix(pair[0], pair[1], left / step);
+                let (behind, ahead) = self.0.split_at(index + 1);
+                return (Self(behind.to_vec()).between(&[], Some(point)), Self(ahead.to_vec()).between(&[point], None));
+            }
+            left -= step;
+        }
+        (self.clone(), Self(Vec::new()))
+    }
+
+    /// The point at this share of the length.
+    pub(super) fn at(&self, share: f64) -> Point {
+        self.split(self.length() * share).0.0.last().copied().unwrap_or_default()
+    }
+
+    pub(super) fn start(&self) -> Point {
+        self.0.first().copied().unwrap_or_default()
+    }
+
+    /// SVG path data.
+    pub(super) fn path(&self) -> String {
+        let mut data = String::new();
+        for (index, (x, y)) in self.0.iter().enumerate() {
+            // Integers format several times faster than floats; the SVG is drawn in tenths of a pixel.
+            let _ = write!(data, "{}{} {}", if index == 0 { 'M' } else { 'L' }, (x * 10.0) as i32, (y * 10.0) as i32);
+        }
+        data
+    }
+
+    /// An arrowhead at the end.
+    pub(super) fn arrowhead(&self) -> Self {
+        let (tip, length) = (self.at(1.0), self.length());
+        let back = self.split(length - 7.0).1.start();
+        let (dx, dy) = ((tip.0 - back.0) * 0.85, (tip.1 - back.1) * 0.85);
+        Self(vec![(back.0 + dy, back.1 - dx), tip, (back.0 - dy, back.1 + dx)])
+    }
+}
+
+fn steps(count: u32) -> impl Iterator<Item = f64> {
+    (0..=count).map(move |step| f64::from(step) / f64::from(count))
+}
+
+fn mix(a: Point, b: Point, t: f64) -> Point {
+    (a.0 + (b.0 - a.0) * t, a.1 + (b.1 - a.1) * t)
+}
+
+fn distance(a: Point, b: Point) -> f64 {
+    ((a.0 - b.0).powi(2) + (a.1 - b.1).powi(2)).sqrt()
+}
+
+/// The slots of a log. A record keeps its slot until the log is full, and then the whole log scrolls.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Axis {
+    pub first: i64,
+    pub slots: i64,
+    /// The slot of `first`, relative to the log's card.
+    pub origin: Rect,
+    /// From one slot to the next.
+    pub step: Point,
+}
+
+impl Axis {
+    /// Slots of width `slot_width` from left to right in `area`, showing the end of `start..end` and one free slot.
+    pub(super) fn across(area: Rect, slot_width: f64, gap: f64, (start, end): (i64, i64)) -> Self {
+        let slots = (((area.w + gap) / (slot_width + gap)) as i64).max(2);
+        let origin = Rect { w: slot_width, ..area };
+        Self { first: start.max(end + 1 - slots), slots, origin, step: (slot_width + gap, 0.0) }
+    }
+
+    /// Slots of height `slot_height` from the bottom of `area` upwards.
+    pub(super) fn upwards(area: Rect, slot_height: f64, gap: f64, (start, end): (i64, i64)) -> Self {
+        let slots = (((area.h + gap) / (slot_height + gap)) as i64).max(2);
+        let origin = Rect { y: area.bottom() - slot_height, h: slot_height, ..area };
+        Self { first: start.max(end + 1 - slots), slots, origin, step: (0.0, -slot_height - gap) }
+    }
+
+    pub(super) fn offsets(&self) -> std::ops::Range<i64> {
+        self.first..self.first + self.slots
+    }
+
+    /// The slot of an offset, or the nearest one if it has scrolled out of view.
+    pub(super) fn slot(&self, offset: i64) -> Rect {
+        let index = (offset - self.first).clamp(0, self.slots - 1) as f64;
+        Rect { x: self.origin.x + index * self.step.0, y: self.origin.y + index * self.step.1, ..self.origin }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn an_offset_keeps_its_slot_until_the_log_is_full() {
+        let axis = |end| Axis::across(rect(0.0, 0.0, 100.0, 20.0), 20.0, 5.0, (0, end));
+        assert_eq!([1, 2, 3, 4].map(|end| axis(end).slot(1).x), [25.0, 25.0, 25.0, 0.0]);
+        assert_eq!(axis(4).offsets(), 1..5);
+    }
+
+    #[test]
+    fn a_wire_is_split_by_length() {
+        let wire = Wire::through(&[(0.0, 0.0), (100.0, 0.0)]);
+        let (behind, ahead) = wire.split(25.0);
+        assert_eq!(
+            (behind.length(), ahead.length(), wire.at(0.5), wire.at(1.0)),
+            (25.0, 75.0, (50.0, 0.0), (100.0, 0.0))
+        );
+    }
+}

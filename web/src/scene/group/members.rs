@@ -1,0 +1,161 @@
+//! The group scene's right side: the group and a card for each member.
+
+use lab_core::{
+    id::TopicPartition,
+    view::{Action, ConsumerView, GroupState, GroupView, ProcessState},
+    wire::api::ApiKey,
+};
+use yew::prelude::*;
+
+use crate::{
+    icon::Glyph,
+    model::{group::Group, health::count},
+    pace,
+    scene::{
+        canvas::{Canvas, message},
+        context::Cx,
+        controls,
+        flight::Hop,
+        geometry::{Point, Rect, Wire, rect},
+        widgets,
+    },
+};
+
+/// A consumer of the group that runs, or that the coordinator still counts as a member.
+pub(super) struct Member<'a> {
+    pub consumer: &'a ConsumerView,
+    /// The partitions that it reads, or that are still assigned to it.
+    pub partitions: Vec<&'a TopicPartition>,
+    pub card: Rect,
+}
+
+const HEADER: f64 = 40.0;
+const STATUS: f64 = 30.0;
+
+pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>, area: Rect) -> Vec<Member<'a>> {
+    let topic = &cx.subject.partition.topic;
+    let member = |consumer: &'a ConsumerView| {
+        let known =
+            group.and_then(|group| group.members.iter().find(|member| Some(&member.id) == consumer.member_id.as_ref()));
+        let reports = matches!(consumer.process, ProcessState::Alive | ProcessState::Stopping) && !consumer.foreign;
+        let positions = if reports { &consumer.positions } else { &known?.partitions };
+        let partitions = positions.iter().map(|it| &it.name).filter(|name| name.topic == *topic).collect();
+        Some(Member { consumer, partitions, card: Rect::default() })
+    };
+    let in_group = cx.view.consumers().filter(|consumer| consumer.group_id.as_deref() == Some(id));
+    let mut members: Vec<Member<'a>> = in_group.filter_map(member).collect();
+    let (inset, top) = cx.pick((16.0, 42.0), (5.0, 30.0));
+    let has_add = cx.verbs.contains(&"add-consumer");
+    let rows = rect(
+        area.x + inset,
+        area.y + top,
+        area.w - 2.0 * inset,
+        area.h - top - inset - if has_add { 52.0 } else { 0.0 },
+    );
+    let number = members.len();
+    for (index, member) in members.iter_mut().enumerate() {
+        member.card = rows.row(index, number, cx.pick(12.0, 5.0));
+    }
+    members
+}
+
+impl Member<'_> {
+    /// The line of each partition within the card, where there is room for them.
+    fn lines(&self, cx: &Cx<'_>) -> Option<Rect> {
+        let height = ((self.card.h - HEADER - STATUS - 4.0) / self.partitions.len().max(1) as f64).min(42.0);
+        (height >= 24.0 && !cx.is_narrow()).then(|| rect(14.0, HEADER + 4.0, self.card.w - 28.0, height))
+    }
+
+    /// Where the wire of a partition ends.
+    pub(super) fn socket(&self, cx: &Cx<'_>, partition: &TopicPartition) -> Option<Point> {
+        let index = self.partitions.iter().position(|name| *name == partition)? as f64;
+        let spread = self.card.h * (index + 1.0) / (self.partitions.len() + 1) as f64;
+        let y = self.lines(cx).map_or(spread, |line| line.y + (index + 0.5) * line.h - 2.0);
+        Some((self.card.x - 2.0, self.card.y + y))
+    }
+
+    /// What it is doing, with an icon and a class.
+    fn status(&self, cx: &Cx<'_>, group: Option<&GroupView>) -> (&'static str, String, &'static str) {
+        let known = group
+            .and_then(|group| group.members.iter().find(|member| Some(&member.id) == self.consumer.member_id.as_ref()));
+        let session = known.and_then(|member| member.session_ends).map_or(0, |ends| ends.ms_since(cx.view.at));
+        let is_joining = group.is_some_and(|group| group.state == GroupState::PreparingRebalance);
+        let text = |wide: &str, narrow: &str| cx.pick(wide, narrow).to_owned();
+        match (self.consumer.process, known) {
+            (ProcessState::Down | ProcessState::Paused, _) => {
+                ("timer", format!("{}{}", cx.pick("Session ends in ", ""), pace::tenths(session)), "sc-warning")
+            }
+            (ProcessState::Stopping, _) => ("arrow", text("Leaving the group", "Leaving"), "sc-active"),
+            (_, None) if group.is_none() && !self.partitions.is_empty() => {
+                ("alert", text("No coordinator", "Alone"), "sc-warning")
+            }
+            (_, None) => ("clock", text("Joining the group", "Joining"), "sc-active"),
+            (_, Some(member)) if member.awaiting_join => ("check", text("Joined, waiting", "Waiting"), "sc-good"),
+            (_, Some(member)) if member.awaiting_sync => ("clock", text("Awaiting assignment", "Syncing"), "sc-active"),
+            _ if is_joining && self.consumer.working_on.is_some() => {
+                ("clock", text("Busy, has not rejoined", "Busy"), "sc-warning")
+            }
+            _ if is_joining => ("clock", text("Has not rejoined", "Not yet"), "sc-active"),
+            _ if self.consumer.working_on.is_some() => ("pulse", text("Processing a record", "Busy"), ""),
+            _ if self.partitions.is_empty() => ("pause", text("Idle, no partitions", "Idle"), ""),
+            _ => ("play", text("Reading", "Reading"), ""),
+        }
+    }
+
+    fn draw(&self, cx: &Cx<'_>, group: Option<&GroupView>, origin: Rect) -> Html {
+        let (consumer, (glyph, status, class)) = (self.consumer, self.status(cx, group));
+        let (name, part) = (format!("Consumer {}", consumer.name), format!("consumer:{}", consumer.name));
+        let lines = self.lines(cx).into_iter().flat_map(|first| {
+            self.partitions.iter().enumerate().map(move |(index, partition)| {
+                let line = Rect { y: first.y + index as f64 * first.h, h: first.h - (first.h / 6.0).round(), ..first };
+                html! { <b key={partition.to_string()} class="sc-placed sc-assigned" style={line.style()}>{ partition.to_string() }</b> }
+            })
+        });
+        let card = Rect { x: self.card.x - origin.x, y: self.card.y - origin.y, ..self.card };
+        let description = format!("{status}, {}", count(self.partitions.len(), "partition"));
+        html! {
+            <li key={consumer.id.0} class={classes!("sc-placed", "sc-card", "sc-member", widgets::process_class(consumer.process), cx.lit(&part))} style={card.style()}
+                data-part={part.clone()} data-node={consumer.id.to_string()} aria-label={name.clone()} aria-description={description}>
+                { widgets::title("consumer", cx.pick(name, consumer.name.clone()), Html::default()) }
+                <div>{ for lines }</div>
+                <small class={classes!("sc-status", class)}>if !cx.is_narrow() { <Glyph name={glyph} /> }{ status }</small>
+                if !consumer.foreign { { controls::process(cx, consumer.id, &format!("consumer {}", consumer.name), consumer.process) } }
+            </li>
+        }
+    }
+}
+
+pub(super) fn draw(
+    cx: &Cx<'_>,
+    canvas: &mut Canvas,
+    (summary, group): (&Group, Option<&GroupView>),
+    members: &[Member<'_>],
+    area: Rect,
+) {
+    let like = members
+        .iter()
+        .find(|member| !member.consumer.foreign)
+        .map(|member| Action::AnotherConsumer { like: member.consumer.id });
+    let add = summary.spare.map(|spare| Action::AddConsumer { consumer: Some(spare) }).or(like);
+    canvas.custom(html! {
+        <div key="group" class={classes!("sc-placed", "sc-set", "sc-group", cx.lit("group"))} style={area.style()} data-part="group" role="group"
+            aria-label={format!("Group {}", summary.id)} aria-description={crate::stage::groups::description(summary)}
+            data-state={summary.state.name()} data-generation={summary.generation.to_string()} data-lag={summary.lag.map(|lag| lag.to_string())}>
+            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />{ "Group " } }<b>{ &summary.id }</b></div>
+            <ul>{ for members.iter().map(|member| member.draw(cx, group, area)) }</ul>
+            { controls::add_consumer(cx, add) }
+        </div>
+    });
+    // The group's heading stands for its coordinator.
+    let coordinator = (area.center().0, area.y + 20.0);
+    for flight in cx.flying(Hop::Membership) {
+        let frame = &flight.frame;
+        let Some(member) = members.iter().find(|member| [frame.from, frame.to].contains(&member.consumer.id)) else {
+            continue;
+        };
+        let route = Wire::through(&[member.card.center(), coordinator]);
+        let name = ApiKey::from_code(frame.api_key).map_or("", ApiKey::name);
+        let (route, text) = if frame.response { (route.reversed(), "Assignment") } else { (route, name) };
+        canvas.fly_bare(cx, flight, &route, message("group", text, ""));
+    }
+}

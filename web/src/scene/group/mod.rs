@@ -1,0 +1,229 @@
+//! The group scene: a topic's partitions wired to the members of a group, under the phases of its latest rebalance.
+
+mod members;
+mod phases;
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::EventKind,
+    view::{GroupView, ProcessState, ReplicaView},
+};
+use yew::prelude::*;
+
+pub(crate) use self::phases::pauses;
+use self::{members::Member, phases::Phases};
+use super::{
+    canvas::{Canvas, Card, Line, cargo},
+    context::Cx,
+    flight::Hop,
+    geometry::{Axis, Rect, Wire, rect},
+    record::{Chip, Look},
+    widgets,
+};
+use crate::{icon::Glyph, model, pace};
+
+const MAX_PARTITIONS: usize = 12;
+
+/// How far the group has come in one partition.
+struct Progress<'a> {
+    log: &'a ReplicaView,
+    committed: Option<i64>,
+    /// The next offset that its owner reads, if it has one that runs.
+    position: Option<i64>,
+    /// For how long it has had no such owner, if that is known.
+    paused_ms: Option<u64>,
+}
+
+impl Progress<'_> {
+    /// Where reading continues.
+    fn next(&self) -> i64 {
+        self.position.filter(|position| *position >= 0).or(self.committed).unwrap_or(self.log.log_start_offset)
+    }
+
+    fn unread(&self) -> i64 {
+        (self.log.high_watermark - self.next()).max(0)
+    }
+}
+
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    let topic = &cx.subject.partition.topic;
+    let summaries = model::group::groups(cx.view, cx.events);
+    let reads = |group: &&model::group::Group| {
+        group
+            .members
+            .iter()
+            .flat_map(|member| &member.shares)
+            .chain(&group.unread)
+            .any(|share| share.partition.topic == *topic)
+    };
+    let Some(summary) = summaries.iter().find(reads).or(summaries.first()) else {
+        return super::empty(cx, canvas, "This scene needs a consumer group, and none is running.");
+    };
+    let groups = cx.view.groups();
+    let group = groups.iter().find(|group| group.id == summary.id);
+    let mut partitions = cx.partitions_of(topic);
+    partitions.truncate(MAX_PARTITIONS);
+    let (top, legend, gap, number) = cx.pick((62.0, 30.0, 6.0, partitions.len()), (32.0, 0.0, 4.0, partitions.len()));
+    let rows_height =
+        (cx.height - top - legend).clamp(number as f64 * cx.pick(60.0, 54.0), number as f64 * 110.0).max(300.0);
+    let (group_width, wire_width) = cx.pick((236.0, (cx.width * 0.17).clamp(70.0, 170.0)), (92.0, 40.0));
+    let rows = rect(0.0, top, cx.width - group_width - wire_width, rows_height.min(number as f64 * 130.0));
+    let area = rect(cx.width - group_width, top, group_width, rows_height);
+    let members = members::members(cx, &summary.id, group, area);
+    let mut unowned = 0;
+    for (index, name) in partitions.iter().enumerate() {
+        let Some(progress) = progress(cx, (&summary.id, group), &members, name) else { continue };
+        let card = rows.row(index, number, gap);
+        unowned += usize::from(progress.position.is_none());
+        partition(cx, canvas, &progress, card);
+        wire(cx, canvas, &members, name, card, area);
+    }
+    members::draw(cx, canvas, (summary, group), &members, area);
+    if let Some(group) = group.filter(|group| !group.members.is_empty()) {
+        phase_line(
+            cx,
+            canvas,
+            &Phases::of(group, cx.events, unowned),
+            rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0)),
+        );
+    }
+    if !cx.is_narrow() {
+        let content = html! { <><i class="is-read"></i>{ "Read" }<i class="key-0"></i>{ "Unread (lag)" }<Glyph name="mark" />{ "Committed offset" }</> };
+        canvas.card(cx, Card::new("legend", rect(2.0, area.bottom() + 8.0, cx.width, 22.0), "sc-legend"), content);
+    }
+    area.bottom() + legend
+}
+
+fn progress<'a>(
+    cx: &Cx<'a>,
+    (id, group): (&str, Option<&GroupView>),
+    members: &[Member<'_>],
+    name: &TopicPartition,
+) -> Option<Progress<'a>> {
+    let committed = group.and_then(|group| group.committed.iter().find(|(partition, _)| partition == name));
+    let owner = members.iter().find(|member| member.partitions.contains(&name)).map(|member| member.consumer);
+    let reader = owner.filter(|owner| matches!(owner.process, ProcessState::Alive | ProcessState::Stopping));
+    let position =
+        reader.map(|reader| reader.positions.iter().find(|it| it.name == *name).map_or(-1, |it| it.position));
+    let is_owner = |node: NodeId| owner.is_some_and(|owner| owner.id == node);
+    let paused_ms = position.is_none().then(|| {
+        cx.last(|event| match &event.kind {
+            EventKind::PartitionsRevoked { group, partitions, .. } => {
+                (group == id && partitions.contains(name)).then_some(())
+            }
+            EventKind::Killed | EventKind::Paused => is_owner(event.node).then_some(()),
+            _ => None,
+        })
+    });
+    Some(Progress {
+        log: cx.log(name)?,
+        committed: committed.map(|(_, offset)| *offset),
+        position,
+        paused_ms: paused_ms.flatten().map(|((), ms)| ms),
+    })
+}
+
+fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Rect) {
+    let (log, next, unread) = (progress.log, progress.next(), progress.unread());
+    let (left, side) =
+        cx.pick((if card.w > 480.0 { 138.0 } else { 116.0 }, if card.h >= 80.0 { 29.0 } else { 24.0 }), (8.0, 20.0));
+    let y = cx.pick((card.h - side) / 2.0, card.h - side - 5.0);
+    let cells = rect(left, y, card.w - left - cx.pick(104.0, 40.0), side);
+    let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark - 1));
+    // Where the group reads stays in view, however far behind it is.
+    axis.first =
+        axis.first.min(next - 2).max(log.log_start_offset).max(log.tail.first().map_or(0, |record| record.offset));
+    let beyond = log.high_watermark - axis.offsets().end;
+    let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| match record.offset {
+        offset if offset < next => Chip { look: Look::Read, tag: None, ..chip },
+        offset => chip.hollow(offset >= log.high_watermark),
+    });
+    let state = match (progress.position, progress.paused_ms) {
+        (Some(_), _) => html! { <small class="sc-status"><Glyph name="play" />{ "Reading" }</small> },
+        (None, ms) => {
+            html! { <small class="sc-status sc-warning"><Glyph name="pause" />{ ms.map_or_else(|| "No owner".to_owned(), |ms| format!("Paused {}", pace::tenths(ms))) }</small> }
+        }
+    };
+    let content = html! {
+        <>
+            <div class="sc-share-name"><b>{ log.name.to_string() }</b>{ state }</div>
+            { records }
+            if beyond > 0 { <small class="sc-placed sc-offset" style={rect(axis.slot(i64::MAX / 2).right() + 2.0, y, 34.0, side).style()}>{ format!("+{beyond}") }</small> }
+            { markers(cx, progress, &axis, card) }
+            <div class={classes!("sc-lag", cx.lit("lag"))} data-part="lag"><b>{ unread }</b><small>{ "unread" }</small></div>
+        </>
+    };
+    let committed = progress.committed.map_or_else(|| "none".to_owned(), |offset| offset.to_string());
+    let description = format!("committed offset {committed}, reading continues at {next}, {unread} unread");
+    let class = classes!("sc-card", "sc-share", progress.position.is_none().then_some("is-paused"));
+    canvas.card(
+        cx,
+        Card::new(format!("partition:{}", log.name), card, class)
+            .named(format!("Progress in {}", log.name), description),
+        content,
+    );
+}
+
+/// The committed offset above the cells, and the position below them.
+fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
+    let (cells, has_text) = (axis.origin, card.h >= 66.0 && !cx.is_narrow());
+    let x = |offset: i64| cells.x + (offset - axis.first).clamp(0, axis.slots) as f64 * axis.step.0 + cells.w / 2.0;
+    let committed = progress.committed.map(|offset| {
+        let height = if has_text { 18.0 } else { 9.0 };
+        let style = rect(x(offset) - height / 2.0, cells.y - height - 1.0, if has_text { 150.0 } else { height }, height).style();
+        let class = classes!("sc-placed", "sc-bookmark", cx.lit("committed-offset"), (has_text && x(offset) > card.w - 190.0).then_some("is-flipped"));
+        html! { <small {class} {style} data-part="committed-offset"><Glyph name="mark" />if has_text { <span>{ "committed " }<b>{ offset }</b></span> }</small> }
+    });
+    let below = rect(x(progress.next()) - 106.0, cells.bottom() + 2.0, 122.0, 19.0);
+    html! {
+        <div aria-hidden="true">
+            { committed }
+            if has_text && progress.position.is_some() {
+                <small class={classes!("sc-placed", "sc-position", cx.lit("position"))} style={below.style()} data-part="position">if below.x > cells.x - 60.0 { { "position" } }<b>{ progress.next() }</b></small>
+            } else if has_text {
+                <small class="sc-placed" style={Rect { x: cells.x, w: 260.0, ..below }.style()}>{ format!("Reading resumes at offset {}", progress.next()) }</small>
+            }
+        </div>
+    }
+}
+
+fn wire(cx: &Cx<'_>, canvas: &mut Canvas, members: &[Member<'_>], name: &TopicPartition, card: Rect, group: Rect) {
+    let from = (card.right(), card.center().1);
+    let owner = members.iter().find_map(|member| Some((member, member.socket(cx, name)?)));
+    let wire = Wire::across(from, owner.map_or((group.x, from.1), |(_, socket)| socket));
+    if !owner.is_some_and(|(member, _)| matches!(member.consumer.process, ProcessState::Alive | ProcessState::Stopping))
+    {
+        return canvas.broken(cx, &name.to_string(), &wire, "pause", "");
+    }
+    canvas.wire(&wire, Line::Flowing);
+    let is_to_owner = |to: NodeId| {
+        owner.is_some_and(|(member, _)| member.consumer.id == to) || cx.view.consumers().all(|it| it.id != to)
+    };
+    for flight in cx.flying(Hop::Consume).filter(|flight| flight.payload.name == *name && is_to_owner(flight.frame.to))
+    {
+        canvas.fly_bare(
+            cx,
+            flight,
+            &wire,
+            cargo(&cx.cargo(flight), flight.payload.count, cx.pick((29.0, 29.0), (22.0, 22.0))),
+        );
+    }
+}
+
+fn phase_line(cx: &Cx<'_>, canvas: &mut Canvas, phases: &Phases, area: Rect) {
+    let phase = |(index, (name, detail)): (usize, &(&'static str, String))| {
+        let (glyph, class) = match index.cmp(&phases.current) {
+            std::cmp::Ordering::Less => ("done", "is-done"),
+            std::cmp::Ordering::Equal => ("dot", "is-current"),
+            std::cmp::Ordering::Greater => ("todo", ""),
+        };
+        html! {
+            <li {class} aria-current={(index == phases.current).then_some("step")}>
+                <Glyph name={glyph} /><div><b>{ cx.pick(*name, name.split(' ').next().unwrap_or_default()) }</b>if !cx.is_narrow() { <small>{ detail }</small> }</div>
+            </li>
+        }
+    };
+    let content =
+        html! { <ol aria-label="Phases of the latest rebalance">{ for phases.all.iter().enumerate().map(phase) }</ol> };
+    canvas.card(cx, Card::new("phases", area, "sc-phases"), content);
+}

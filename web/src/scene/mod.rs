@@ -1,0 +1,149 @@
+//! Scenes: large pictures of one idea each, projected from the same view and events as the Sandbox's stage.
+//!
+//! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is what it reads, `flight` what travels,
+//! and `record`, `widgets` and `controls` are the pieces that scenes share.
+
+mod canvas;
+mod context;
+mod controls;
+mod flight;
+mod geometry;
+mod mirror;
+mod record;
+mod widgets;
+
+mod flow;
+mod group;
+mod log;
+mod overview;
+mod pipeline;
+mod quorum;
+mod replicas;
+mod replication;
+
+use std::{cell::OnceCell, rc::Rc};
+
+use lab_core::id::TopicPartition;
+use lab_lessons::{Part, Scene};
+use yew::prelude::*;
+
+pub(crate) use self::group::pauses;
+use self::{canvas::Canvas, context::Cx};
+use crate::{
+    context::{use_lab, use_marked},
+    hooks::{use_animation_frame, use_size},
+    lab::Snapshot,
+    model,
+    settings::less_motion,
+    shell::HealthLine,
+};
+
+/// A scene that has more space than this is magnified instead of spread out.
+const FULL_SIZE: (f64, f64) = (1100.0, 740.0);
+/// Space around a scene for outlines and shadows.
+const MARGIN: f64 = 8.0;
+
+/// What is drawn.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Subject {
+    pub scene: Scene,
+    /// The partition to draw, or one of the topic to draw.
+    pub partition: TopicPartition,
+    /// The home page's picture: the replication scene without its details, and with a consumer.
+    pub is_overview: bool,
+}
+
+impl Subject {
+    pub(crate) fn new(scene: Scene, partition: TopicPartition) -> Self {
+        Self { scene, partition, is_overview: false }
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct SceneViewProps {
+    pub snapshot: Rc<Snapshot>,
+    pub subject: Subject,
+    #[prop_or_default]
+    pub highlights: Vec<Part>,
+    /// The part that the pointer or the focus is on, in the scene or in the text.
+    #[prop_or_default]
+    pub pointed: Option<Part>,
+    /// The verbs of [`lab_lessons::SCENE_VERBS`] that get buttons.
+    #[prop_or_default]
+    pub verbs: Vec<&'static str>,
+    /// Whether the health line stands above the scene.
+    #[prop_or(true)]
+    pub has_status: bool,
+}
+
+#[component]
+pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
+    let (lab, marked, area) = (use_lab(), use_marked(), use_node_ref());
+    let (SceneViewProps { snapshot, subject, .. }, size) = (props, use_size(&area));
+    use_effect_with((lab.clone(), subject.clone()), |(lab, subject)| {
+        lab.pace_for(Some(subject.clone()));
+        let lab = lab.clone();
+        move || lab.pace_for(None)
+    });
+    let full_height = if subject.is_overview { overview::HEIGHT } else { FULL_SIZE.1 };
+    let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (full_height + 2.0 * MARGIN)).max(1.0);
+    let (is_live, mut is_flying, mut note) = (snapshot.live.is_some(), false, None);
+    let picture = lab.story(|story| {
+        let (view, events) = (&*snapshot.view, story.until(snapshot.now));
+        let cx = Cx {
+            subject,
+            view,
+            events,
+            headlines: model::headlines(view),
+            flights: flight::flights(subject, view, events, snapshot.waiting_speed, is_live),
+            width: (size.0 / zoom - 2.0 * MARGIN).floor(),
+            height: (size.1 / zoom - 2.0 * MARGIN).floor(),
+            highlights: &props.highlights,
+            pointed: props.pointed.as_ref(),
+            verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },
+            picked: marked.picked.as_ref(),
+            has_motion: !less_motion(),
+            lab: &lab,
+            produced: OnceCell::new(),
+        };
+        is_flying = !cx.flights.is_empty() && cx.has_motion;
+        let mut canvas = Canvas::default();
+        let height = draw(&cx, &mut canvas);
+        note = canvas.note.take();
+        let (mirror, style) = (mirror::mirror(&cx, &canvas.nodes), format!("width:{}px;height:{height}px;zoom:{zoom:.3}", cx.width));
+        html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(cx.width, height) }</div></> }
+    });
+    // A live cluster publishes only when something changes, which is too seldom for flights.
+    let redraw = use_callback(lab, |_, lab| lab.redraw());
+    use_animation_frame(is_live && is_flying, redraw);
+    html! {
+        <>
+            if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} has_why=true /> }
+            <div class="sc-area" ref={area}>{ picture }</div>
+        </>
+    }
+}
+
+/// Draws the subject and returns the height that it took.
+fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    let needs_partition = cx.subject.scene != Scene::Quorum;
+    if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {
+        return empty(cx, canvas, "This scene needs a topic, and the cluster has none yet.");
+    }
+    match cx.subject.scene {
+        Scene::Replication if cx.subject.is_overview => overview::draw(cx, canvas),
+        Scene::Replication => replication::draw(cx, canvas),
+        Scene::Flow => flow::draw(cx, canvas),
+        Scene::Group => group::draw(cx, canvas),
+        Scene::Quorum => quorum::draw(cx, canvas),
+        Scene::Log => log::draw(cx, canvas),
+        Scene::Pipeline => pipeline::draw(cx, canvas),
+    }
+}
+
+/// Says why there is nothing to draw.
+fn empty(cx: &Cx<'_>, canvas: &mut Canvas, why: &'static str) -> f64 {
+    let card = canvas::Card::new("empty", geometry::rect(0.0, 0.0, cx.width, 120.0), "sc-card sc-empty is-absent");
+    canvas.card(cx, card, html! { { why } });
+    120.0
+}

@@ -1,0 +1,68 @@
+//! The code panel: the Java equivalent of an application's loop, with the line that it is at.
+
+use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
+use yew::prelude::*;
+
+/// A line of code, and the phase that is spent on it.
+type Line = (&'static str, Option<At>);
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum At {
+    Init,
+    Send,
+    Phase(ApplicationPhase),
+}
+
+const TRANSACTIONAL: &[Line] = &[
+    ("producer.initTransactions();", Some(At::Init)),
+    ("while (true) {", None),
+    ("  var orders = consumer.poll(timeout);", Some(At::Phase(ApplicationPhase::Polling))),
+    ("  producer.beginTransaction();", None),
+    ("  for (var order : orders) {", None),
+    ("    gateway.charge(order);", Some(At::Phase(ApplicationPhase::Processing))),
+    ("    producer.send(payment(order));", Some(At::Send)),
+    ("  }", None),
+    ("  producer.sendOffsetsToTransaction(…);", Some(At::Phase(ApplicationPhase::SendingOffsets))),
+    ("  producer.commitTransaction();", Some(At::Phase(ApplicationPhase::CommittingTransaction))),
+    ("} // on error: abortTransaction()", Some(At::Phase(ApplicationPhase::AbortingTransaction))),
+];
+
+const AT_LEAST_ONCE: &[Line] = &[
+    ("while (true) {", None),
+    ("  var orders = consumer.poll(timeout);", Some(At::Phase(ApplicationPhase::Polling))),
+    ("  for (var order : orders) {", None),
+    ("    gateway.charge(order);", Some(At::Phase(ApplicationPhase::Processing))),
+    ("    producer.send(payment(order));", Some(At::Send)),
+    ("  }", None),
+    ("  producer.flush();", Some(At::Phase(ApplicationPhase::Flushing))),
+    ("  consumer.commitSync();", Some(At::Phase(ApplicationPhase::CommittingOffsets))),
+    ("}", None),
+];
+
+const KEYWORDS: [&str; 4] = ["while", "true", "var", "for"];
+
+/// The listing, or as many lines around the current one as fit. `is_sending` says that a record of the application is in flight.
+pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
+    let lines = if application.exactly_once { TRANSACTIONAL } else { AT_LEAST_ONCE };
+    let at = match application.phase {
+        _ if application.exactly_once && application.producer.producer_id < 0 => At::Init,
+        ApplicationPhase::Processing | ApplicationPhase::SendingOffsets if is_sending => At::Send,
+        phase => At::Phase(phase),
+    };
+    let current = lines.iter().position(|(_, line)| *line == Some(at));
+    let first = current.unwrap_or_default().saturating_sub(fitting / 2).min(lines.len().saturating_sub(fitting));
+    let class = if application.consumer.process == ProcessState::Alive { "is-current" } else { "is-current is-halted" };
+    let line = |(index, (text, _)): (usize, &Line)| {
+        let is_current = current == Some(index);
+        let words = text.split_inclusive([' ', '(', ')']).map(|word| {
+            let name = word.trim_end_matches([' ', '(', ')']);
+            if KEYWORDS.contains(&name) {
+                html! { <><em>{ name }</em>{ &word[name.len()..] }</> }
+            } else {
+                html! { { word } }
+            }
+        });
+        html! { <li key={index} class={is_current.then_some(class)} aria-current={is_current.then_some("step")}><i>{ index + 1 }</i><code>{ for words }</code></li> }
+    };
+    html! { <ol>{ for lines.iter().enumerate().skip(first).take(fitting).map(line) }</ol> }
+}

@@ -1,0 +1,269 @@
+//! The quorum scene: the controllers with their votes and metadata logs, and below them the brokers that fetch that log.
+
+use std::collections::BTreeMap;
+
+use lab_core::{
+    id::NodeId,
+    trace::{EventKind, QuorumRole},
+    view::{BrokerView, ControllerView, NodeView},
+    wire::api::ApiKey,
+};
+use yew::prelude::*;
+
+use super::{
+    canvas::{Canvas, Card, Line, message},
+    context::Cx,
+    controls,
+    flight::{Flight, Hop},
+    geometry::{Rect, Wire, rect},
+    mirror, widgets,
+};
+use crate::{
+    icon::Glyph,
+    model::{self, health::runs},
+};
+
+/// The length of a full ring on an election timer: the default of `controller.quorum.fetch.timeout.ms`.
+const FULL_TIMER_MS: u64 = 2000;
+
+/// Metadata records by offset: the name of each, and its details where they are still known.
+type Records<'a> = BTreeMap<i64, (&'a str, &'a str)>;
+
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    let voters: Vec<(&NodeView, &ControllerView)> =
+        cx.view.nodes.iter().filter_map(|node| Some((node, node.controller.as_ref()?))).collect();
+    let brokers: Vec<(&NodeView, &BrokerView)> = model::brokers(cx.view).take((cx.width / 110.0) as usize).collect();
+    let height = cx.height.max(cx.pick(500.0, 400.0));
+    let (broker_height, link, inset, arcs) =
+        cx.pick((132.0, (height * 0.11).round(), 16.0, 96.0), (78.0, 40.0, 5.0, 62.0));
+    let quorum = rect(0.0, 0.0, cx.width, height - broker_height - link);
+    let majority = format!("Majority: {} of {}", voters.len() / 2 + 1, voters.len());
+    let heading = html! { <div class="sc-heading"><Glyph name="hex" /><b>{ "Controller quorum" }</b><small>{ majority }</small></div> };
+    canvas.card(cx, Card::new("quorum", quorum, "sc-set"), heading);
+    let (voter_row, broker_row) = (
+        rect(inset, arcs, cx.width - 2.0 * inset, quorum.h - arcs - inset),
+        rect(inset, height - broker_height, cx.width - 2.0 * inset, broker_height),
+    );
+    let voter_cards: Vec<(NodeId, Rect)> = voters
+        .iter()
+        .enumerate()
+        .map(|(i, (node, _))| (node.id, voter_row.column(i, voters.len(), cx.pick(28.0, 5.0))))
+        .collect();
+    let broker_cards: Vec<(NodeId, Rect)> = brokers
+        .iter()
+        .enumerate()
+        .map(|(i, (node, _))| (node.id, broker_row.column(i, brokers.len(), cx.pick(28.0, 5.0))))
+        .collect();
+    let history = history(cx);
+    for ((node, voter), (_, card)) in voters.iter().zip(&voter_cards) {
+        draw_voter(cx, canvas, (node, voter), &records(&history, voter), *card);
+    }
+    let newest = voters.iter().map(|(_, voter)| *voter).max_by_key(|voter| (voter.high_watermark, voter.epoch));
+    let committed = newest.map(|voter| records(&history, voter)).unwrap_or_default();
+    for ((node, broker), (_, card)) in brokers.iter().zip(&broker_cards) {
+        draw_broker(cx, canvas, (node, broker), &committed, *card);
+    }
+    let cards = Cards { voters: voter_cards, brokers: broker_cards };
+    let follows = voters
+        .iter()
+        .filter(|(_, voter)| voter.role == QuorumRole::Follower)
+        .map(|(node, voter)| (*node, voter.leader, false));
+    for (node, leader, is_broker) in
+        follows.chain(brokers.iter().map(|(node, broker)| (*node, broker.controller, true)))
+    {
+        let Some((leader, wire)) = leader
+            .filter(|_| runs(node))
+            .and_then(|leader| Some((leader, cards.wire(cx, leader, node.id, is_broker)?)))
+        else {
+            continue;
+        };
+        let is_fed = cx.view.node(leader).is_some_and(runs) && !model::health::is_cut(cx.view, leader, node.id);
+        canvas.wire(&wire, if is_fed { Line::Idle } else { Line::Broken });
+    }
+    cx.flights.iter().filter(|flight| flight.progress >= 0.0).for_each(|flight| fly(cx, canvas, &cards, flight));
+    height
+}
+
+/// The records that the events say were appended and not truncated, for offsets that have left the controllers' views.
+fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
+    let mut history = Records::new();
+    for event in cx.events {
+        if let EventKind::MetadataAppended { base_offset, records, .. } = &event.kind {
+            // A new leader's records replace what its predecessor left uncommitted.
+            history.split_off(base_offset);
+            history.extend((*base_offset..).zip(records).map(|(offset, name)| (offset, (name.as_str(), ""))));
+        }
+    }
+    history
+}
+
+/// A voter's log without its no-op records.
+fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> {
+    let first = voter.tail.first().map_or(voter.log_end_offset, |record| record.offset);
+    let older = history.range(..first).map(|(offset, record)| (*offset, *record));
+    let tail =
+        voter.tail.iter().map(|record| (record.offset, record.text.split_once(": ").unwrap_or((&record.text, ""))));
+    older.chain(tail).filter(|(_, (name, _))| !name.starts_with("NoOp")).collect()
+}
+
+/// A record type in a word or two.
+fn short(name: &str) -> &str {
+    match name {
+        "BrokerRegistrationChange" => "BrokerChange",
+        other => other,
+    }
+}
+
+fn record(cx: &Cx<'_>, offset: i64, (name, detail): (&str, &str), is_committed: bool) -> Html {
+    let class =
+        classes!("sc-entry", (!is_committed).then_some("is-hollow"), (name == "LeaderChange").then_some("is-election"));
+    let name = cx.pick(short(name), short(name).trim_end_matches("Change"));
+    html! { <li key={offset} {class}><i>{ offset }</i><b>{ name.to_owned() }</b>if !cx.is_narrow() { <span>{ detail.to_owned() }</span> }</li> }
+}
+
+fn draw_voter(
+    cx: &Cx<'_>,
+    canvas: &mut Canvas,
+    (node, voter): (&NodeView, &ControllerView),
+    log: &Records<'_>,
+    card: Rect,
+) {
+    let is_leader = voter.role == QuorumRole::Leader && runs(node);
+    let role = match voter.role {
+        _ if !runs(node) => {
+            if node.process.name() == "paused" {
+                "Paused"
+            } else {
+                "Down"
+            }
+        }
+        QuorumRole::Leader => cx.pick("Active controller", "Active"),
+        QuorumRole::Follower => "Follower",
+        QuorumRole::Prospective => "Prospective",
+        QuorumRole::Candidate => "Candidate",
+        QuorumRole::Unattached => "Unattached",
+        QuorumRole::Resigned => "Resigned",
+    };
+    let vote = match (voter.role, voter.voted_for) {
+        (QuorumRole::Prospective, _) => format!("Pre-votes: {}", voter.votes.len()),
+        (QuorumRole::Candidate, _) => format!("Votes: {} of {}", voter.votes.len(), voter.voters.len()),
+        (_, Some(candidate)) => format!("Voted for {candidate}"),
+        (_, None) => "No vote cast".to_owned(),
+    };
+    let leader_is_gone =
+        voter.role != QuorumRole::Follower || !voter.leader.and_then(|id| cx.view.node(id)).is_some_and(runs);
+    let left_ms = voter.election_at.filter(|_| runs(node)).map(|at| at.ms_since(cx.view.at));
+    let fitting = ((card.h - cx.pick(142.0, 116.0)) / cx.pick(34.0, 27.0)).max(1.0) as usize;
+    let entries = log
+        .iter()
+        .skip(log.len().saturating_sub(fitting))
+        .map(|(offset, entry)| record(cx, *offset, *entry, *offset < voter.high_watermark));
+    let name = format!("Controller {}", node.id);
+    let content = html! {
+        <>
+            { widgets::title(if is_leader { "crown" } else { "hex" }, if card.w < 230.0 { node.id.to_string() } else { name.clone() }, Html::default()) }
+            <b class="sc-role">{ role }</b>
+            <div class="sc-ballot">
+                <small class={classes!(cx.lit("epoch"))} data-part="epoch">{ format!("Epoch {}", voter.epoch) }</small>
+                <small class={classes!(cx.lit("votes"))} data-part="votes">{ &vote }</small>
+            </div>
+            if let Some(left_ms) = left_ms { { widgets::timer(cx, "election-timer", left_ms, FULL_TIMER_MS, leader_is_gone) } }
+            <div class={classes!("sc-metadata", cx.lit("metadata-log"))} data-part="metadata-log">
+                if !cx.is_narrow() { <small>{ format!("Metadata log, end offset {}", voter.log_end_offset) }</small> }
+                <ol>{ for entries }</ol>
+            </div>
+            { controls::process(cx, node.id, &format!("controller {}", node.id), node.process) }
+        </>
+    };
+    let class = classes!("sc-card", "sc-voter", widgets::process_class(node.process), is_leader.then_some("is-leader"));
+    let description = format!("{}, {role}, epoch {}, {vote}", node.process.name(), voter.epoch).to_lowercase();
+    canvas.card(
+        cx,
+        Card::new(format!("controller:{}", node.id), card, class).named(name, description).of_node(node.id),
+        content,
+    );
+}
+
+fn draw_broker(
+    cx: &Cx<'_>,
+    canvas: &mut Canvas,
+    (node, broker): (&NodeView, &BrokerView),
+    log: &Records<'_>,
+    card: Rect,
+) {
+    let applied = log.range(..=broker.metadata_offset).next_back();
+    let leads =
+        broker.replicas.iter().filter(|replica| replica.is_leader && !replica.name.topic.starts_with("__")).count();
+    let state = match (runs(node), model::fenced(cx.view, node.id)) {
+        (true, false) if cx.is_narrow() => format!("Leads {leads}"),
+        (true, false) => format!("Leads {}", model::health::count(leads, "partition")),
+        (true, true) => "Fenced".to_owned(),
+        (false, is_fenced) => format!("{}, {}", if is_fenced { "Fenced" } else { "Not fenced" }, node.process.name()),
+    };
+    let content = html! {
+        <>
+            { widgets::title("broker", format!("Broker {}", node.id), Html::default()) }
+            <small class="sc-role">{ state }</small>
+            <div class="sc-metadata">
+                if !cx.is_narrow() { <small>{ "Latest change applied" }</small> }
+                <ol>{ for applied.map(|(offset, entry)| record(cx, *offset, *entry, true)) }</ol>
+            </div>
+            // A step about controllers offers no buttons on brokers.
+            if cx.verbs.len() > 1 { { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) } }
+        </>
+    };
+    let (name, description) = mirror::broker(cx, node);
+    let card = Card::new(
+        format!("broker:{}", node.id),
+        card,
+        classes!("sc-card", "sc-observer", widgets::process_class(node.process)),
+    );
+    canvas.card(cx, card.named(name, description).of_node(node.id), content);
+}
+
+struct Cards {
+    voters: Vec<(NodeId, Rect)>,
+    brokers: Vec<(NodeId, Rect)>,
+}
+
+impl Cards {
+    /// From a voter to another voter, as an arc above them, or down to a broker.
+    fn wire(&self, cx: &Cx<'_>, from: NodeId, to: NodeId, is_broker: bool) -> Option<Wire> {
+        let find = |cards: &[(NodeId, Rect)], id| cards.iter().find(|(node, _)| *node == id).map(|(_, card)| *card);
+        let start = find(&self.voters, from)?;
+        if is_broker {
+            let end = find(&self.brokers, to)?;
+            return Some(Wire::down((start.center().0, start.bottom()), (end.center().0, end.y - 2.0)));
+        }
+        let end = find(&self.voters, to)?;
+        let span = end.x - start.x;
+        // Neighbours are joined near their facing edges, so that longer arcs pass above them.
+        let shift = span.signum() * if span.abs() < 1.5 * start.w { start.w / 4.0 } else { 0.0 };
+        let (a, d) = ((start.center().0 + shift, start.y), (end.center().0 - shift, end.y - 2.0));
+        let top = start.y - cx.pick(1.0, 0.6) * if shift == 0.0 { 76.0 } else { 44.0 };
+        Some(Wire::curve([a, (a.0, top), (d.0, top), d]))
+    }
+}
+
+fn fly(cx: &Cx<'_>, canvas: &mut Canvas, cards: &Cards, flight: &Flight) {
+    let frame = &flight.frame;
+    let is_broker = cards.voters.iter().all(|(id, _)| *id != frame.to);
+    let Some(wire) = cards.wire(cx, frame.from, frame.to, is_broker) else { return };
+    let content = match (flight.hop, ApiKey::from_code(frame.api_key), frame.response) {
+        (Hop::Metadata, ..) if flight.payload.count == 1 => {
+            message("log", format!("Record {}", flight.payload.base_offset), "is-record")
+        }
+        (Hop::Metadata, ..) => {
+            message("log", format!("Records {}–{}", flight.offsets().start, flight.offsets().end - 1), "is-record")
+        }
+        (_, Some(ApiKey::Vote), false) => {
+            message("hex", if frame.label.starts_with("Pre-vote") { "Pre-vote?" } else { "Vote?" }, "")
+        }
+        (_, Some(ApiKey::Vote), true) if frame.label.contains("granted") => message("check", "Granted", "is-ok"),
+        (_, Some(ApiKey::Vote), true) => message("x", "Rejected", "is-error"),
+        (_, api, _) => message("crown", api.map_or("", ApiKey::name), ""),
+    };
+    canvas.fly(cx, flight, &wire, content);
+    canvas.note = (flight.hop == Hop::Metadata)
+        .then(|| format!("The {} fetch new metadata records.", if is_broker { "brokers" } else { "followers" }));
+}

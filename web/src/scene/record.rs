@@ -1,0 +1,192 @@
+//! A record as a chip. Its colour and letter say the key, its outline says the state, and its size decides how much text it has.
+
+use lab_core::view::{InTransaction, RecordPreview, RecordView};
+use yew::prelude::*;
+
+use super::geometry::Rect;
+use crate::{
+    context::use_choose,
+    model::{RecordId, key::KeyStyle},
+    ui::{Choose, Selection},
+};
+
+/// Longer keys and values never fit.
+const MAX_CHARS: usize = 32;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Look {
+    #[default]
+    Solid,
+    /// Not committed by the ISR, or not acknowledged.
+    Hollow,
+    /// Read by the group.
+    Read,
+    Truncated,
+    /// A transaction marker, or a record of the metadata log.
+    Control,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Chip {
+    pub key: Option<String>,
+    pub value: String,
+    pub look: Look,
+    /// Not the subject of this step.
+    pub is_faded: bool,
+    pub is_lit: bool,
+    /// A word on its upper edge, such as `aborted` or `duplicate`.
+    pub tag: Option<&'static str>,
+}
+
+impl Chip {
+    pub(super) fn of(record: &RecordView) -> Self {
+        let marker = |value: &str| Self { value: value.into(), look: Look::Control, ..Self::default() };
+        let tag = match record.transaction {
+            InTransaction::CommitMarker => return marker("commit"),
+            InTransaction::AbortMarker => return marker("abort"),
+            InTransaction::Open => Some("open"),
+            InTransaction::Aborted => Some("aborted"),
+            InTransaction::None | InTransaction::Committed => None,
+        };
+        let value = (!record.tombstone).then_some(record.value.as_str());
+        Self { tag, is_faded: record.transaction == InTransaction::Aborted, ..Self::new(record.key.as_deref(), value) }
+    }
+
+    pub(super) fn preview(record: &RecordPreview) -> Self {
+        Self::new(record.key.as_deref(), record.value.as_deref())
+    }
+
+    fn new(key: Option<&str>, value: Option<&str>) -> Self {
+        let short = |text: &str| text.chars().take(MAX_CHARS).collect();
+        Self { key: key.map(short), value: short(value.unwrap_or("null")), ..Self::default() }
+    }
+
+    /// A batch whose records cannot be shown, because it is compressed or large.
+    pub(super) fn opaque(count: u32) -> Self {
+        Self { value: format!("×{count}"), look: Look::Control, ..Self::default() }
+    }
+
+    pub(super) fn hollow(self, is_hollow: bool) -> Self {
+        if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
+    }
+
+    /// The chip in words.
+    fn words(&self) -> String {
+        let key = self.key.as_ref().map_or_else(|| "no key".to_owned(), |key| format!("key {key}"));
+        let state = match self.look {
+            Look::Control => return format!("{} marker", self.value),
+            Look::Hollow => ", not committed",
+            Look::Truncated => ", truncated",
+            Look::Solid | Look::Read => "",
+        };
+        format!("{key}, value {}{state}{}", self.value, self.tag.map(|tag| format!(", {tag}")).unwrap_or_default())
+    }
+
+    fn classes(&self, shape: Shape, key: &KeyStyle) -> Classes {
+        let look = match self.look {
+            Look::Solid => None,
+            Look::Hollow => Some("is-hollow"),
+            Look::Read => Some("is-read"),
+            Look::Truncated => Some("is-truncated"),
+            Look::Control => Some("is-control"),
+        };
+        classes!(
+            "sc-record",
+            key.class,
+            shape.class(),
+            look,
+            self.is_faded.then_some("is-faded"),
+            self.is_lit.then_some("is-lit")
+        )
+    }
+
+    fn content(&self, shape: Shape, key: &KeyStyle) -> Html {
+        let has_key =
+            self.look != Look::Control && (self.key.is_some() || matches!(shape, Shape::Letter | Shape::Badge));
+        let name = self.key.as_ref().filter(|_| matches!(shape, Shape::Tile | Shape::Row));
+        let value = match shape {
+            Shape::Letter if has_key => None,
+            Shape::Letter => Some(self.value.chars().take(if self.value.starts_with('×') { 3 } else { 1 }).collect()),
+            _ => Some(self.value.clone()),
+        };
+        html! {
+            <>
+                if has_key { <span class="sc-key"><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
+                if let Some(value) = value { <b>{ value }</b> }
+                if let Some(tag) = self.tag { <em class={tag}>{ if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
+            </>
+        }
+    }
+
+    /// The chip as part of a list.
+    pub(super) fn inline(&self, shape: Shape) -> Html {
+        let key = KeyStyle::of(self.key.as_deref());
+        let part = self.key.as_ref().map(|key| format!("key:{key}"));
+        html! { <span class={self.classes(shape, &key)} data-part={part}>{ self.content(shape, &key) }</span> }
+    }
+}
+
+/// How much of a record is written on its chip.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// Letter and key above the value.
+    Tile,
+    /// Letter above the value.
+    Badge,
+    /// Letter, key and value in a line.
+    Row,
+    /// Letter and value in a line.
+    ShortRow,
+    Letter,
+}
+
+impl Shape {
+    pub(super) fn fitting(width: f64, height: f64) -> Self {
+        match (width, height) {
+            (76.0.., 48.0..) => Self::Tile,
+            (52.0.., 48.0..) => Self::Badge,
+            (128.0.., _) => Self::Row,
+            (72.0.., _) => Self::ShortRow,
+            _ => Self::Letter,
+        }
+    }
+
+    fn class(self) -> &'static str {
+        match self {
+            Self::Tile | Self::Badge => "is-tile",
+            Self::Row | Self::ShortRow => "is-row",
+            Self::Letter => "is-letter",
+        }
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct PlacedProps {
+    pub chip: Chip,
+    pub rect: Rect,
+    /// Makes the chip a button that inspects this record.
+    #[prop_or_default]
+    pub id: Option<RecordId>,
+    /// Whether Tab reaches it. Arrow keys reach the other records of its log.
+    #[prop_or_default]
+    pub is_tab_stop: bool,
+}
+
+/// A chip in its slot.
+#[component]
+pub(super) fn Placed(props: &PlacedProps) -> Html {
+    let (PlacedProps { chip, rect, id, is_tab_stop }, choose) = (props, use_choose());
+    let (shape, key) = (Shape::fitting(rect.w, rect.h), KeyStyle::of(chip.key.as_deref()));
+    let (class, style) = (classes!(chip.classes(shape, &key), "sc-placed"), rect.style());
+    let part = chip.key.as_ref().map(|key| format!("key:{key}"));
+    let Some(id) = id.clone() else {
+        return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key) }</span> };
+    };
+    let label = format!("Offset {}: {}", id.offset, chip.words());
+    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Select(Selection::Record(id.clone()))));
+    html! {
+        <button {class} {style} {onclick} data-part={part} aria-label={label.clone()} title={label} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
+            { chip.content(shape, &key) }
+        </button>
+    }
+}

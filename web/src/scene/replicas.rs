@@ -1,0 +1,160 @@
+//! The replicas of one partition as rows on a shared offset axis, which the replication scene and the overview both draw.
+
+use lab_core::{
+    id::NodeId,
+    view::{NodeView, PartitionView, ProcessState, ReplicaView},
+};
+use yew::prelude::*;
+
+use super::{
+    canvas::{Canvas, Card, cargo},
+    context::Cx,
+    controls,
+    flight::Hop,
+    geometry::{Axis, Rect, Wire, rect},
+    mirror,
+    record::Chip,
+    widgets,
+};
+use crate::{
+    icon::Glyph,
+    model::{
+        self, RecordId,
+        health::{count, runs},
+    },
+};
+
+pub(super) struct Replicas<'a> {
+    pub partition: &'a PartitionView,
+    /// Each broker with its card.
+    pub rows: Vec<(&'a NodeView, Rect)>,
+    /// Relative to a row's card.
+    pub axis: Axis,
+    pub high_watermark: i64,
+    pub end: i64,
+}
+
+impl<'a> Replicas<'a> {
+    /// `slots` is the area for records within a row.
+    pub(super) fn new(
+        cx: &'a Cx<'_>,
+        partition: &'a PartitionView,
+        rows: Vec<(&'a NodeView, Rect)>,
+        slots: Rect,
+        slot_width: f64,
+    ) -> Self {
+        let logs = || rows.iter().filter_map(|(node, _)| cx.view.replica(node.id, &partition.name));
+        let start = logs().map(|log| log.log_start_offset).min().unwrap_or_default();
+        let end = logs().map(|log| log.log_end_offset).max().unwrap_or_default();
+        let high_watermark = cx.log(&partition.name).map_or(0, |log| log.high_watermark);
+        let axis = Axis::across(slots, slot_width, cx.pick(7.0, 4.0), (start, end));
+        Self { partition, rows, axis, high_watermark, end }
+    }
+
+    pub(super) fn leader(&self) -> Option<(&'a NodeView, Rect)> {
+        self.row(NodeId(self.partition.leader))
+    }
+
+    pub(super) fn row(&self, id: NodeId) -> Option<(&'a NodeView, Rect)> {
+        self.rows.iter().copied().find(|(node, _)| node.id == id)
+    }
+
+    /// The slot of an offset in a broker's row.
+    pub(super) fn slot(&self, broker: NodeId, offset: i64) -> Option<Rect> {
+        Some(self.axis.slot(offset).within(self.row(broker)?.1))
+    }
+
+    pub(super) fn draw(&self, cx: &Cx<'_>, canvas: &mut Canvas) {
+        // In the order of their IDs, so that a row keeps its element and glides when its place changes.
+        let mut rows = self.rows.clone();
+        rows.sort_by_key(|(node, _)| node.id);
+        rows.into_iter().for_each(|(node, card)| self.draw_row(cx, canvas, node, card));
+        if let Some((node, card)) = self.leader() {
+            let place = cx.pick(
+                rect(card.x + 24.0, card.center().1 - 14.0, 28.0, 28.0),
+                rect(card.x + 9.0, card.y + 5.0, 20.0, 20.0),
+            );
+            let class = if runs(node) { "sc-crown" } else { "sc-crown is-failed" };
+            canvas.mark(cx, "crown", place, class, html! { <Glyph name="crown" /> });
+        }
+        for flight in cx.flying(Hop::Replicate) {
+            let (frame, offset) = (&flight.frame, flight.payload.base_offset);
+            let Some((from, to)) = self.slot(frame.from, offset).zip(self.slot(frame.to, offset)) else { continue };
+            let (x, edges) =
+                (from.center().0, if from.y < to.y { (from.bottom(), to.y) } else { (from.y, to.bottom()) });
+            canvas.target(cx, to);
+            let records = cargo(&cx.cargo(flight), flight.payload.count, (from.w, from.h));
+            canvas.fly_via(
+                cx,
+                flight,
+                &Wire::through(&[(x, edges.0), (x, edges.1)]),
+                &[from.center()],
+                Some(to.center()),
+                records,
+            );
+            canvas.note = Some("The followers fetch from the leader.".into());
+        }
+    }
+
+    fn draw_row(&self, cx: &Cx<'_>, canvas: &mut Canvas, node: &NodeView, card: Rect) {
+        let (name, is_leader) = (&self.partition.name, self.partition.leader == node.id.0);
+        let log = cx.view.replica(node.id, name);
+        let records = log.map(|log| {
+            widgets::log(cx, node.id, log, &self.axis, |record, chip| {
+                // A replica that has diverged can hold an uncommitted record below the high watermark.
+                let id = RecordId { partition: name.clone(), offset: record.offset, epoch: record.epoch };
+                let has_diverged =
+                    cx.log(name).is_some_and(|leader| record.offset >= leader.log_start_offset && !id.is_in(leader));
+                Chip { is_faded: chip.is_faded || !runs(node), ..chip }
+                    .hollow(record.offset >= self.high_watermark || has_diverged)
+            })
+        });
+        let behind = log.map(|log| self.end - log.log_end_offset).filter(|_| {
+            log.is_some_and(|log| log.log_end_offset <= self.axis.first && log.log_end_offset < self.end - 1)
+        });
+        let content = html! {
+            <>
+                <div class="sc-replica-name">
+                    <Glyph name="broker" class={classes!(is_leader.then_some("is-covered"))} />
+                    <div><b>{ format!("Broker {}", node.id) }</b><small>{ self.role(cx, node, log) }</small></div>
+                </div>
+                { records }
+                if let Some(behind) = behind { <small class="sc-placed sc-behind" style={Rect { w: 180.0, ..self.axis.origin }.style()}>{ format!("{} behind", count(behind as usize, "record")) }</small> }
+                { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
+            </>
+        };
+        let class = classes!(
+            "sc-card",
+            "sc-replica",
+            widgets::process_class(node.process),
+            (is_leader && runs(node)).then_some("is-leader")
+        );
+        let (label, description) = mirror::broker(cx, node);
+        canvas.card(
+            cx,
+            Card::new(format!("broker:{}", node.id), card, class).named(label, description).of_node(node.id),
+            content,
+        );
+    }
+
+    fn role(&self, cx: &Cx<'_>, node: &NodeView, log: Option<&ReplicaView>) -> String {
+        if let Some(records) = widgets::truncated(cx, node.id, &self.partition.name).filter(|records| *records > 0) {
+            return format!("Truncated {}", count(records as usize, "record"));
+        }
+        let is_leader = self.partition.leader == node.id.0;
+        let role = match log {
+            _ if is_leader => "Leader",
+            _ if model::fenced(cx.view, node.id) => "Fenced",
+            Some(log) if log.is_leader && runs(node) => "Stale leader",
+            _ if self.partition.isr.contains(&node.id) => "Follower",
+            _ => "Out of sync",
+        };
+        match node.process {
+            ProcessState::Alive if is_leader && !cx.subject.is_overview => {
+                format!("Leader, epoch {}", self.partition.leader_epoch)
+            }
+            ProcessState::Alive => role.to_owned(),
+            process => format!("{role}, {}", process.name()),
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! Pieces that several scenes use: titles, logs, timers, a producer's buffer and a consumer's list.
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    trace::EventKind,
+    view::{ConsumerView, PendingBatch, ProcessState, ProducerView, RecordView, ReplicaView},
+    wire::error::ErrorCode,
+};
+use yew::prelude::*;
+
+use super::{
+    canvas::{letters, message},
+    context::Cx,
+    flight::Flight,
+    geometry::{Axis, Rect},
+    record::{Chip, Look, Placed, Shape},
+};
+use crate::{icon::Glyph, model::RecordId, pace};
+
+/// How long truncated records stay on screen, in simulated milliseconds.
+const TRUNCATED_MS: u64 = 3000;
+
+pub(super) fn title(glyph: &'static str, text: impl Into<AttrValue>, aside: Html) -> Html {
+    html! { <div class="sc-title"><Glyph name={glyph} /><b>{ text.into() }</b>{ aside }</div> }
+}
+
+/// The class of a card whose process does not run.
+pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
+    match process {
+        ProcessState::Down => Some("is-down"),
+        ProcessState::Paused => Some("is-paused"),
+        ProcessState::Alive | ProcessState::Stopping => None,
+    }
+}
+
+/// The records of a replica in their slots. `style` may change the chip of each.
+pub(super) fn log(
+    cx: &Cx<'_>,
+    node: NodeId,
+    replica: &ReplicaView,
+    axis: &Axis,
+    style: impl Fn(&RecordView, Chip) -> Chip,
+) -> Html {
+    let is_shown = |record: &&RecordView| {
+        axis.offsets().contains(&record.offset) && !cx.is_arriving(node, &replica.name, record.offset)
+    };
+    let shown: Vec<&RecordView> = replica.tail.iter().filter(is_shown).collect();
+    let place = |record: &RecordView| (record.offset, axis.slot(record.offset));
+    let records = shown.iter().map(|record| (*record, place(record).1, style(record, marked(cx, replica, record))));
+    let cut = replica.cut.iter().filter(|record| axis.offsets().contains(&record.offset));
+    let cut = cut.filter(|_| truncated(cx, node, &replica.name).is_some()).map(|record| {
+        let chip = Chip { look: Look::Truncated, ..Chip::of(record) };
+        html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} rect={place(record).1} /> }
+    });
+    html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
+}
+
+/// Records of one partition at the given places. They are buttons, except in the overview.
+pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
+    let last = records.last().map(|(record, ..)| record.offset);
+    let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
+        let id = RecordId { partition: partition.clone(), offset: record.offset, epoch: record.epoch };
+        let chip = Chip { is_lit: chip.is_lit || cx.picked == Some(&id), ..chip };
+        let id = Some(id).filter(|_| !cx.subject.is_overview);
+        html! { <Placed key={format!("{} {}", record.offset, record.epoch)} {chip} {rect} {id} is_tab_stop={last == Some(record.offset)} /> }
+    };
+    html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
+}
+
+/// A record's chip, tagged if a producer's retry stored it a second time: a retry repeats key, value and timestamp.
+pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
+    let is_original = |other: &RecordView| {
+        other.offset < record.offset
+            && (other.timestamp_ms, &other.key, &other.value) == (record.timestamp_ms, &record.key, &record.value)
+    };
+    let may_repeat = record.producer_id < 0 && cx.view.writers().any(|producer| producer.retries > 0);
+    let chip = cx.styled(Chip::of(record));
+    if may_repeat && replica.tail.iter().any(is_original) { Chip { tag: Some("duplicate"), ..chip } } else { chip }
+}
+
+/// How many records a replica has just truncated.
+pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Option<i64> {
+    let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
+    recent.find_map(|event| match &event.kind {
+        EventKind::Truncated { partition, from, to, .. } if event.node == node && partition == name => {
+            Some((from - to).abs())
+        }
+        _ => None,
+    })
+}
+
+/// The offsets of `offsets` that are on the axis, each written at its slot moved by `shift` and resized to `size`.
+pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
+    let label = |offset: i64| {
+        let slot = axis.slot(offset);
+        let rect = Rect { x: slot.x + shift.0, y: slot.y + shift.1, w: size.0, h: size.1 };
+        // Long offsets do not fit under small slots; their last digits still tell them apart.
+        let digits = offset.to_string();
+        let fitting = ((size.0 / 8.0) as usize).max(2);
+        let text =
+            if digits.len() > fitting { format!("…{}", &digits[digits.len() + 1 - fitting..]) } else { digits };
+        html! { <span key={offset} class="sc-placed sc-offset" style={rect.style()}>{ text }</span> }
+    };
+    html! { <div aria-hidden="true">{ for axis.offsets().filter(|offset| *offset < end).map(label) }</div> }
+}
+
+/// A countdown as a ring that empties.
+pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64, is_warning: bool) -> Html {
+    let percent = (100 * left_ms / total_ms.max(1)).min(100);
+    html! {
+        <div class={classes!("sc-timer", is_warning.then_some("is-warning"), cx.lit(part))} data-part={part} style={format!("--left:{percent}%")}>
+            <b>{ pace::tenths(left_ms) }</b>
+        </div>
+    }
+}
+
+/// The unacknowledged batches of some producers for the partitions that `is_wanted` accepts.
+pub(super) fn pending<'a>(
+    producers: &[&'a ProducerView],
+    is_wanted: impl Fn(&TopicPartition) -> bool,
+) -> Vec<&'a PendingBatch> {
+    let running = producers.iter().filter(|producer| producer.process != ProcessState::Down);
+    let mut batches: Vec<&PendingBatch> =
+        running.flat_map(|producer| &producer.batches).filter(|batch| is_wanted(&batch.name)).collect();
+    batches.sort_by_key(|batch| batch.created);
+    batches
+}
+
+/// The first records of pending batches, as hollow chips.
+pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip> {
+    batches
+        .iter()
+        .flat_map(|batch| &batch.records)
+        .map(|record| cx.styled(Chip::preview(record).hollow(true)))
+        .collect()
+}
+
+/// A batch in the producer's buffer, with its state.
+pub(super) fn batch(cx: &Cx<'_>, batch: &PendingBatch, shape: Shape) -> Html {
+    let chips = pending_chips(cx, &[batch]);
+    let state = match (batch.name.partition, batch.in_flight, batch.attempts) {
+        (..0, ..) => "Waiting for metadata".to_owned(),
+        (partition, false, 0) => format!("Batching for partition {partition}"),
+        (partition, true, ..=1) => format!("Sent to partition {partition}"),
+        (partition, true, attempts) => format!("Retry {} to partition {partition}", attempts - 1),
+        (partition, false, _) => format!("Will retry partition {partition}"),
+    };
+    html! {
+        <div class={classes!("sc-pending", (batch.attempts > u32::from(batch.in_flight)).then_some("is-retried"))}>
+            if let ([chip], 1) = (&chips[..], batch.count) { { chip.inline(shape) } } else { <div class="sc-batch">{ letters(&chips, batch.count, 4) }</div> }
+            <small>{ state }</small>
+        </div>
+    }
+}
+
+/// `Producer`, or `Producers` for several.
+pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
+    if producers.len() > 1 { "Producers" } else { "Producer" }
+}
+
+/// The `acks` setting, if all producers report the same.
+pub(super) fn acks(producers: &[&ProducerView]) -> Html {
+    let shared = producers
+        .first()
+        .map(|first| &first.acks)
+        .filter(|acks| !acks.is_empty() && producers.iter().all(|it| it.acks == **acks));
+    html! { if let Some(acks) = shared { <code>{ format!("acks={acks}") }</code> } }
+}
+
+/// A Produce response on its way back.
+pub(super) fn ack(flight: &Flight) -> Html {
+    match flight.payload.error {
+        0 => message("check", "ack", "is-ok"),
+        code => message("alert", ErrorCode::from_code(code).name(), "is-error"),
+    }
+}
+
+/// What a consumer has received, oldest first. With `has_origin`, each record says where it came from.
+pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: Shape, has_origin: bool) -> Html {
+    let item = |(index, (partition, offset)): (usize, &(&TopicPartition, i64))| {
+        let chip = cx.chip_at(partition, *offset)?;
+        let is_repeat = records[..index].contains(&(partition, *offset));
+        let chip = Chip { tag: if is_repeat { Some("again") } else { chip.tag }, ..chip };
+        Some(html! {
+            <li key={format!("{partition} {offset} {}", if is_repeat { index } else { 0 })}>
+                { chip.inline(shape) }
+                if has_origin { <small>{ format!("{partition}, offset {offset}") }</small> }
+            </li>
+        })
+    };
+    html! { <ol class="sc-list">{ for records.iter().enumerate().filter_map(item) }</ol> }
+}
+
+/// What a consumer is doing, where that is not reading.
+pub(super) fn consumer_state(consumer: &ConsumerView) -> Option<&'static str> {
+    match consumer.process {
+        ProcessState::Down if has_run(consumer) => Some("Down"),
+        ProcessState::Down => Some("Not started"),
+        ProcessState::Paused => Some("Paused"),
+        ProcessState::Alive | ProcessState::Stopping => None,
+    }
+}
+
+pub(super) fn has_run(consumer: &ConsumerView) -> bool {
+    consumer.process != ProcessState::Down || consumer.read > 0 || !consumer.positions.is_empty()
+}
+
+/// The class of a consumer's card.
+pub(super) fn consumer_class(consumer: &ConsumerView) -> Option<&'static str> {
+    if has_run(consumer) { process_class(consumer.process) } else { Some("is-absent") }
+}
+
+/// The consumers that read a topic, and those that have yet to start or be assigned partitions.
+pub(super) fn consumers_of<'a>(cx: &Cx<'a>, topic: &str) -> Vec<&'a ConsumerView> {
+    let reads = |consumer: &&ConsumerView| {
+        consumer.positions.is_empty() || consumer.positions.iter().any(|it| it.name.topic == topic)
+    };
+    let is_application = |consumer: &&ConsumerView| cx.view.applications().any(|it| it.consumer.id == consumer.id);
+    cx.view.consumers().filter(reads).filter(|consumer| !is_application(consumer)).collect()
+}
