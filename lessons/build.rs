@@ -1,6 +1,12 @@
 //! Puts the lessons of `course.toml` into the list of lessons, and with the feature `folders` their files into the program.
 
-use std::{env, fmt::Write as _, fs, path::PathBuf};
+use std::{
+    collections::BTreeSet,
+    env,
+    fmt::Write as _,
+    fs,
+    path::{Path, PathBuf},
+};
 
 use toml::{Table, Value};
 
@@ -53,7 +59,80 @@ fn main() {
          /// Name, what leads to it, and lessons.\npub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{modules}];\n"
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
+    let code = code + &paths(&course) + &search_data(&root, &course);
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
+}
+
+/// The source of `PATHS`.
+fn paths(course: &Table) -> String {
+    let mut rows = String::new();
+    for path in items(course.get("path")) {
+        let [name, title, summary] = ["name", "title", "summary"].map(|key| text(path, key));
+        let icon = path.get("icon").and_then(Value::as_str).unwrap_or("book");
+        let lessons = strings(path, "lessons");
+        writeln!(
+            rows,
+            "crate::course::LearningPath {{ name: {name:?}, title: {title:?}, summary: {summary:?}, icon: {icon:?}, lessons: &{lessons:?} }},"
+        )
+        .expect("a string accepts writes");
+    }
+    format!("pub(crate) const PATHS: &[crate::course::LearningPath] = &[\n{rows}];\n")
+}
+
+/// The source of `KEYWORDS` and `COVERED`, which let the page search lessons whose files it has not fetched.
+fn search_data(root: &Path, course: &Table) -> String {
+    let (mut keywords, mut covered) = (Vec::new(), Vec::new());
+    for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
+        let folder = root.join(name);
+        // An incident's keywords would reveal its cause.
+        if read(&folder.join("lesson.toml")).get("boss").and_then(Value::as_bool) == Some(true) {
+            keywords.push(String::new());
+            continue;
+        }
+        let words = fs::read_to_string(folder.join("en.md")).unwrap_or_default();
+        let quizzes = read(&folder.join("quiz.toml"));
+        let mut found = identifiers(&words);
+        for quiz in items(quizzes.get("quiz")) {
+            found.insert(text(quiz, "concept"));
+            for id in strings(quiz, "covers") {
+                if covered.iter().all(|(known, _)| known != id) {
+                    covered.push((id.to_owned(), format!("{name}/{}", text(quiz, "name"))));
+                }
+            }
+        }
+        keywords.push(Vec::from_iter(found).join("|"));
+    }
+    format!(
+        "/// The keywords of each lesson of `LIST`, separated by `|`.\nconst KEYWORDS: &[&str] = &{keywords:?};\n\
+         /// Interview question IDs, each with the first `LESSON/NAME` that covers it.\n\
+         pub(crate) const COVERED: &[(&str, &str)] = &{covered:?};\n"
+    )
+}
+
+/// The settings, error codes and exceptions that a lesson's steps and questions name. Options are skipped: most are wrong.
+fn identifiers(words: &str) -> BTreeSet<&str> {
+    let texts = words.split("\n## ").filter_map(|section| match section.split_once('.')?.0 {
+        "step" => Some(section.split_once('\n')?.1),
+        "quiz" => Some(section.lines().next()?.split_once(": ")?.1),
+        _ => None,
+    });
+    let tokens = texts.flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric() && !"._{".contains(c)));
+    let is_setting = |token: &str| token.contains('.') && token.chars().all(|c| c.is_ascii_lowercase() || c == '.');
+    let is_code = |token: &str| token.contains('_') && token.chars().all(|c| c.is_ascii_uppercase() || c == '_');
+    let tokens = tokens.map(|token| token.trim_matches('.'));
+    tokens.filter(|token| is_setting(token) || is_code(token) || token.ends_with("Exception")).collect()
+}
+
+fn items(array: Option<&Value>) -> impl Iterator<Item = &Value> {
+    array.and_then(Value::as_array).into_iter().flatten()
+}
+
+fn strings<'a>(table: &'a Value, key: &str) -> Vec<&'a str> {
+    items(table.get(key)).filter_map(Value::as_str).collect()
+}
+
+fn text<'a>(table: &'a Value, key: &str) -> &'a str {
+    table.get(key).and_then(Value::as_str).unwrap_or_default()
 }
 
 /// The words that a lesson's steps set in **bold** or [tie](part) to the scene.
@@ -64,6 +143,6 @@ fn strong_in_steps(words: &str) -> Vec<&str> {
     strong.chain(tied).filter(|word| !word.contains('{')).collect()
 }
 
-fn read(path: &std::path::Path) -> Table {
+fn read(path: &Path) -> Table {
     toml::from_str(&fs::read_to_string(path).unwrap_or_default()).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! The course: modules, and the lessons of each in the order in which they are taught, as `course.toml` says.
+//! The course as `course.toml` defines it: modules with their lessons in teaching order, and learning paths.
 
 use std::{
     io,
@@ -8,7 +8,7 @@ use std::{
 
 use serde::Deserialize;
 
-use crate::library;
+use crate::library::{self, Entry, LIST};
 
 /// Lessons that belong together.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -34,6 +34,40 @@ impl Module {
 struct Course {
     #[serde(rename = "module")]
     modules: Vec<Module>,
+    #[serde(default, rename = "path")]
+    paths: Vec<PathLessons>,
+}
+
+/// The part of a `[[path]]` table that is validated when a course is read from disk.
+#[derive(Deserialize)]
+struct PathLessons {
+    name: String,
+    lessons: Vec<String>,
+}
+
+/// A selection of lessons for one goal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LearningPath {
+    /// Its name in the address `#course=NAME`.
+    pub name: &'static str,
+    pub title: &'static str,
+    pub summary: &'static str,
+    /// The name of one of the page's icons.
+    pub icon: &'static str,
+    /// Lesson directory names, in the path's order.
+    pub lessons: &'static [&'static str],
+}
+
+impl LearningPath {
+    /// Its lessons, in the path's order.
+    pub fn entries(&self) -> Vec<&'static Entry> {
+        self.lessons.iter().filter_map(|name| LIST.iter().find(|entry| entry.name == *name)).collect()
+    }
+}
+
+/// The learning paths that are compiled in.
+pub fn paths() -> &'static [LearningPath] {
+    library::PATHS
 }
 
 /// The course that somebody is writing, instead of the one that is compiled in.
@@ -69,8 +103,15 @@ pub(crate) fn place(lesson: &str) -> Option<(u32, String)> {
     None
 }
 
-fn read(text: &str) -> Result<Vec<Module>, toml::de::Error> {
-    toml::from_str::<Course>(text).map(|course| course.modules)
+fn read(text: &str) -> Result<Vec<Module>, String> {
+    let Course { modules, paths } = toml::from_str(text).map_err(|error| error.to_string())?;
+    for PathLessons { name, lessons } in paths {
+        let is_listed = |lesson: &String| modules.iter().any(|module| module.lessons.contains(lesson));
+        if let Some(lesson) = lessons.iter().find(|lesson| !is_listed(lesson)) {
+            return Err(format!("path {name:?} names lesson {lesson:?}, which no module lists; add it to a module"));
+        }
+    }
+    Ok(modules)
 }
 
 #[cfg(test)]
@@ -84,7 +125,15 @@ mod tests {
         assert_eq!(read, modules());
     }
 
-    /// The map draws a module below those that lead to it.
+    #[test]
+    fn paths_are_optional_and_name_only_listed_lessons() {
+        let module = "[[module]]\nname = 'Basics'\nlessons = ['keys']\n";
+        assert_eq!(read(module).map(|modules| modules.len()), Ok(1));
+        let path = |lesson: &str| read(&format!("{module}[[path]]\nname = 'short'\nlessons = ['{lesson}']"));
+        assert_eq!(path("keys"), read(module));
+        assert!(path("locks").is_err_and(|error| error.contains("\"locks\"")));
+    }
+
     #[test]
     fn a_module_stands_after_those_that_lead_to_it() {
         let modules = modules();

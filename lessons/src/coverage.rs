@@ -14,6 +14,13 @@ pub struct Asked {
     pub text: &'static str,
 }
 
+impl Asked {
+    /// The first lesson question that covers it, as `LESSON/NAME`. Needs no lesson files, and skips incidents.
+    pub fn first_covered_by(&self) -> Option<&'static str> {
+        crate::library::COVERED.iter().find(|(id, _)| *id == self.id).map(|(_, question)| *question)
+    }
+}
+
 /// How far the lessons answer it. Each question of theirs is `LESSON/NAME`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Coverage {

@@ -36,6 +36,14 @@ pub struct Entry {
 
 include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
+impl Entry {
+    /// The concepts of the lesson's questions, and the settings and errors that it names. An incident has none.
+    pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let index = LIST.iter().position(|entry| entry.name == self.name);
+        index.into_iter().flat_map(|index| KEYWORDS[index].split('|')).filter(|keyword| !keyword.is_empty())
+    }
+}
+
 /// Folders that were brought later.
 static BROUGHT: Mutex<Vec<Folder>> = Mutex::new(Vec::new());
 

@@ -43,8 +43,10 @@ pub fn Phone(props: &PhoneProps) -> Html {
     let view = &snapshot.view;
     let groups = use_groups(snapshot);
     // Kafka's own topics come after the groups. Where groups are the lesson, nobody should have to look for them.
-    let groups_first =
-        snapshot.course.as_ref().is_some_and(|course| ["Consumer groups", "Offsets and delivery"].contains(&&*course.module));
+    let groups_first = snapshot
+        .course
+        .as_ref()
+        .is_some_and(|course| ["Consumer groups", "Offsets and delivery"].contains(&&*course.module));
     let partitions = |internal: bool| {
         let headlines =
             model::headlines(view).into_iter().filter(move |h| model::is_internal(&h.partition) == internal);
