@@ -13,6 +13,9 @@ pub struct Word {
     pub is_message: bool,
 }
 
+/// Forms that name a symbol on the stage and are not Kafka terms.
+const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
+
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
     let messages = read(include_str!("../messages.md"), true);
     read(include_str!("../glossary.md"), false).chain(messages).collect()
@@ -34,6 +37,18 @@ impl Word {
         let mut explained =
             crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
         self.is_message || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
+    }
+
+    /// The synonyms and abbreviations worth printing: its forms without inflections and without the stage's symbols.
+    pub fn aliases(&self) -> Vec<&'static str> {
+        let base = |form: &str| form.trim_end_matches(['s', 'e', 'd']).replace('-', " ");
+        let mut aliases: Vec<&str> = Vec::new();
+        for form in self.forms().filter(|form| !STAGE_SYMBOLS.contains(form)) {
+            if aliases.iter().chain([&self.name]).all(|known| base(known) != base(form)) {
+                aliases.push(form);
+            }
+        }
+        aliases
     }
 
     fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
