@@ -1,17 +1,21 @@
 //! What the page remembers of a learner between visits: one value in local storage, read and written here only. `file` takes
-//! it out of the browser and brings it back, `read` parses it, `recall` says what should be asked again.
+//! it out of the browser and brings it back, `read` parses it, `recall` says what should be asked again, and `status`
+//! derives each lesson's state.
 
 mod file;
 mod read;
 mod recall;
 pub mod run;
+mod status;
 
 use std::{cell::Cell, collections::BTreeMap};
 
 use gloo::events::EventListener;
-use lab_lessons::{LIST, interview::Round};
+use lab_lessons::interview::Round;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
+
+pub(crate) use status::Status;
 
 use crate::{
     lenient::{Object, to_json},
@@ -223,15 +227,6 @@ impl Memory {
 
     pub fn has_passed(&self, lesson: &str) -> bool {
         self.lessons.get(lesson).is_some_and(|taken| taken.passed)
-    }
-
-    /// Whoever has solved a module's incident knows its lessons.
-    pub fn knows(module: &str) {
-        let mut memory = Self::load();
-        for entry in LIST.iter().filter(|entry| entry.module == module) {
-            memory.lessons.entry(entry.name.into()).or_default().passed = true;
-        }
-        memory.store();
     }
 
     pub fn answered(answer: Answer) {

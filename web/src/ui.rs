@@ -55,7 +55,6 @@ pub enum Dialog {
     Build,
     Help,
     Words,
-    Map,
     Settings,
     Fidelity,
     /// On a phone, where there is no dock.

@@ -174,9 +174,6 @@ impl Course {
         if self.remembered != Some(taken) {
             self.remembered = Some(taken);
             Memory::lesson(&self.lesson.name, taken);
-            if passed && self.lesson.boss {
-                Memory::knows(&self.lesson.module);
-            }
         }
     }
 

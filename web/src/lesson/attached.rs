@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use super::list::LessonList;
+use super::list::CourseLink;
 
 #[component]
 pub fn Attached() -> Html {
@@ -25,7 +25,7 @@ pub fn Attached() -> Html {
                 </section>
                 <section>
                     <h2>{ "Lessons" }</h2>
-                    <LessonList />
+                    <CourseLink />
                 </section>
             </div>
         </aside>

@@ -1,8 +1,7 @@
-//! The lesson's place. Without a lesson it offers a free tour of the sandbox and the list of lessons.
+//! The lesson's place. Without a lesson it offers a free tour of the sandbox and a link to the course.
 
 mod attached;
 mod list;
-mod map;
 mod mystery;
 mod pane;
 mod tour;
@@ -21,7 +20,6 @@ use crate::{
     ui::{Choose, Dialog, Tab},
 };
 pub use list::LessonLinks;
-pub use map::CourseMap;
 use pane::Pane;
 use tour::{STEPS, done, missing_topic, perform};
 pub use words::filled;
@@ -94,11 +92,10 @@ fn Tour(props: &LessonProps) -> Html {
                 if !live && props.snapshot.mystery.is_none() { <mystery::FindTheFault snapshot={props.snapshot.clone()} /> }
                 <section>
                     <h2>{ "Lessons" }</h2>
-                    <list::LessonList />
-                    <map::MapButton />
+                    <list::CourseLink />
                     <p class="links" style="margin-top:6px">
                         <button onclick={open(Dialog::Fidelity)}><Icon name="chevron" class="xs" />{ "What is simplified" }</button>
-                        <button onclick={open(Dialog::Words)}><Icon name="chevron" class="xs" />{ "Words" }</button>
+                        <button onclick={open(Dialog::Words)}><Icon name="chevron" class="xs" />{ "Glossary" }</button>
                         <button onclick={open(Dialog::Help)}><Icon name="chevron" class="xs" />{ "Keys and commands" }</button>
                     </p>
                 </section>

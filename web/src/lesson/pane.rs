@@ -9,8 +9,7 @@ use yew::prelude::*;
 
 use super::{
     box_mark,
-    list::NextLesson,
-    map::MapButton,
+    list::{CourseLink, NextLesson},
     words::{filled, rich, told},
 };
 use crate::{
@@ -86,7 +85,7 @@ pub fn Pane(props: &PaneProps) -> Html {
                     if !lab.is_live() {
                         <button class="btn low quiet" onclick={again}>{ "Begin this lesson again" }</button>
                     }
-                    <MapButton />
+                    <CourseLink />
                 </p>
                 { more(lesson, variables, lab.is_live()) }
             </div>
@@ -197,7 +196,7 @@ fn is_one_act_a_button(lesson: &Lesson) -> bool {
 fn credit(did: usize, lesson: &Lesson) -> String {
     let (most, module) = (lesson.most_acts(), &lesson.module);
     if did <= most {
-        format!("{} All lessons of the module {module} count as done.", par(did, lesson.par()))
+        format!("{} You have tested out of the module {module}.", par(did, lesson.par()))
     } else {
         format!(
             "{} Up to {most} show that you know the module {module}. Begin again: the next incident is another one.",

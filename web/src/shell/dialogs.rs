@@ -15,7 +15,6 @@ use crate::{
     icon::Hotkey,
     keys::KEYS,
     lab::Snapshot,
-    lesson::CourseMap,
     settings::{Settings, Theme},
     ui::{Choose, Dialog, Ui},
     words,
@@ -55,8 +54,7 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
     let (title, body) = match dialog {
         Dialog::Build => ("Build a cluster", html! { <Builder seed={props.snapshot.seed.unwrap_or(1)} /> }),
         Dialog::Help => ("Keys and commands", html! { <Help /> }),
-        Dialog::Words => ("Words", html! { <Glossary /> }),
-        Dialog::Map => ("Map of the course", html! { <CourseMap /> }),
+        Dialog::Words => ("Glossary", html! { <Glossary /> }),
         Dialog::Settings => ("Settings", html! { <SettingsForm settings={props.ui.settings.clone()} /> }),
         Dialog::Compare => ("Compare branches", html! { <Compare snapshot={props.snapshot.clone()} /> }),
         Dialog::Fidelity => ("What is simplified", html! { <Fidelity snapshot={props.snapshot.clone()} /> }),

@@ -44,11 +44,11 @@ pub fn TopBar(props: &TopBarProps) -> Html {
                 if let Some(course) = &props.snapshot.course {
                     <span class="small">{ &course.module }</span><b>{ format!("{} {}", course.number, course.title) }</b>
                     <span class="small">{ if course.boss { "incident".to_owned() } else { format!("step {} of {}", course.step + 1, course.steps) } }</span>
-                    <button class="btn low quiet" onclick={open(Dialog::Map)}>{ "All lessons" }</button>
+                    <a href="#course" class="small">{ "All lessons" }</a>
                     <a href="#sandbox" class="small">{ "to the sandbox" }</a>
                 } else if props.snapshot.interview.is_some() {
                     <b>{ "Interview" }</b>
-                    <button class="btn low quiet" onclick={open(Dialog::Map)}>{ "All lessons" }</button>
+                    <a href="#course" class="small">{ "All lessons" }</a>
                     <a href="#sandbox" class="small">{ "to the sandbox" }</a>
                 } else {
                     <b>{ if props.snapshot.no_faults.is_some() { "Attached cluster" } else if live { "Live cluster" } else { "Sandbox" } }</b>

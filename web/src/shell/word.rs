@@ -1,13 +1,16 @@
 //! What a word means, beside the word: whatever carries `data-word` or `data-tells` is explained when it is pointed at, focused or touched.
 
 use gloo::events::EventListener;
-use lab_core::wire::api::ApiKey;
 use lab_lessons::glossary::{self, Word};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, Event, KeyboardEvent};
 use yew::prelude::*;
 
-use crate::{context::use_lab, model::api_mark};
+use crate::{
+    context::{use_click, use_lab},
+    site::{ArticleList, Chapter, aliases},
+    ui::Choose,
+};
 
 /// As wide as the styles make the card.
 const WIDTH: f64 = 280.0;
@@ -64,7 +67,7 @@ fn at(event: &Event) -> Option<Explained> {
         }
         None => {
             let word = glossary::word(&element.get_attribute("data-word")?)?;
-            (word.name.into(), marks(word).into(), word.means.into())
+            (word.name.into(), aliases(word).join(", ").into(), word.means.into())
         }
     };
     let (place, window) = (element.get_bounding_client_rect(), web_sys::window()?);
@@ -94,39 +97,36 @@ pub fn LaterWords(props: &LaterProps) -> Html {
     html! { <style>{ format!("{labels}{{visibility:hidden}}{labels}:is(tspan,.badge,.legend *){{display:none}}") }</style> }
 }
 
-/// All words, those first that stand on the stage now.
+/// The body of the glossary dialog: every term in alphabetical order, or only those on the stage.
 #[component]
 pub fn Glossary() -> Html {
-    let here = use_memo((), |()| on_stage());
     let lesson = use_lab().lesson().map(|lesson| lesson.number);
-    let is_here = |word: &&Word| here.contains(&word.name) && lesson.is_none_or(|lesson| word.is_known_in(lesson));
-    let row = |word: &&'static Word| {
-        let marks = marks(word);
-        html! {
-            <div key={word.name} class="explained"><dt><b>{ word.name }</b>if !marks.is_empty() { <span class="dim small">{ format!(" {marks}") }</span> }</dt><dd>{ word.means }</dd></div>
-        }
-    };
-    let (now, others): (Vec<&Word>, Vec<&Word>) = glossary::words().iter().partition(is_here);
+    let drawn = use_memo(lesson, |lesson| {
+        let is_known = |word: &&Word| lesson.is_none_or(|lesson| word.is_known_in(lesson));
+        on_stage().into_iter().filter(is_known).map(|word| word.name).collect::<Vec<_>>()
+    });
+    let is_limited = use_state(|| false);
+    let onchange = Callback::from({
+        let is_limited = is_limited.clone();
+        move |_: Event| is_limited.set(!*is_limited)
+    });
+    // A link to the lesson that is already open changes no address, so it has to close the dialog itself.
+    let on_follow = use_click(|| Choose::Dialog(None));
     html! {
         <>
-            if !now.is_empty() { <h2>{ "On the stage now" }</h2><dl class="words">{ for now.iter().map(row) }</dl> }
-            <h2>{ if now.is_empty() { "All words" } else { "All others" } }</h2>
-            <dl class="words">{ for others.iter().map(row) }</dl>
+            if !drawn.is_empty() {
+                <label><input type="checkbox" checked={*is_limited} {onchange} />{ "Only terms on the stage" }</label>
+            }
+            <ArticleList chapter={Chapter::Glossary} only={is_limited.then(|| drawn.to_vec())} {on_follow} />
         </>
     }
 }
 
-/// How the stage shortens a word: a message has two letters on its chip.
-fn marks(word: &'static Word) -> &'static str {
-    let letters = || ApiKey::ALL.iter().find(|api| api.name() == word.name).map_or("", |api| api_mark(api.code()).0);
-    if word.is_message { letters() } else { word.also }
-}
-
-/// Names of the words that are drawn.
-fn on_stage() -> Vec<&'static str> {
+/// The terms that are drawn on the stage.
+fn on_stage() -> Vec<&'static Word> {
     let document = web_sys::window().and_then(|window| window.document());
     let found = document.and_then(|d| d.query_selector_all("#cluster [data-word]").ok());
     let nodes = found.iter().flat_map(|list| (0..list.length()).filter_map(|i| list.item(i)));
     let names = nodes.filter_map(|node| node.dyn_into::<Element>().ok()?.get_attribute("data-word"));
-    names.filter_map(|name| glossary::word(&name)).map(|word| word.name).collect()
+    names.filter_map(|name| glossary::word(&name)).collect()
 }

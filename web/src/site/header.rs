@@ -1,7 +1,9 @@
 //! The header of every screen: the main navigation, search and the theme switch. On a phone they fold into a menu.
 
+use web_sys::Element;
 use yew::prelude::*;
 
+use super::search::SearchField;
 use crate::{context::Handles, icon::Glyph, route::Section, settings::Settings, ui::Choose};
 
 const LINKS: [(Section, &str, &str); 4] = [
@@ -17,6 +19,9 @@ pub(crate) struct SiteHeaderProps {
     /// Replaces the product's name on a phone.
     #[prop_or_default]
     pub title: Option<Html>,
+    /// False on a screen that has its own search field.
+    #[prop_or(true)]
+    pub has_search: bool,
     /// Controls of the current screen.
     #[prop_or_default]
     pub children: Html,
@@ -29,6 +34,12 @@ pub(crate) fn SiteHeader(props: &SiteHeaderProps) -> Html {
         let is_open = is_open.clone();
         move |_: MouseEvent| is_open.set(!*is_open)
     });
+    let on_reveal = use_callback(is_open.setter(), |(), is_open| is_open.set(true));
+    let close_on_link = use_callback(is_open.setter(), |event: MouseEvent, is_open| {
+        if event.target_dyn_into::<Element>().is_some_and(|target| matches!(target.closest("a"), Ok(Some(_)))) {
+            is_open.set(false);
+        }
+    });
     let link = |(section, label, href): (Section, &'static str, &'static str)| {
         html! { <a key={label} {href} aria-current={(section == props.section).then_some("page")}>{ label }</a> }
     };
@@ -36,9 +47,10 @@ pub(crate) fn SiteHeader(props: &SiteHeaderProps) -> Html {
         <header class={classes!("ui-header", is_open.then_some("is-open"), props.title.is_some().then_some("has-title"))} role="banner">
             <a class="ui-brand" href="#" aria-label="Kafka Lab home"><svg aria-hidden="true"><use href="#logo" /></svg><span>{ "Kafka Lab" }</span></a>
             if let Some(title) = &props.title { <div class="ui-title">{ title.clone() }</div> }
-            <div class="ui-menu" id="site-menu">
+            <div class="ui-menu" id="site-menu" onclick={close_on_link}>
                 <nav aria-label="Main">{ for LINKS.into_iter().map(link) }</nav>
                 { props.children.clone() }
+                if props.has_search { <SearchField {on_reveal} /> }
                 <ThemeButton />
             </div>
             <button class="ui-icon ui-menu-button" aria-label="Menu" aria-controls="site-menu" aria-expanded={is_open.to_string()} onclick={toggle}>

@@ -1,10 +1,18 @@
-//! The parts of the page around the clusters: the header, the course page and the handbook.
+//! The parts of the page around the clusters: the header, search, the course page and the handbook.
 
+mod articles;
+mod course;
+mod handbook;
 mod header;
+mod reference;
+mod search;
 
+use lab_lessons::Entry;
 use yew::prelude::*;
 
+pub(crate) use articles::ArticleList;
 pub(crate) use header::SiteHeader;
+pub(crate) use reference::{Chapter, aliases};
 
 use crate::route::{Document, Section};
 
@@ -15,9 +23,27 @@ pub(crate) struct DocumentProps {
 
 #[component]
 pub(crate) fn DocumentPage(props: &DocumentProps) -> Html {
-    let section = match props.document {
-        Document::Course(_) => Section::Course,
-        Document::Handbook(_) => Section::Handbook,
+    let (section, page) = match &props.document {
+        Document::Course(path) => (Section::Course, html! { <course::CoursePage path={path.clone()} /> }),
+        Document::Handbook(place) => (Section::Handbook, html! { <handbook::Handbook place={place.clone()} /> }),
     };
-    html! { <div class="ui-site"><SiteHeader {section} /></div> }
+    html! { <div class="ui-site"><SiteHeader {section} has_search={section != Section::Course} />{ page }</div> }
+}
+
+fn lesson_address(lesson: &Entry) -> String {
+    format!("#lesson={}", lesson.name)
+}
+
+/// A count with its noun: "1 lesson", "2 lessons".
+fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Starts a newly opened page at its top, with the focus on its heading if the link that opened it is gone.
+fn show_top(heading: &NodeRef) {
+    gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
+    let has_lost_focus = gloo::utils::document().active_element().is_none_or(|active| active.tag_name() == "BODY");
+    if let Some(heading) = heading.cast::<web_sys::HtmlElement>().filter(|_| has_lost_focus) {
+        let _ = heading.focus();
+    }
 }

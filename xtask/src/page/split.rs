@@ -89,7 +89,6 @@ const LATER: &[&str] = &[
     "lab_web::lab::asked",
     "lab_web::lab::interview",
     "lab_web::lab::replay",
-    "lab_web::lesson::map",
     "lab_web::lesson::pane",
     "lab_web::memory::file",
     "lab_web::memory::recall",
@@ -122,7 +121,6 @@ const FIRST_TOO: [&str; 19] = [
     "lab_core::transaction::service::TransactionCoordinator::deadline",
     "lab_core::transaction::service::TransactionCoordinator::new",
     "lab_core::transaction::service::TransactionCoordinator::tick",
-    "lab_web::lesson::map::MapButton",
     // Code that is the same for many types has the name of one of them.
     "core::ptr::drop_in_place",
     "Default>::default",

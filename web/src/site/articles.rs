@@ -1,0 +1,100 @@
+//! The articles of one reference chapter, alphabetical and with a filter. The handbook and the glossary dialog share it.
+
+use web_sys::{HtmlElement, HtmlInputElement};
+use yew::prelude::*;
+
+use super::{
+    Chapter, lesson_address,
+    reference::{Article, Definition},
+    search::MAX_QUERY_CHARS,
+};
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct ArticleListProps {
+    pub chapter: Chapter,
+    /// The name of the article to scroll to and highlight.
+    #[prop_or_default]
+    pub target: Option<&'static str>,
+    /// Limits the list to the articles with these names.
+    #[prop_or_default]
+    pub only: Option<Vec<&'static str>>,
+    /// Called when a link to a lesson is followed.
+    #[prop_or_default]
+    pub on_follow: Callback<MouseEvent>,
+}
+
+#[component]
+pub(crate) fn ArticleList(props: &ArticleListProps) -> Html {
+    let (filter, target) = (use_state(String::new), use_node_ref());
+    use_effect_with((props.target, target.clone()), |(_, target)| {
+        if let Some(target) = target.cast::<HtmlElement>() {
+            let _ = target.focus();
+            target.scroll_into_view();
+        }
+    });
+    let oninput = use_callback(filter.setter(), |event: InputEvent, filter| {
+        filter.set(event.target_unchecked_into::<HtmlInputElement>().value());
+    });
+    let (all, wanted) = (props.chapter.articles(), filter.trim().to_lowercase());
+    let is_allowed = |article: &&Article| props.only.as_ref().is_none_or(|names| names.contains(&article.name));
+    let shown: Vec<&Article> = all.iter().filter(is_allowed).filter(|article| article.is_named_like(&wanted)).collect();
+    let letter = |articles: &[&Article]| {
+        let initial = articles[0].initial().to_string();
+        html! {
+            <section key={initial.clone()}>
+                <h2>{ &initial }</h2>
+                <dl>{ for articles.iter().map(|article| entry(article, props, &target)) }</dl>
+            </section>
+        }
+    };
+    html! {
+        <div class={classes!("hb-list", (props.chapter != Chapter::Glossary).then_some("is-code"))}>
+            <div class="hb-filter">
+                <input type="text" aria-label="Filter" placeholder="Filter by name" autocomplete="off" spellcheck="false"
+                    maxlength={MAX_QUERY_CHARS.to_string()} value={(*filter).clone()} {oninput} />
+                <span role="status">{ format!("{} of {} entries", shown.len(), all.len()) }</span>
+            </div>
+            if shown.is_empty() { <p class="hb-empty">{ "No entry has that name. Try a shorter filter." }</p> }
+            <div>{ for shown.chunk_by(|a, b| a.initial() == b.initial()).map(letter) }</div>
+        </div>
+    }
+}
+
+fn entry(article: &Article, props: &ArticleListProps, target: &NodeRef) -> Html {
+    let is_target = props.target == Some(article.name);
+    let node = if is_target { target.clone() } else { NodeRef::default() };
+    let link = |lesson: &&lab_lessons::Entry| html! { <a href={lesson_address(lesson)} onclick={&props.on_follow}>{ lesson.title }</a> };
+    html! {
+        <div key={article.name} class="hb-entry" ref={node} tabindex={is_target.then_some("-1")} aria-current={is_target.then_some("true")}>
+            <dt>
+                <b>{ breakable(article.name) }</b>
+                if !article.aliases.is_empty() { { " " }<small>{ article.aliases.join(", ") }</small> }
+            </dt>
+            <dd>
+                { for article.definitions.iter().map(definition) }
+                if !article.lessons.is_empty() {
+                    <p class="hb-lessons"><span>{ if article.lessons.len() == 1 { "Lesson:" } else { "Lessons:" } }</span>{ for article.lessons.iter().map(link) }</p>
+                }
+            </dd>
+        </div>
+    }
+}
+
+/// Lets a long identifier wrap after its dots and underscores.
+fn breakable(name: &'static str) -> Html {
+    name.split_inclusive(['.', '_']).map(|part| html! { <>{ part }<wbr /></> }).collect()
+}
+
+fn definition(definition: &Definition) -> Html {
+    html! {
+        <>
+            if !definition.label.is_empty() {
+                <p class="hb-facts">
+                    { &definition.label }
+                    if let Some(default) = &definition.default { { " · Default: " }<b>{ default }</b> }
+                </p>
+            }
+            <p>{ &definition.text }</p>
+        </>
+    }
+}

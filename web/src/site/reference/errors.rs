@@ -1,0 +1,39 @@
+//! The articles on errors: every protocol error code with its Java exception, and common client-side exceptions.
+
+use lab_core::wire::error::ErrorCode;
+
+use super::{Article, Definition, lessons_naming, rows};
+
+pub(super) fn articles() -> Vec<Article> {
+    let irregular: Vec<[&str; 2]> = rows(include_str!("exception_names.txt")).collect();
+    let protocol = ErrorCode::ALL.iter().filter(|error| !error.is_ok()).map(|error| {
+        let listed = irregular.iter().find(|[name, _]| *name == error.name());
+        let exception = listed.map_or_else(|| regular_exception(error.name()), |[_, class]| (*class).into());
+        let label =
+            format!("Code {} · {}", error.code(), if error.is_retriable() { "Retriable" } else { "Not retriable" });
+        Article {
+            name: error.name(),
+            lessons: lessons_naming(&[error.name(), &exception]),
+            aliases: vec![exception],
+            definitions: vec![Definition { label, default: None, text: format!("{}.", capitalized(error.message())) }],
+        }
+    });
+    let client = rows(include_str!("client_exceptions.txt")).map(|[name, client, text]| Article {
+        name,
+        aliases: Vec::new(),
+        definitions: vec![Definition { label: format!("Raised by the {client}"), default: None, text: text.into() }],
+        lessons: lessons_naming(&[name]),
+    });
+    protocol.chain(client).collect()
+}
+
+/// `NOT_COORDINATOR` becomes `NotCoordinatorException`.
+fn regular_exception(name: &str) -> String {
+    let words = name.trim_end_matches("_EXCEPTION").split('_');
+    words.map(|word| capitalized(&word.to_lowercase())).chain(["Exception".into()]).collect()
+}
+
+fn capitalized(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(chars).collect()
+}

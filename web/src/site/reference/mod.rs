@@ -1,0 +1,178 @@
+//! The reference data that the handbook shows and search indexes: glossary terms, settings and errors.
+
+mod errors;
+mod settings;
+mod terms;
+
+use std::sync::LazyLock;
+
+use lab_lessons::{Entry, LIST};
+
+pub(crate) use terms::aliases;
+
+/// The most lessons that one article links to.
+const MAX_LESSONS: usize = 3;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Chapter {
+    Glossary,
+    Settings,
+    Errors,
+}
+
+/// One term, setting or error.
+pub(super) struct Article {
+    pub name: &'static str,
+    pub aliases: Vec<String>,
+    /// Never empty. A setting has several if it differs between brokers, topics and clients.
+    pub definitions: Vec<Definition>,
+    pub lessons: Vec<&'static Entry>,
+}
+
+#[derive(Default)]
+pub(super) struct Definition {
+    /// A setting's scope, an error's code, or empty.
+    pub label: String,
+    pub default: Option<String>,
+    pub text: String,
+}
+
+impl Chapter {
+    pub(super) const ALL: [Self; 3] = [Self::Glossary, Self::Settings, Self::Errors];
+
+    pub(super) fn slug(self) -> &'static str {
+        match self {
+            Self::Glossary => "glossary",
+            Self::Settings => "settings",
+            Self::Errors => "errors",
+        }
+    }
+
+    pub(super) fn title(self) -> &'static str {
+        match self {
+            Self::Glossary => "Glossary A–Z",
+            Self::Settings => "Settings",
+            Self::Errors => "Errors",
+        }
+    }
+
+    /// Its articles in alphabetical order, built on first use.
+    pub(super) fn articles(self) -> &'static [Article] {
+        static TERMS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(terms::articles()));
+        static SETTINGS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(settings::articles()));
+        static ERRORS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(errors::articles()));
+        match self {
+            Self::Glossary => &TERMS,
+            Self::Settings => &SETTINGS,
+            Self::Errors => &ERRORS,
+        }
+    }
+
+    pub(super) fn address(self, article: &Article) -> String {
+        format!("#handbook={}/{}", self.slug(), article.name.replace(' ', "-"))
+    }
+
+    /// The article that the last part of an address names, by its name or else by an alias.
+    pub(super) fn find(self, target: &str) -> Option<&'static Article> {
+        let target = target.replace("%20", "-");
+        let is_target = |name: &str| name.replace(' ', "-").eq_ignore_ascii_case(&target);
+        let by_name = self.articles().iter().find(|article| is_target(article.name));
+        by_name.or_else(|| self.articles().iter().find(|article| article.aliases.iter().any(|alias| is_target(alias))))
+    }
+}
+
+impl Article {
+    pub(super) fn initial(&self) -> char {
+        self.name.chars().next().unwrap_or_default().to_ascii_uppercase()
+    }
+
+    /// Whether its name or an alias contains the lower-case text.
+    pub(super) fn is_named_like(&self, text: &str) -> bool {
+        self.aliases.iter().map(String::as_str).chain([self.name]).any(|name| name.to_lowercase().contains(text))
+    }
+}
+
+fn sorted(mut articles: Vec<Article>) -> Vec<Article> {
+    articles.sort_by_cached_key(|article| article.name.to_lowercase());
+    articles
+}
+
+/// The lessons that name one of these identifiers, first those that have it in their title or terms.
+fn lessons_naming(names: &[&str]) -> Vec<&'static Entry> {
+    static KEYWORDS: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| LIST.iter().map(|l| l.keywords().collect()).collect());
+    let is_subject = |lesson: &Entry| {
+        lesson.title.split([' ', '=']).chain(lesson.terms.iter().copied()).any(|word| names.contains(&word))
+    };
+    let naming = LIST.iter().zip(&*KEYWORDS).filter(|(_, keywords)| keywords.iter().any(|word| names.contains(word)));
+    first_distinct(LIST.iter().filter(|lesson| is_subject(lesson)).chain(naming.map(|(lesson, _)| lesson)))
+}
+
+fn first_distinct(candidates: impl Iterator<Item = &'static Entry>) -> Vec<&'static Entry> {
+    let mut lessons = Vec::new();
+    for lesson in candidates.filter(|lesson| !lesson.boss) {
+        if lessons.len() < MAX_LESSONS && !lessons.contains(&lesson) {
+            lessons.push(lesson);
+        }
+    }
+    lessons
+}
+
+/// The rows of a table whose cells are separated by ` | `. Lines that start with `#` are comments.
+pub(super) fn rows<const N: usize>(table: &'static str) -> impl Iterator<Item = [&'static str; N]> {
+    let lines = table.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    lines.map(|line| Vec::from_iter(line.split(" | ")).try_into().expect("a compiled-in row has all its cells"))
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    fn article(chapter: Chapter, name: &str) -> &'static Article {
+        chapter.find(name).unwrap_or_else(|| panic!("no article {name}"))
+    }
+
+    #[test]
+    fn every_article_is_in_alphabetical_order_and_has_its_own_address() {
+        for chapter in Chapter::ALL {
+            assert!(chapter.articles().is_sorted_by_key(|article| article.name.to_lowercase()));
+            for expected in chapter.articles() {
+                let address = chapter.address(expected);
+                let (_, target) = address.split_once('/').expect("the address names an article");
+                assert!(std::ptr::eq(article(chapter, target), expected), "{address}");
+                assert!(expected.definitions[0].text.len() > 5, "{address}");
+            }
+        }
+    }
+
+    #[test]
+    fn terms_link_to_lessons_and_print_no_plurals() {
+        for name in ["producer", "batch", "leader", "fenced", "exactly%20once"] {
+            assert_eq!(article(Chapter::Glossary, name).aliases, [""; 0], "{name}");
+        }
+        let isr = article(Chapter::Glossary, "isr");
+        assert_eq!((isr.name, isr.lessons[0].name), ("in-sync replicas", "isr"));
+    }
+
+    #[test]
+    fn settings_have_kafkas_defaults_per_scope() {
+        let defaults = |name| {
+            let definitions = article(Chapter::Settings, name).definitions.iter();
+            definitions
+                .map(|d| format!("{}: {}", d.label, d.default.as_deref().unwrap_or_default()))
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(defaults("min.insync.replicas"), ["Topic, broker: 1"]);
+        assert_eq!(defaults("retention.ms"), ["Topic: 604800000 (7 days)"]);
+        assert_eq!(defaults("compression.type").last().map(String::as_str), Some("Producer: none"));
+        assert_eq!(article(Chapter::Settings, "linger.ms").lessons[0].name, "batching");
+    }
+
+    #[test]
+    fn errors_have_their_java_exceptions() {
+        assert_eq!(article(Chapter::Errors, "NotEnoughReplicasException").name, "NOT_ENOUGH_REPLICAS");
+        assert_eq!(article(Chapter::Errors, "RecordTooLargeException").name, "MESSAGE_TOO_LARGE");
+        assert_eq!(article(Chapter::Errors, "NETWORK_EXCEPTION").aliases, ["NetworkException"]);
+    }
+}

@@ -1,0 +1,15 @@
+//! Search over lessons, terms, settings, errors and interview questions. It uses only compiled-in data, so it works offline.
+//!
+//! `field` is part of the first screen. The rest runs only after the field gets the focus: `results` renders what `index`
+//! ranks, `catalog` lists what can be found, and `text` splits and compares words.
+
+mod catalog;
+mod field;
+mod index;
+mod results;
+mod text;
+
+pub(super) use field::SearchField;
+
+/// The longest query or filter, in characters.
+pub(super) const MAX_QUERY_CHARS: usize = 100;
