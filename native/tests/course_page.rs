@@ -1,0 +1,102 @@
+//! The course page, search and the handbook in real Chromium, by keyboard.
+
+#[path = "browser/page.rs"]
+#[allow(dead_code, reason = "other tests of the page use the rest")]
+mod page;
+#[path = "browser/server.rs"]
+#[allow(dead_code, reason = "other tests of the page use the rest")]
+mod server;
+
+use page::Page;
+use server::Server;
+
+const LESSON_LINKS: &str = "document.querySelectorAll('nav[aria-label=Lessons] a').length";
+const FIRST_RESULT: &str = "document.querySelector('[aria-label=\"Search results\"] a')?.hash ?? ''";
+const FOCUSED: &str = "document.activeElement.hash ?? document.activeElement.ariaLabel";
+const HIGHLIGHTED: &str = ".hb-entry[aria-current]";
+const PROGRESS: &str = r#"{"lessons":{"incident-order":{"step":0,"passed":true},"keys":{"step":3,"passed":true},"isr":{"step":2,"passed":false}}}"#;
+
+async fn type_text(page: &Page, text: &str) {
+    for character in text.chars() {
+        page.press(&character.to_string()).await;
+    }
+}
+
+async fn assert_accessible(page: &Page) {
+    for scheme in ["dark", "light"] {
+        page.prefer(scheme).await;
+        let theme = format!("document.documentElement.dataset.theme = '{scheme}'");
+        page.eval(&theme).await;
+        assert_eq!(page.serious().await, Vec::<String>::new(), "{scheme}");
+    }
+}
+
+#[tokio::test]
+async fn browser_course_lists_lessons_with_their_states_and_paths() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    page.find("navigation", "Lessons").await;
+    page.find("link", "Start").await;
+    assert_eq!(page.eval(LESSON_LINKS).await, lab_lessons::LIST.len());
+
+    page.eval(&format!("localStorage['kafka-lab.learner'] = '{PROGRESS}'")).await;
+    page.reload().await;
+    let resume = page.find("link", "Continue").await;
+    assert_eq!(resume.call("function() { return this.hash; }").await, "#lesson=isr");
+    for (lesson, state) in [("keys", "Done"), ("no-key", "Tested out"), ("isr", "In progress"), ("acks", "Not started")]
+    {
+        let row = page.text(&format!("nav a[href=\"#lesson={lesson}\"]")).await;
+        assert!(row.contains(state), "{row}");
+    }
+    assert_eq!(page.eval("localStorage['kafka-lab.learner']").await, PROGRESS);
+    assert_accessible(&page).await;
+
+    let path = lab_lessons::course::paths()[0];
+    page.goto(&server.url(&format!("/#course={}", path.name))).await;
+    page.find("heading", path.title).await;
+    assert_eq!(page.eval(LESSON_LINKS).await, path.lessons.len());
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_search_leads_to_lessons_and_handbook_entries() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
+    page.find("searchbox", "Search").await;
+    page.press("/").await;
+    page.until("the focus in the search field", FOCUSED, |name| name == "Search").await;
+    type_text(&page, "idempotant producer").await;
+    page.find("list", "Search results").await;
+    page.until("the lesson as the first result", FIRST_RESULT, |hash| hash == "#lesson=lost-answer").await;
+    assert_accessible(&page).await;
+    page.press("ArrowDown").await;
+    assert_eq!(page.eval(FOCUSED).await, "#lesson=lost-answer");
+    page.press("Escape").await;
+    assert_eq!(page.eval(FOCUSED).await, "Search");
+    assert!(page.try_find("list", "Search results").await.is_none());
+
+    page.press("Escape").await;
+    type_text(&page, "outbox").await;
+    let status = page.text("[role=search] [role=status]").await;
+    assert!(status.starts_with("No results for “outbox”"), "{status}");
+
+    page.press("Escape").await;
+    page.press("Escape").await;
+    type_text(&page, "TopicExistsException").await;
+    page.press("Enter").await;
+    page.find("heading", "Errors").await;
+    assert!(page.text(HIGHLIGHTED).await.starts_with("TOPIC_ALREADY_EXISTS"));
+    assert!(page.sees(HIGHLIGHTED).await);
+
+    page.goto(&server.url("/#handbook")).await;
+    page.find("heading", "Glossary A–Z").await;
+    page.find("searchbox", "Search").await;
+    page.find("textbox", "Filter").await.focus().await;
+    type_text(&page, "isr").await;
+    page.find("link", "In-sync replicas (ISR)").await;
+    assert_eq!(page.text("dt b").await, "in-sync replicas");
+    assert_accessible(&page).await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
