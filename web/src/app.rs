@@ -12,12 +12,12 @@ use yew::prelude::*;
 use crate::{
     bridge,
     console::DockBar,
-    context::{Handles, Marked},
+    context::{Handles, Marked, use_choose, use_lab},
     hooks::{use_animation_frame, use_is_phone, use_keys},
     inspector::{Inspector, WireRoom},
     keys,
     lab::{Lab, Said, Snapshot},
-    lesson::Lesson,
+    lesson::{Lesson, use_guide},
     library,
     memory::Memory,
     model,
@@ -26,7 +26,7 @@ use crate::{
     settings::Settings,
     shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
     site::{DocumentPage, DocumentProps},
-    stage::{Stage, WholeMirror},
+    stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
     timeline::Timeline,
     ui::{Choose, Layout, Selection, Ui, UiHandle},
 };
@@ -96,7 +96,7 @@ fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
 /// Cards for a cluster that fits on a screen, else the matrix.
 fn opening_layout(snapshot: &Snapshot) -> Layout {
     let ours = model::headlines(&snapshot.view).iter().filter(|h| !model::is_internal(&h.partition)).count();
-    let large = model::brokers(&snapshot.view).count() > 4 || ours > 8;
+    let large = model::brokers(&snapshot.view).count() > MAX_BROKER_CARDS || ours > 8;
     if large { Layout::Fleet } else { Layout::Brokers }
 }
 
@@ -243,6 +243,34 @@ fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab
 
 /// The page on a screen that is wide enough.
 fn desk(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>) -> Html {
+    html! { <Desk snapshot={snapshot.clone()} ui={ui.clone()} /> }
+}
+
+#[derive(Properties, PartialEq)]
+struct DeskProps {
+    snapshot: Rc<Snapshot>,
+    ui: Rc<Ui>,
+}
+
+/// Restores the layout and the dock that this cluster was left with, and records later changes.
+#[hook]
+fn use_kept_panels(ui: &Ui) {
+    let (lab, choose) = (use_lab(), use_choose());
+    let kept = use_memo((), |()| lab.workspace().panels);
+    use_effect_with(*kept, move |kept| {
+        if let Some((layout, dock)) = *kept {
+            choose.dispatch(Choose::Layout(layout));
+            choose.dispatch(Choose::Dock(dock));
+        }
+    });
+    use_effect_with((ui.layout, ui.dock), move |panels| lab.workspace().panels = Some(*panels));
+}
+
+#[component]
+fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
+    use_kept_panels(ui);
+    let guide = use_guide(snapshot, &ui.settings);
+    let has_column = guide.as_ref().is_none_or(|(is_open, _)| *is_open);
     // A lesson brings the parts of the page in when it needs them.
     let mut hidden = snapshot.course.as_ref().map(|course| course.hidden.clone()).unwrap_or_default();
     if let Selection::Record(_) = ui.selection {
@@ -250,12 +278,15 @@ fn desk(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>) -> Html {
         hidden.retain(|class| class != "no-inspector");
     }
     html! {
-        <div class={classes!("app", hidden)}>
-            <TopBar snapshot={snapshot.clone()} theme={ui.settings.theme} />
-            <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} />
+        <div class={classes!("app", "sb-app", (!has_column).then_some("sb-no-guide"), hidden)}>
+            <TopBar snapshot={snapshot.clone()} {guide} />
+            if has_column { <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} /> }
             if ui.wide {
                 // The cluster stays in words while its picture makes room.
-                <main class="hide" id="cluster" tabindex="-1" aria-label="Cluster"><WholeMirror snapshot={snapshot.clone()} /></main>
+                <main class="hide" id="cluster" tabindex="-1" aria-label="Cluster">
+                    <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
+                    <WholeMirror snapshot={snapshot.clone()} />
+                </main>
                 <WireRoom snapshot={snapshot.clone()} ui={ui.clone()} />
             } else {
                 <Stage snapshot={snapshot.clone()} ui={ui.clone()} />

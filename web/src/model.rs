@@ -5,6 +5,8 @@ pub mod group;
 pub(crate) mod health;
 mod journey;
 pub(crate) mod key;
+pub(crate) mod rack;
+pub(crate) mod reassign;
 pub mod record;
 mod seen;
 mod strip;

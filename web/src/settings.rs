@@ -48,11 +48,13 @@ pub struct Settings {
     /// No travelling messages, whatever the system says.
     pub less_motion: bool,
     pub tour_step: usize,
+    /// Whether the user has closed the column that holds the tour.
+    pub tour_closed: bool,
 }
 
 impl Default for Settings {
     fn default() -> Self {
-        Self { theme: Theme::System, shortcuts: true, less_motion: false, tour_step: 0 }
+        Self { theme: Theme::System, shortcuts: true, less_motion: false, tour_step: 0, tour_closed: false }
     }
 }
 

@@ -60,6 +60,11 @@ pub enum Dialog {
     Fidelity,
     /// On a phone, where there is no dock.
     Compare,
+    Reset,
+    /// Moves this broker's replica of the selected partition.
+    Move(NodeId),
+    /// Sets this consumer's processing time.
+    Slow(NodeId),
 }
 
 /// What the inspector is about.

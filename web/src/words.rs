@@ -14,7 +14,7 @@ pub const HELP: &str = "Kafka's own tools, with their own flags: kafka-topics, k
 kafka-consumer-groups, kafka-configs, kafka-get-offsets, kafka-metadata-quorum and more; Tab completes them
 kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose-rack RACK · slow-disk ID MS · disk-full ID · disk-free ID
 cut A B [--one-way] · slow A B MS · reset A B · heal
-add-consumer [ID] · another-consumer LIKE_ID · remove-consumer ID
+add-broker [RACK] · add-consumer [ID] · another-consumer LIKE_ID · remove-consumer ID
 consumer ID seek TOPIC-N OFFSET · consumer ID pause TOPIC-N · consumer ID resume TOPIC-N · consumer ID processing MS
 produce TOPIC [KEY] VALUE · load TOPIC RECORDS_PER_SECOND · topics create NAME [PARTITIONS] [REPLICATION_FACTOR]
 admin grow TOPIC PARTITIONS · admin config TOPIC KEY VALUE · admin delete-topic TOPIC · admin delete-records TOPIC-N OFFSET
@@ -22,7 +22,7 @@ admin reassign TOPIC-N BROKER,BROKER · admin elect TOPIC-N
 wait 5s · until CONDITION: on to the moment at which it holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// What a line of these begins with, for Tab.
-pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-consumer another-consumer remove-consumer consumer \
+pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
                          produce load topics admin play wait until help";
 
 pub fn help(view: &ClusterView) -> String {
@@ -105,6 +105,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
         }
         "reset" => take(2, Action::Reset { a: node(0)?, b: node(1)? }),
         "heal" => take(0, Action::Heal),
+        "add-broker" => take(1, Action::AddBroker { rack: rest.first().map(|rack| (*rack).into()) }),
         "add-consumer" if rest.is_empty() => Ok(Action::AddConsumer { consumer: None }),
         "add-consumer" => take(1, Action::AddConsumer { consumer: Some(node(0)?) }),
         "another-consumer" => take(1, Action::AnotherConsumer { like: node(0)? }),
@@ -222,6 +223,8 @@ mod tests {
         assert_eq!(read(" cut 1 101 --one-way "), Ok(Action::Cut { a: NodeId(1), b: NodeId(101), one_way: true }));
         assert_eq!(read("produce orders alice \"paid 12.40\""), Ok(produce("orders", Some("alice"), "paid 12.40")));
         assert_eq!(read("produce orders hello"), Ok(produce("orders", None, "hello")));
+        assert_eq!(read("add-broker"), Ok(Action::AddBroker { rack: None }));
+        assert_eq!(read("add-broker b"), Ok(Action::AddBroker { rack: Some("b".into()) }));
         assert_eq!(read("add-consumer"), Ok(Action::AddConsumer { consumer: None }));
         assert_eq!(read("add-consumer 1103"), Ok(Action::AddConsumer { consumer: Some(NodeId(1103)) }));
         assert_eq!(read("remove-consumer A"), Ok(Action::RemoveConsumer { consumer: NodeId(7) }));

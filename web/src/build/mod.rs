@@ -13,6 +13,7 @@ use crate::{
     context::{use_choose, use_lab},
     hooks::use_is_phone,
     icon::Icon,
+    lab::Lab,
     memory::run,
     ui::{Choose, Dialog, Dock},
 };
@@ -36,14 +37,15 @@ pub struct BuilderProps {
 #[component]
 pub fn Builder(props: &BuilderProps) -> Html {
     let lab = use_lab();
-    let draft = use_state(|| Draft::new(&lab.scenario().unwrap_or_else(|| "sandbox".into())));
+    let draft = use_state(|| Draft::new(&opening_text(&lab)));
     let is_phone = use_is_phone();
     let (trying, refused) = (use_state_eq(|| false), use_state_eq(|| None::<String>));
     let change = {
-        let (draft, refused) = (draft.clone(), refused.setter());
+        let (lab, draft, refused) = (lab.clone(), draft.clone(), refused.setter());
         Callback::from(move |change: Box<dyn Fn(&mut Draft)>| {
             let mut changed = (*draft).clone();
             change(&mut changed);
+            lab.workspace().draft = Some(changed.text().to_owned());
             refused.set(None);
             draft.set(changed);
         })
@@ -65,14 +67,12 @@ pub fn Builder(props: &BuilderProps) -> Html {
             .forget();
         })
     };
-    let onstart = try_out(Callback::from(|(_, address): (String, String)| {
-        open(&address);
-        Ok(())
-    }));
+    let onstart = try_out(starter(&lab));
     let oncompare = {
         let (lab, choose) = (lab.clone(), use_choose());
         try_out(Callback::from(move |(text, _): (String, String)| {
             lab.rebuild(&text)?;
+            lab.workspace().draft = None;
             choose.dispatch(Choose::Dialog(is_phone.then_some(Dialog::Compare)));
             choose.dispatch(Choose::Dock(Some(Dock::Compare)));
             Ok(())
@@ -88,7 +88,7 @@ pub fn Builder(props: &BuilderProps) -> Html {
             <Text text={draft.text().to_owned()} change={change} />
             <div class="foot">
                 if let Some(why) = wrong { <p class="warn" role="alert">{ why }</p> } else {
-                    <p class="mid" role="status">{ if *trying { "Trying it out …" } else { "It is tried out first. Its address opens exactly this cluster. Compare does in it what was done in the one on the screen." } }</p>
+                    <p class="mid" role="status">{ if *trying { "Checking the cluster …" } else { "Your edits are kept when you close this dialog. Compare replays your actions on the new cluster." } }</p>
                 }
                 if lab.scenario().is_some() {
                     <button class="btn tall" disabled={draft.wrong().is_some() || *trying} onclick={oncompare}>{ "Compare with the one on the screen" }</button>
@@ -99,12 +99,20 @@ pub fn Builder(props: &BuilderProps) -> Html {
     }
 }
 
-fn open(address: &str) {
-    let Some(location) = web_sys::window().map(|window| window.location()) else { return };
-    // The same once more begins anew all the same.
-    run::forget(address);
-    let is_here = location.hash().is_ok_and(|hash| hash.trim_start_matches('#') == address);
-    let _ = if is_here { location.reload() } else { location.set_hash(address) };
+/// The edits that were left in the dialog, or else the running scenario.
+fn opening_text(lab: &Lab) -> String {
+    let edits = lab.workspace().draft.clone();
+    edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
+}
+
+/// Opens a checked scenario at its address.
+fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
+    let lab = lab.clone();
+    Callback::from(move |(_, address): (String, String)| {
+        run::mark_own(&address);
+        lab.restart_at(&address);
+        Ok(())
+    })
 }
 
 /// A change of the draft.

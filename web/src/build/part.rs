@@ -87,18 +87,36 @@ fn named(line: &Line, put: &Callback<Put>) -> Html {
     }
 }
 
+/// The unit of a setting whose name does not include it.
+fn unit(key: &str) -> Option<&'static str> {
+    match key {
+        "at" | "every" | "from" | "fsync" | "jitter" | "latency" | "opens" | "processing" | "transaction" => Some("ms"),
+        "size" | "batch.size" => Some("bytes"),
+        "rate" => Some("records/s"),
+        _ => None,
+    }
+}
+
 fn field(choice: &Choice, whose: &str, put: &Callback<Put>) -> Html {
     let key = choice.key;
     let label = if key == "rf" { "replication factor" } else { key };
     let name = format!("{label} of {whose}");
-    let said = |value: String| Put::Choice(key, Some(value).filter(|value| !value.is_empty()));
+    let said = move |value: String| Put::Choice(key, Some(value).filter(|value| !value.is_empty()));
     let values = choice.values();
     let by_default =
         if choice.default.is_empty() { String::new() } else { format!("\nBy default: {}", choice.default) };
     let input = if values.is_empty() {
         let onchange = put.reform(move |event: Event| said(event.target_unchecked_into::<HtmlInputElement>().value()));
         let value = if choice.said { choice.value.clone() } else { String::new() };
-        html! { <input class="field" aria-label={name} placeholder={choice.default.clone()} {value} {onchange} /> }
+        // Escape closes the dialog before the field reports its change.
+        let (put, before) = (put.clone(), value.clone());
+        let onkeydown = Callback::from(move |event: KeyboardEvent| {
+            let typed = event.target_unchecked_into::<HtmlInputElement>().value();
+            if event.key() == "Escape" && typed != before {
+                put.emit(said(typed));
+            }
+        });
+        html! { <input class="field" aria-label={name} aria-description={unit(key)} placeholder={choice.default.clone()} {value} {onchange} {onkeydown} /> }
     } else {
         let onchange = put.reform(move |event: Event| said(event.target_unchecked_into::<HtmlSelectElement>().value()));
         // A text may say what stands in no list.
@@ -107,5 +125,5 @@ fn field(choice: &Choice, whose: &str, put: &Callback<Put>) -> Html {
         let option = |value: &str| html! { <option value={value.to_owned()} selected={choice.value == value}>{ value }</option> };
         html! { <select class="field" aria-label={name} ~value={choice.value.clone()} {onchange}>{ for other.into_iter().chain(values.iter().copied()).map(option) }</select> }
     };
-    html! { <label key={key} data-tells={format!("{label}\n{}{by_default}", choice.words())}><span>{ label }</span>{ input }</label> }
+    html! { <label key={key} data-tells={format!("{label}\n{}{by_default}", choice.words())}><span>{ label }{ unit(key).map(|unit| format!(" ({unit})")) }</span>{ input }</label> }
 }

@@ -1,11 +1,12 @@
 //! Charts over simulated time, computed from the events and drawn with plotters; each says in words what it shows.
 
+mod lag;
 mod plot;
 mod series;
 
 use std::rc::Rc;
 
-use lab_core::{id::TopicPartition, seam::Time};
+use lab_core::{id::TopicPartition, seam::Time, trace::Event};
 use yew::prelude::*;
 
 use crate::{
@@ -45,14 +46,14 @@ pub fn Spark(props: &MetricsProps) -> Html {
     let lab = use_lab();
     let partition = props.partition.clone();
     let drawn = use_memo((instant(s), s.story, partition, props.theme), move |(now, _, partition, _)| {
-        let charts = charts(&lab, s, *now, partition);
+        let charts = charts(&lab, s, *now, partition, series::log);
         let svg = charts.first().map(|chart| plot::draw(chart, Look::SPARK)).unwrap_or_default();
         (charts.into_iter().next(), svg)
     });
     let (Some(chart), svg) = (&drawn.0, &drawn.1) else { return Html::default() };
     html! {
         <section class="block">
-            <h3>{ chart.title }</h3>
+            <h3>{ &chart.title }</h3>
             <div role="img" aria-label={chart.words()}>{ Html::from_html_unchecked(svg.clone()) }</div>
             { legend(chart) }
         </section>
@@ -63,7 +64,7 @@ pub fn Spark(props: &MetricsProps) -> Html {
 fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<Vec<(Chart, AttrValue)>> {
     let lab = use_lab();
     use_memo((instant(s), s.story, partition.clone(), theme), move |(now, _, partition, _)| {
-        let charts = charts(&lab, s, *now, partition);
+        let charts = charts(&lab, s, *now, partition, series::charts);
         let draw = |chart: Chart| {
             let svg = plot::draw(&chart, Look::FULL);
             (chart, svg)
@@ -72,14 +73,17 @@ fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<
     })
 }
 
+/// Computes charts from events.
+type Source = fn(&[Event], &TopicPartition, &Past<'_>) -> Vec<Chart>;
+
 /// The charts of the run that is shown, and behind them those of the run that it is a variation of.
-fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition) -> Vec<Chart> {
+fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source: Source) -> Vec<Chart> {
     let past = Past { from: s.from, now, view: &s.view, after: &[] };
-    let charts = lab.story(|story| series::charts(story.until(now), partition, &past));
+    let charts = lab.story(|story| source(story.until(now), partition, &past));
     let Some(ghost) = &s.ghost else { return charts };
     let events = ghost.events();
     let (until, after) = events.split_at(events.partition_point(|event| event.at <= now));
-    let before = series::charts(until, partition, &Past { view: &ghost.view, after, ..past });
+    let before = source(until, partition, &Past { view: &ghost.view, after, ..past });
     charts.into_iter().map(|chart| chart.behind(&before)).collect()
 }
 
@@ -94,8 +98,8 @@ fn instant(s: &Snapshot) -> Time {
 
 fn figure(chart: &Chart, svg: &AttrValue) -> Html {
     html! {
-        <figure key={chart.title}>
-            <figcaption><h3>{ chart.title }</h3>{ legend(chart) }</figcaption>
+        <figure key={chart.title.clone()}>
+            <figcaption><h3>{ &chart.title }</h3>{ legend(chart) }</figcaption>
             <div role="img" aria-label={chart.words()}>{ Html::from_html_unchecked(svg.clone()) }</div>
             <details><summary>{ "In numbers" }</summary>
                 <p class="small">{ chart.words() }</p>

@@ -7,6 +7,7 @@ use lab_core::{
     view::ClusterView,
 };
 
+use super::lag;
 use crate::model;
 
 /// Points of one line; more cannot be seen.
@@ -56,7 +57,7 @@ pub struct Line {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Chart {
-    pub title: &'static str,
+    pub title: String,
     pub lines: Vec<Line>,
     /// The same lines of the run that this one is a variation of.
     pub before: Vec<Line>,
@@ -74,10 +75,42 @@ pub struct Past<'a> {
     pub after: &'a [Event],
 }
 
-/// Log, consumer lag, throughput and in-sync replicas of a partition. `events` end at `past.now`.
+impl Past<'_> {
+    fn line(&self, name: &'static str, ink: Ink, points: Vec<(f64, f64)>, filled: bool) -> Line {
+        Line { name, ink, points: clip(points, self.seconds()), filled }
+    }
+
+    fn chart(&self, title: String, lines: Vec<Line>, least_top: f64) -> Chart {
+        Chart { title, lines, before: Vec::new(), seconds: self.seconds(), least_top }
+    }
+
+    fn seconds(&self) -> (f64, f64) {
+        (secs(self.from), secs(self.now).max(secs(self.from) + 0.1))
+    }
+}
+
+/// The chart of a partition's log, as a list of one. `events` end at `past.now`.
+pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Vec<Chart> {
+    let Readings { end, high, .. } = Readings::of(events, partition);
+    let lines =
+        vec![past.line("log end offset", Ink::Plain, end, false), past.line("high watermark", Ink::Leader, high, true)];
+    vec![past.chart(format!("Leader's log of {partition}"), lines, 5.0)]
+}
+
+/// The partition's log, the lag of all consumers, the throughput and the partition's ISR. `events` end at `past.now`.
 pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Vec<Chart> {
-    let seconds = (secs(past.from), secs(past.now).max(secs(past.from) + 0.1));
-    let Readings { end, high, lag, mut isr } = Readings::of(events, partition);
+    let mut charts = log(events, partition, past);
+    for (title, points) in lag::series(events, past) {
+        charts.push(past.chart(title, vec![past.line("records", Ink::Warn, points, true)], 5.0));
+    }
+    let throughput = past.line("records/s", Ink::Ok, acked(events, past.now), true);
+    charts.push(past.chart("Acknowledged writes, all topics".into(), vec![throughput], 4.0));
+    charts.push(isr(events, partition, past));
+    charts
+}
+
+fn isr(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Chart {
+    let mut isr = Readings::of(events, partition).isr;
     let headline = model::headlines(past.view).into_iter().find(|h| h.partition.name == *partition);
     if let (true, Some(h)) = (isr.is_empty(), &headline) {
         let before = past.after.iter().find_map(|event| match &event.kind {
@@ -90,43 +123,11 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> 
     }
     let min = headline.as_ref().map_or(1, |h| h.partition.min_insync_replicas);
     let is_under_min = isr.last().is_some_and(|(_, size)| *size < f64::from(min));
-    let line = |name, ink, points: Vec<(f64, f64)>, filled| Line { name, ink, points: clip(points, seconds), filled };
-    vec![
-        Chart {
-            title: "The leader's log",
-            lines: vec![
-                line("log end offset", Ink::Plain, end, false),
-                line("high watermark", Ink::Leader, high, true),
-            ],
-            before: Vec::new(),
-            seconds,
-            least_top: 5.0,
-        },
-        Chart {
-            title: "Consumer lag, records",
-            lines: vec![line("lag", Ink::Warn, lag, true)],
-            before: Vec::new(),
-            seconds,
-            least_top: 5.0,
-        },
-        Chart {
-            title: "Acknowledged to producers, all partitions",
-            lines: vec![line("records/s", Ink::Ok, acked(events, past.now), true)],
-            before: Vec::new(),
-            seconds,
-            least_top: 4.0,
-        },
-        Chart {
-            title: "In-sync replicas",
-            lines: vec![
-                line("ISR", if is_under_min { Ink::Warn } else { Ink::Ok }, isr, true),
-                line("min.insync.replicas", Ink::Plain, vec![(0.0, f64::from(min))], false),
-            ],
-            before: Vec::new(),
-            seconds,
-            least_top: 3.0,
-        },
-    ]
+    let lines = vec![
+        past.line("ISR", if is_under_min { Ink::Warn } else { Ink::Ok }, isr, true),
+        past.line("min.insync.replicas", Ink::Plain, vec![(0.0, f64::from(min))], false),
+    ];
+    past.chart(format!("In-sync replicas of {partition}"), lines, 3.0)
 }
 
 /// Points of each line: seconds, and the value from then on.
@@ -134,14 +135,12 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> 
 struct Readings {
     end: Vec<(f64, f64)>,
     high: Vec<(f64, f64)>,
-    lag: Vec<(f64, f64)>,
     isr: Vec<(f64, f64)>,
 }
 
 impl Readings {
     fn of(events: &[Event], partition: &TopicPartition) -> Self {
-        let Self { mut end, mut high, mut lag, mut isr } = Self::default();
-        let mut read = 0;
+        let Self { mut end, mut high, mut isr } = Self::default();
         for event in events.iter().filter(|event| event.kind.partition() == Some(partition)) {
             let at = secs(event.at);
             match &event.kind {
@@ -154,15 +153,7 @@ impl Readings {
                         high.push((at, start));
                     }
                 }
-                EventKind::HighWatermark { to, as_leader: true, .. } => {
-                    high.push((at, *to as f64));
-                    lag.push((at, (to - read).max(0) as f64));
-                }
-                EventKind::RecordsRead { to, .. } => {
-                    read = read.max(to + 1);
-                    let high = high.last().map_or(0, |(_, high)| *high as i64);
-                    lag.push((at, (high - read).max(0) as f64));
-                }
+                EventKind::HighWatermark { to, as_leader: true, .. } => high.push((at, *to as f64)),
                 EventKind::PartitionChanged { isr: now, previous_isr, .. } => {
                     if isr.is_empty() {
                         isr.push((0.0, previous_isr.len() as f64));
@@ -172,11 +163,11 @@ impl Readings {
                 _ => {}
             }
         }
-        Self { end, high, lag, isr }
+        Self { end, high, isr }
     }
 }
 
-/// Records acknowledged in each whole second.
+/// Records acknowledged in each whole second. The unfinished last second is left out, because it would look like a drop.
 fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
     let mut points: Vec<(f64, f64)> = Vec::new();
     let mut add = |second: u64, records: f64| match points.last_mut() {
@@ -191,7 +182,7 @@ fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
             points.push((second as f64, records));
         }
     };
-    for event in events {
+    for event in events.iter().take_while(|event| event.at.as_ms() / 1000 < now.as_ms() / 1000) {
         if let EventKind::BatchAcked { records, .. } = event.kind {
             add(event.at.as_ms() / 1000, f64::from(records));
         }
@@ -202,7 +193,7 @@ fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
     points
 }
 
-fn secs(at: Time) -> f64 {
+pub(super) fn secs(at: Time) -> f64 {
     at.0 as f64 / 1e6
 }
 
@@ -307,7 +298,6 @@ mod tests {
             event(1500, append(5, 9)),
             event(1600, EventKind::HighWatermark { partition: partition(), from: 0, to: 10, as_leader: true }),
             event(1700, EventKind::BatchAcked { partition: partition(), leader: 1, base_offset: 5, records: 5 }),
-            event(2000, EventKind::RecordsRead { partition: partition(), from: 0, to: 6 }),
             event(4200, EventKind::BatchAcked { partition: partition(), leader: 1, base_offset: 10, records: 2 }),
         ];
         let view = ClusterView::default();
@@ -316,10 +306,11 @@ mod tests {
         let points = |chart: usize, line: usize| charts[chart].lines[line].points.clone();
         assert_eq!(points(0, 0), [(1.0, 5.0), (1.5, 10.0)], "what held before the axis begins is known");
         assert_eq!(points(0, 1), [(1.6, 10.0)]);
-        assert_eq!(points(1, 0), [(1.6, 10.0), (2.0, 3.0)]);
-        assert_eq!(points(2, 0), [(1.0, 5.0), (2.0, 0.0), (4.0, 2.0)]);
+        assert_eq!(points(1, 0), [(1.0, 5.0), (2.0, 0.0), (4.0, 2.0)]);
+        assert_eq!(acked(&events, Time::from_ms(4500)), [(1.0, 5.0), (2.0, 0.0)], "the last second is unfinished");
         assert_eq!(acked(&events, Time::from_ms(6000)).last(), Some(&(5.0, 0.0)), "nothing is acknowledged any more");
-        assert!(charts[1].words().contains("lag: 10 at 1.6 s, 3 now, highest 10 at 1.6 s"), "{}", charts[1].words());
+        let text = charts[0].words();
+        assert!(text.starts_with("Leader's log of orders-0 ") && text.contains("5 at 1.0 s, 10 now"), "{text}");
         assert_eq!(charts[0].rows().last(), Some(&("5.0".into(), vec!["10".into(), "10".into()])));
     }
 }

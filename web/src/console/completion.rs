@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use lab_core::{tool, view::ClusterView};
 
-use crate::words::VERBS;
+use crate::{model::rack::racks, words::VERBS};
 
 /// The line with its last word finished as far as it is clear, and what it may go on with where that is not. `None`: nothing
 /// begins so.
@@ -21,6 +21,9 @@ pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)>
     if !line.is_empty() && !line.contains(' ') {
         choices.extend(VERBS.split(' ').filter(|verb| verb.starts_with(line)).map(str::to_owned));
     }
+    if let Some(("add-broker" | "lose-rack", begun)) = line.split_once(' ') {
+        choices.extend(racks(view).into_iter().filter_map(|rack| rack.name).filter(|name| name.starts_with(begun)));
+    }
     let begun = line.rsplit(' ').next().unwrap_or_default();
     let common = choices.iter().skip(1).fold(choices.first()?.clone(), |common, choice| {
         common.chars().zip(choice.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a).collect()
@@ -29,5 +32,20 @@ pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)>
     match choices.len() {
         1 => Some((format!("{before}{common} "), Vec::new())),
         _ => Some((format!("{before}{}", if common.len() > begun.len() { &common } else { begun }), choices)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+    use crate::backend::Sim;
+
+    #[test]
+    fn add_broker_and_its_rack_are_completed() {
+        let view = Sim::after("two-racks", &[]).view();
+        assert_eq!(complete("add-b", &view), Some(("add-broker ".into(), Vec::new())));
+        assert_eq!(complete("add-broker ", &view), Some(("add-broker ".into(), vec!["a".into(), "b".into()])));
     }
 }

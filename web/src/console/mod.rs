@@ -24,6 +24,7 @@ use crate::{
 };
 pub use compare::Compare;
 pub use events::EventList;
+pub(crate) use terminal::Screen;
 pub use terminal::Terminal;
 
 #[derive(Properties, PartialEq)]
@@ -68,7 +69,7 @@ pub fn DockBar(props: &DockProps) -> Html {
                     <span class="said mono small dim">{ format!("{}  {text}", crate::pace::seconds(at)) }</span>
                 }
             </div>
-            if props.dock == Some(Dock::Console) { <div class="open"><Terminal typed={props.snapshot.typed.clone()} /></div> }
+            if props.dock == Some(Dock::Console) { <div class="open sb-console"><Terminal typed={props.snapshot.typed.clone()} /></div> }
             if props.dock == Some(Dock::Metrics) { <div class="open"><Metrics snapshot={props.snapshot.clone()} partition={props.partition.clone()} theme={props.theme} /></div> }
             if props.dock == Some(Dock::Compare) { <div class="open"><Compare key={props.snapshot.branches.len()} snapshot={props.snapshot.clone()} /></div> }
             if props.dock == Some(Dock::Events) { <div class="open"><EventList snapshot={props.snapshot.clone()} /></div> }

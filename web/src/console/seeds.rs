@@ -148,8 +148,13 @@ fn plot(ended: &[Ended], measure: &Measure, props: &SeedsProps) -> Html {
             let (x, y) = ((column + *before / TALLEST) as f64 * DOT, (*before % TALLEST) as f64 * DOT);
             *before += 1;
             let says = format!("seed {seed}: {value}");
+            let href = address(props, *seed, side);
+            let onclick = {
+                let href = href.clone();
+                move |_| crate::memory::run::mark_own(href.trim_start_matches('#'))
+            };
             html! {
-                <a key={*seed} href={address(props, *seed, side)} title={says.clone()} aria-label={says} style={format!("left:{x}px;bottom:{y}px")}></a>
+                <a key={*seed} {href} {onclick} title={says.clone()} aria-label={says} style={format!("left:{x}px;bottom:{y}px")}></a>
             }
         });
         let dots: Vec<Html> = dots.collect();

@@ -3,6 +3,7 @@
 use std::{cell::RefCell, rc::Rc};
 
 use lab_core::{
+    command::AdminCommand,
     tool::{END_OF_INPUT, INTERRUPT, is_tool},
     view::{Action, Typed},
 };
@@ -23,7 +24,7 @@ const GREETING: &str = "Kafka's own tools are here: try kafka-topics --describe,
 const NO_SHELL: &str = "There is no shell here: no pipes and no files. Use the tool's own flags, such as --topic.";
 
 #[derive(Clone, PartialEq)]
-enum Line {
+pub(crate) enum Line {
     Command(String),
     Said(String),
     Refused(String),
@@ -44,29 +45,41 @@ fn obey(lab: &Lab, command: &str) -> Line {
             Err(error) => Line::Refused(error),
         },
         line => match words::parse(line, &lab.view()).and_then(|action| lab.act(&action).map(|()| action)) {
-            // The cluster answers in its own time, and may refuse.
-            Ok(action) => {
-                let is_heard = if matches!(action, Action::Admin { .. }) {
-                    "; only Kafka's own tools print the answer"
-                } else {
-                    ""
-                };
-                Line::Said(
-                    model::needs_time(&action).map_or("done".into(), |what| format!("asked for {what}{is_heard}")),
-                )
-            }
+            Ok(action) => Line::Said(confirmation(lab, &action)),
             Err(error) => Line::Refused(error),
         },
     }
 }
 
+/// The response to an accepted command. The cluster handles a request later and may still reject it.
+fn confirmation(lab: &Lab, action: &Action) -> String {
+    let Some(request) = model::needs_time(action) else { return "done".into() };
+    let when = if lab.is_live() { "" } else { " It is sent when time runs." };
+    match action {
+        Action::AddBroker { .. } => {
+            let id = model::brokers(&lab.view()).map(|(node, _)| node.id).max().unwrap_or_default();
+            format!("Started broker {id}. It registers when time runs, and holds no replicas until you reassign one.")
+        }
+        Action::Admin { command: AdminCommand::Reassign { partition, .. } } => format!(
+            "Requested {request}.{when} New replicas catch up before old ones are removed. \
+             To follow it, run: kafka-topics --describe --topic {}",
+            partition.topic
+        ),
+        Action::Admin { command: AdminCommand::DeleteRecords { partition, .. } } => format!(
+            "Requested {request}.{when} To check it, run: kafka-get-offsets --topic {} --time earliest",
+            partition.topic
+        ),
+        _ => format!("asked for {request}"),
+    }
+}
+
 /// Lines as they stand there, and the commands for the arrow keys.
 #[derive(Clone, Default, PartialEq)]
-struct Screen {
+pub(crate) struct Screen {
     lines: Vec<Line>,
 }
 
-enum Change {
+pub(crate) enum Change {
     Add(Vec<Line>),
     Typed(Rc<Typed>),
 }
@@ -174,16 +187,12 @@ fn wants_shell(line: &str) -> bool {
     line.split_whitespace().any(|word| ["|", ">", ">>", "<", "&&", "||", ";", "&"].contains(&word))
 }
 
-thread_local! {
-    /// What stood there when the console was closed.
-    static KEPT: RefCell<Screen> = RefCell::default();
-}
-
-/// The screen; what the newest tool prints comes by itself.
+/// The output, which belongs to the cluster and outlives the console. A running tool's output is added as it arrives.
 #[hook]
 fn use_screen(typed: Option<Rc<Typed>>) -> UseReducerHandle<Screen> {
-    let screen = use_reducer(|| KEPT.with_borrow(Screen::clone));
-    use_effect_with(screen.clone(), |screen| KEPT.set(Screen::clone(screen)));
+    let lab = use_lab();
+    let screen = use_reducer(|| lab.workspace().console.clone());
+    use_effect_with(screen.clone(), move |screen| lab.workspace().console = Screen::clone(screen));
     let change = screen.dispatcher();
     use_effect_with(typed, move |typed| {
         if let Some(typed) = typed {

@@ -16,7 +16,7 @@ use lab_core::{
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
 
-use crate::{context::use_lab, model, stage::RackPower, ui::Selection};
+use crate::{context::use_lab, model, ui::Selection};
 
 #[derive(Properties, PartialEq)]
 pub struct BenchProps {
@@ -29,8 +29,7 @@ pub fn Bench(props: &BenchProps) -> Html {
     match &props.selection {
         Selection::Partition(partition) => html! { <Topic topic={partition.topic.to_string()} /> },
         Selection::Node(node) if props.view.node(*node).is_some() => {
-            let rack = props.view.node(*node).and_then(|node| node.rack.clone());
-            html! { <><Links view={props.view.clone()} node={*node} />if let Some(rack) = rack { <Rack view={props.view.clone()} {rack} /> }</> }
+            html! { <Links view={props.view.clone()} node={*node} /> }
         }
         _ => Html::default(),
     }
@@ -111,27 +110,6 @@ fn Links(props: &LinksProps) -> Html {
         <section class="block">
             <h3>{ "Its links" }</h3>
             <p class="bench">{ for others.map(button) }<button class="btn low" disabled={view.links.is_empty()} onclick={heal}>{ "Heal all" }</button></p>
-        </section>
-    }
-}
-
-#[derive(Properties, PartialEq)]
-struct RackProps {
-    view: Rc<ClusterView>,
-    rack: String,
-}
-
-/// Who stands in the same rack, and what happens when it fails.
-#[component]
-fn Rack(props: &RackProps) -> Html {
-    let RackProps { view, rack } = props;
-    let inside = view.nodes.iter().filter(|node| node.rack.as_ref() == Some(rack));
-    let names: Vec<String> = inside.map(|node| view.name(node.id)).collect();
-    html! {
-        <section class="block">
-            <h3>{ format!("Rack {rack}") }</h3>
-            <p class="small mid">{ names.join(", ") }</p>
-            <p class="bench"><RackPower view={view.clone()} rack={rack.clone()} text={format!("Power fails in rack {rack}")} /></p>
         </section>
     }
 }

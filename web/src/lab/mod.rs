@@ -9,6 +9,7 @@ mod interview;
 mod mystery;
 mod open;
 mod replay;
+mod sandbox;
 mod time;
 
 use std::{
@@ -217,6 +218,7 @@ struct Inner {
     /// Set while a live message is handled, to publish once.
     pending: Cell<bool>,
     is_heard: Cell<bool>,
+    workspace: RefCell<sandbox::Workspace>,
 }
 
 #[derive(Clone)]
@@ -264,6 +266,7 @@ impl Lab {
             say: RefCell::default(),
             pending: Cell::new(false),
             is_heard: Cell::new(false),
+            workspace: RefCell::default(),
         }))
     }
 

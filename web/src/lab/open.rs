@@ -2,18 +2,17 @@
 
 use std::{cell::RefCell, rc::Rc};
 
-use lab_core::seam::Time;
 use lab_lessons::Lesson;
 
 use super::{Lab, course::Course};
 use crate::{
     backend::{Backend, Live, Sim},
-    memory::{Left, run},
+    memory::Left,
     route::SANDBOX,
 };
 
 /// Seed of the sandbox a page opens with, so that two people see the same.
-const SEED: u64 = 0x7F3A;
+pub(super) const SEED: u64 = 0x7F3A;
 
 impl Lab {
     /// Opens what the address says. A link that cannot be read opens the sandbox; the second value says what is wrong.
@@ -26,29 +25,11 @@ impl Lab {
         if let Some(name) = fragment.strip_prefix("live&lesson=") {
             return Self::live_lesson(name);
         }
-        let is_free = fragment.is_empty()
-            || fragment == SANDBOX
-            || fragment.starts_with("s=")
-            || fragment.starts_with("scenario=");
-        if let Some(sim) = run::kept(fragment).filter(|_| is_free).and_then(|(session, head)| as_left(&session, head)) {
-            return (Self::kept(Backend::Sim(Box::new(sim)), fragment), None);
+        if fragment.is_empty() || fragment == SANDBOX {
+            return Self::open_sandbox(SANDBOX);
         }
         let (backend, trouble) = match fragment.split_once('=') {
-            Some(("s", link)) => match Sim::from_link(link) {
-                Ok(sim) => (Backend::Sim(Box::new(sim)), None),
-                Err(error) => {
-                    (sandbox(), Some(format!("This link cannot be opened: {error}. Here is the sandbox instead.")))
-                }
-            },
-            Some(("scenario", name)) => match Sim::scenario(name, SEED) {
-                Ok(sim) => {
-                    let warning = sim.world().scenario().warnings().first().map(|text| format!("Warning: {text}"));
-                    (Backend::Sim(Box::new(sim)), warning)
-                }
-                Err(error) => {
-                    (sandbox(), Some(format!("The address is no use: {error}. Here is the sandbox instead.")))
-                }
-            },
+            Some(("s" | "scenario", _)) => return Self::open_sandbox(fragment),
             Some(("lesson", name)) => {
                 let name: String = name.chars().take(40).collect();
                 if let Some(lab) = Self::resume(&name) {
@@ -62,7 +43,6 @@ impl Lab {
                 }
             }
             Some(("question", path)) => return Self::question(sandbox(), path),
-            _ if fragment.is_empty() || fragment == SANDBOX => (sandbox(), None),
             None if fragment == "interview" => {
                 let lab = Self::new(sandbox());
                 lab.resume_interview();
@@ -78,7 +58,7 @@ impl Lab {
                 )
             }
         };
-        (if is_free { Self::kept(backend, fragment) } else { Self::new(backend) }, trouble)
+        (Self::new(backend), trouble)
     }
 
     fn live_lesson(name: &str) -> (Self, Option<String>) {
@@ -90,18 +70,6 @@ impl Lab {
                 (Self::live(None), Some(trouble))
             }
         }
-    }
-
-    /// A cluster that the browser keeps as it is left.
-    fn kept(backend: Backend, address: &str) -> Self {
-        let session = backend.session().unwrap_or_default();
-        let unreached = if let Backend::Sim(sim) = &backend { sim.unreached() } else { None };
-        let lab = Self::new(backend);
-        lab.0.state.borrow_mut().kept = Some((address.into(), session));
-        if let Some(cursor) = unreached {
-            lab.0.state.borrow_mut().run_to(cursor);
-        }
-        lab
     }
 
     /// One question of a lesson, as in an interview.
@@ -169,11 +137,4 @@ impl Lab {
             .forget();
         }
     }
-}
-
-/// Who had gone back still has what came later, up to `head`.
-fn as_left(session: &str, head: Time) -> Option<Sim> {
-    let mut sim = Sim::from_link(session).ok()?;
-    sim.restore_head(head);
-    Some(sim)
 }

@@ -1,18 +1,18 @@
-//! In the lesson's place where the page shows a cluster that somebody else runs: what is seen, and what cannot be.
+//! The guide for an attached cluster: what the page can and cannot observe.
 
 use yew::prelude::*;
 
-use super::list::LessonList;
+use super::guide::LearnMore;
 
 #[component]
 pub fn Attached() -> Html {
     html! {
         <aside class="lesson" aria-label="Lesson">
             <div class="body">
-                <p class="over">{ "Attached, once a second" }</p>
-                <h1>{ "Somebody else's cluster" }</h1>
-                <p class="text">{ "Everything here was asked for with requests that any Kafka client may send. Each broker tells of its own copies: log end, high watermark, newest records." }</p>
-                <p class="text">{ "It only looks: processes are stopped, killed and started where they run. What any client may do can be done from here: produce a record, create a topic." }</p>
+                <p class="over">{ "Attached, polled once a second" }</p>
+                <h1>{ "An existing cluster" }</h1>
+                <p class="text">{ "Everything here comes from requests that any Kafka client can send. Each broker reports its own replicas: log end offset, high watermark and newest records." }</p>
+                <p class="text">{ "The page cannot stop, kill, start or add processes. It can do what any client can, such as produce a record or create a topic." }</p>
                 <section>
                     <h2>{ "What cannot be seen from outside" }</h2>
                     <ul class="text" style="list-style:disc;padding-left:18px">
@@ -23,10 +23,7 @@ pub fn Attached() -> Html {
                         <li>{ "Records that are not committed yet: consumers are not given them." }</li>
                     </ul>
                 </section>
-                <section>
-                    <h2>{ "Lessons" }</h2>
-                    <LessonList />
-                </section>
+                <LearnMore />
             </div>
         </aside>
     }

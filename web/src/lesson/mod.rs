@@ -1,6 +1,7 @@
-//! The lesson's place. Without a lesson it offers a free tour of the sandbox and the list of lessons.
+//! The lesson's place. Without a lesson it holds the Sandbox's guide.
 
 mod attached;
+mod guide;
 mod list;
 mod map;
 mod mystery;
@@ -13,14 +14,13 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use crate::{
-    context::use_choose,
-    icon::Icon,
+    context::{use_choose, use_lab},
     lab::Snapshot,
     quiz::InterviewPane,
     settings::Settings,
-    ui::{Choose, Dialog, Tab},
+    ui::{Choose, Tab},
 };
-pub use list::LessonLinks;
+pub(crate) use guide::use_guide;
 pub use map::CourseMap;
 use pane::Pane;
 use tour::{STEPS, done, missing_topic, perform};
@@ -37,11 +37,17 @@ pub struct LessonProps {
 
 #[component]
 pub fn Lesson(props: &LessonProps) -> Html {
+    let lab = use_lab();
+    let is_fault_hidden = props.snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
     match (&props.snapshot.interview, &props.snapshot.course) {
         (Some(interview), _) => html! { <InterviewPane interview={interview.clone()} /> },
         (None, Some(course)) => html! { <Pane course={course.clone()} /> },
         (None, None) if props.snapshot.no_faults.is_some() => html! { <attached::Attached /> },
-        (None, None) => html! { <Tour ..props.clone() /> },
+        (None, None) if is_fault_hidden => html! {
+            <aside class="lesson" aria-label="Lesson"><div class="body"><mystery::FindTheFault snapshot={props.snapshot.clone()} /></div></aside>
+        },
+        (None, None) if guide::has_tour(&lab, &props.snapshot) => html! { <Tour ..props.clone() /> },
+        (None, None) => html! { <guide::Overview snapshot={props.snapshot.clone()} /> },
     }
 }
 
@@ -49,7 +55,7 @@ pub fn Lesson(props: &LessonProps) -> Html {
 #[component]
 fn Tour(props: &LessonProps) -> Html {
     let choose = use_choose();
-    let lab = crate::context::use_lab();
+    let lab = use_lab();
     let step = props.step.min(STEPS.len() - 1);
     let current = &STEPS[step];
     let live = props.snapshot.live.is_some();
@@ -61,23 +67,15 @@ fn Tour(props: &LessonProps) -> Html {
             choose.dispatch(Choose::Settings(Settings { tour_step: to.min(STEPS.len() - 1), ..settings.clone() }));
         })
     };
-    let open = |dialog: Dialog| {
-        let choose = choose.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(dialog))))
-    };
     let act = {
         let (lab, choose) = (lab.clone(), choose.clone());
         Callback::from(move |_: MouseEvent| perform(step, &lab, &choose, live, goes_back))
     };
-    // While there is a fault to be found nothing else is the matter.
-    if props.snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
-        return html! { <aside class="lesson" aria-label="Lesson"><div class="body"><mystery::FindTheFault snapshot={props.snapshot.clone()} /></div></aside> };
-    }
     html! {
         <aside class="lesson" aria-label="Lesson">
             <div class="body">
                 if props.snapshot.mystery.is_some() { <div class="found"><mystery::FindTheFault snapshot={props.snapshot.clone()} /></div> }
-                <p class="over">{ format!("Free tour, step {} of {}", step + 1, STEPS.len()) }</p>
+                <p class="over">{ format!("Quick tour, step {} of {}", step + 1, STEPS.len()) }</p>
                 <h1>{ current.title }</h1>
                 <p class="text">{ words::explained(&current.words(&props.snapshot), &mut Vec::new()) }</p>
                 if let Some(command) = missing_topic(&props.snapshot) { { create_topic(&command) } }
@@ -92,16 +90,8 @@ fn Tour(props: &LessonProps) -> Html {
                     </ol>
                 </section>
                 if !live && props.snapshot.mystery.is_none() { <mystery::FindTheFault snapshot={props.snapshot.clone()} /> }
-                <section>
-                    <h2>{ "Lessons" }</h2>
-                    <list::LessonList />
-                    <map::MapButton />
-                    <p class="links" style="margin-top:6px">
-                        <button onclick={open(Dialog::Fidelity)}><Icon name="chevron" class="xs" />{ "What is simplified" }</button>
-                        <button onclick={open(Dialog::Words)}><Icon name="chevron" class="xs" />{ "Words" }</button>
-                        <button onclick={open(Dialog::Help)}><Icon name="chevron" class="xs" />{ "Keys and commands" }</button>
-                    </p>
-                </section>
+                if !live { <guide::EditingTips /> }
+                <guide::LearnMore />
             </div>
             <div class="foot">
                 if !met {
@@ -111,7 +101,7 @@ fn Tour(props: &LessonProps) -> Html {
                     <button class={classes!("btn", "tall", met.then_some("main"), (!met).then_some("quiet"))} onclick={go(step + 1)}>{ if met { "Next step" } else { "Skip" } }</button>
                 } else if met {
                     <list::NextLesson number=0 />
-                    <button class="btn quiet tall" onclick={go(0)}>{ "Begin again" }</button>
+                    <button class="btn quiet tall" onclick={go(0)}>{ "Restart the tour" }</button>
                 }
                 if step > 0 { <button class="btn quiet tall" onclick={go(step - 1)}>{ "Back" }</button> }
                 <span class="small dim push" role="status">{ if met { "done" } else { "" } }</span>

@@ -26,37 +26,37 @@ pub struct TourStep {
 pub const STEPS: [TourStep; 6] = [
     TourStep {
         title: "Break a Kafka cluster",
-        text: "Kafka keeps lists of records that some programs write and others read. A whole cluster runs here, in your browser: brokers that copy from each other. Start it, then break it. Everything can be rewound.",
-        live: "These are real processes, watched as they run. Brokers keep copies of each other's records. Break something: every process can be started again.",
+        text: "Kafka stores records that producers write and consumers read. A whole cluster runs here in your browser, with brokers that replicate each other's data. Start it, then break it. You can rewind everything.",
+        live: "These are real processes. The brokers replicate each other's records. Break something: you can restart every process.",
         button: "Start the cluster",
     },
     TourStep {
         title: "Kill broker 1",
-        text: "It leads {partition}: it wears the crown. Killed, it hands nothing over, and nobody knows yet. Above its card its session with the controllers runs out.",
-        live: "This sends SIGKILL to the real process. It hands nothing over, and nobody knows yet: its session with the controllers has to run out.",
+        text: "It leads {partition}: the crown marks the leader. A crash gives no warning, so the controller notices only when the broker's session times out. Watch the timer above its card.",
+        live: "This sends SIGKILL to the real process. A crash gives no warning, so the controller notices only when the broker's session times out.",
         button: "Kill it for me",
     },
     TourStep {
         title: "Watch the election",
-        text: "When the session is over, the active controller fences the broker. The first replica, in order of preference, that is alive and in sync gets the crown.",
-        live: "When the session is over, the active controller fences the broker. The first replica, in order of preference, that is alive and in sync gets the crown.",
+        text: "When the session expires, the active controller fences the broker and elects a new leader: the first replica, in order of preference, that is alive and in sync.",
+        live: "When the session expires, the active controller fences the broker and elects a new leader: the first replica, in order of preference, that is alive and in sync.",
         button: "Play on",
     },
     TourStep {
         title: "Ask why",
-        text: "The tab Why tells the chain of causes. Choose one, and the cluster goes back to that instant. The small names beneath say where Kafka has that rule. The tab Wire shows the bytes of a message.",
-        live: "The inspector tells the chain of causes, each with the class or proposal of Kafka that holds the rule.",
+        text: "The Why tab shows the chain of causes, each with the Kafka class or KIP that defines the rule. Select a cause to rewind to it. The Wire tab shows the bytes of a message.",
+        live: "The Why tab shows the chain of causes, each with the Kafka class or KIP that defines the rule.",
         button: "Why does it lead?",
     },
     TourStep {
         title: "Rewind",
-        text: "Go back to before the kill: the old leader is there again. Now do something else, stop it cleanly for instance. A second branch of history begins, the first one stays, and Compare shows what differs.",
+        text: "Rewind to before the kill, and the old leader is back. Now do something different, such as a clean shutdown. That starts a second branch, and Compare shows how the two differ.",
         live: "A real cluster cannot be rewound. Start the broker again and watch it catch up and rejoin the ISR.",
         button: "Back to before the kill",
     },
     TourStep {
         title: "Produce a record of your own",
-        text: "The same key goes to the same partition, unless partitions are added. The leader appends, the followers fetch, the high watermark moves, and only then comes the answer, because acks is all. Choose any message to see its bytes.",
+        text: "The same key goes to the same partition, unless partitions are added. With acks=all, the leader responds only after the followers have fetched the record and the high watermark has passed it. Select any message to see its bytes.",
         live: "Type a key under Producers and press Produce, or use any Kafka client on the address above. The same key goes to the same partition, unless partitions are added; clients with another hash choose another.",
         button: "Send one with key \"you\"",
     },
@@ -70,12 +70,7 @@ impl TourStep {
         }
         let headlines = model::headlines(&snapshot.view);
         let first = headlines.iter().find(|h| h.partition.replicas.first() == Some(&NodeId(1)));
-        match (first, self.text.split_once("crown. ")) {
-            (Some(h), _) => self.text.replace("{partition}", &h.partition.name.to_string()),
-            // In a cluster of one's own it may lead nothing.
-            (None, Some((_, rest))) if self.text.contains("{partition}") => rest.into(),
-            _ => self.text.into(),
-        }
+        self.text.replace("{partition}", &first.map_or_else(|| "a partition".into(), |h| h.partition.name.to_string()))
     }
 }
 

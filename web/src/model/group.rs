@@ -38,6 +38,8 @@ pub struct Member {
     /// Then its buttons are on its own card.
     pub is_application: bool,
     pub process: ProcessState,
+    /// The time that its application spends on each record.
+    pub processing_ms: u64,
     /// It shares out for all.
     pub leads: bool,
     pub shares: Vec<Share>,
@@ -199,6 +201,7 @@ impl Reader<'_> {
             consumer: consumer.filter(|c| !c.foreign).map(|c| c.id),
             is_application: consumer.is_some_and(|c| self.is_application(c)),
             process,
+            processing_ms: consumer.map_or(0, |c| c.processing_ms),
             leads: self.group.is_some_and(|group| group.leader.as_ref() == Some(&member.id)),
             shares: shares.collect(),
             words,
@@ -227,6 +230,7 @@ impl Reader<'_> {
             consumer: Some(consumer.id),
             is_application: self.is_application(consumer),
             process: consumer.process,
+            processing_ms: consumer.processing_ms,
             leads: false,
             shares: consumer.positions.iter().map(share).collect(),
             words: words.into(),

@@ -49,6 +49,7 @@ impl Health {
             Cluster::stalled_group,
             Cluster::network_fault,
             Cluster::under_replicated,
+            Cluster::reassignment,
             Cluster::node_down,
         ];
         checks.iter().find_map(|check| check(&cluster)).unwrap_or_else(|| {
@@ -229,12 +230,27 @@ impl Cluster<'_> {
     }
 
     fn under_replicated(&self) -> Option<Health> {
-        let missing = |p: &PartitionView| p.replicas.iter().copied().find(|id| !p.isr.contains(id));
+        // As in Kafka's UnderReplicatedPartitions, a replica that a reassignment adds does not count.
+        let missing =
+            |p: &PartitionView| p.replicas.iter().copied().find(|id| !p.isr.contains(id) && !p.adding.contains(id));
         let (first, others) = self.affected(|partition| missing(partition).is_some())?;
         let broker = missing(first)?;
         let symptom = format!("{} {} under-replicated", names(first, others), if others == 0 { "is" } else { "are" });
         let state = if self.runs(broker) { "not in sync yet" } else { self.state(broker) };
         Some(Health::new(Level::Degraded, symptom, format!("broker {broker} is {state}")).about(first))
+    }
+
+    fn reassignment(&self) -> Option<Health> {
+        let (first, others) = self.affected(|partition| !partition.adding.is_empty())?;
+        let broker = first.adding.iter().find(|id| !self.runs(**id)).unwrap_or(&first.adding[0]);
+        let health = if self.runs(*broker) {
+            let symptom = format!("Reassigning {}", names(first, others));
+            Health::new(Level::Healthy, symptom, format!("the new replica on broker {broker} is catching up"))
+        } else {
+            let cause = format!("broker {broker} is {}", self.state(*broker));
+            Health::new(Level::Degraded, format!("Reassignment of {} is stalled", first.name), cause)
+        };
+        Some(health.about(first))
     }
 
     fn node_down(&self) -> Option<Health> {

@@ -5,7 +5,10 @@ use lab_core::{
     view::{ClusterView, Headline, InTransaction, ProcessState, RecordView, ReplicaView},
 };
 
-use super::{Record, brokers, isr_words};
+use super::{Record, brokers, isr_words, key::KeyStyle, reassign};
+
+/// The most records that any strip draws.
+const MAX_DRAWN: usize = 32;
 
 /// How a replica stands to its partition, according to the active controller and to the process that holds it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +44,8 @@ pub struct Strip {
     pub cut_more: bool,
     /// The newest records. Only asked for where one can point at them.
     pub tail: Vec<Record>,
+    /// The colour class of each of the newest records, in order of offset.
+    pub colours: Vec<(i64, &'static str)>,
     /// Records and markers of transactions among the newest.
     pub transactions: Vec<(i64, InTransaction)>,
     /// Offsets among the newest, first and behind the last, whose records compaction took out.
@@ -48,6 +53,10 @@ pub struct Strip {
     /// Offsets that applications work on, where they take their time.
     pub at_work: Vec<i64>,
     pub isr: String,
+    /// `adding` or `removing` during a reassignment.
+    pub reassignment: Option<&'static str>,
+    /// Whether another broker can take this replica.
+    pub is_movable: bool,
     /// Of a leader whose ISR is smaller than `min.insync.replicas`.
     pub under_min: bool,
     /// Of the leader: who reads here.
@@ -105,14 +114,23 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
         cut: r.cut.first().zip(r.cut.last()).map(|(a, b)| (a.offset, b.offset)),
         cut_more: r.cut.len() >= RecordView::CUT,
         tail,
+        colours: r.tail[r.tail.len().saturating_sub(MAX_DRAWN)..].iter().map(colour).collect(),
         transactions: in_transaction.map(|record| (record.offset, record.transaction)).collect(),
         gaps: gaps(r),
         at_work: working.filter(|(of, _)| *of == partition).map(|(_, offset)| *offset).collect(),
         isr,
+        reassignment: reassign::state(p, broker),
+        is_movable: p.replicas.contains(&broker) && !reassign::targets(view, p).is_empty(),
         under_min: role == Role::Leader && (p.isr.len() as i32) < p.min_insync_replicas,
         pins: if role == Role::Leader { pins(view, &partition) } else { Vec::new() },
         partition,
     })
+}
+
+fn colour(record: &RecordView) -> (i64, &'static str) {
+    // The keys of internal topics are binary.
+    let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
+    (record.offset, KeyStyle::of(key).class)
 }
 
 /// What is missing among the newest offsets, as far back as the view tells of all that there are.
@@ -134,6 +152,11 @@ fn gaps(r: &ReplicaView) -> Vec<(i64, i64)> {
 impl Strip {
     pub fn is_gone(&self, offset: i64) -> bool {
         self.gaps.iter().any(|&(from, to)| (from..to).contains(&offset))
+    }
+
+    /// The colour class of a record's key. A record that the view does not list has the neutral colour.
+    pub(crate) fn colour(&self, offset: i64) -> &'static str {
+        self.colours.binary_search_by_key(&offset, |(at, _)| *at).map_or("key-none", |i| self.colours[i].1)
     }
 
     pub fn transaction(&self, offset: i64) -> InTransaction {

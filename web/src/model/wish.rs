@@ -1,6 +1,6 @@
 //! What was asked for and needs time: it is done when time runs.
 
-use lab_core::view::Action;
+use lab_core::{command::AdminCommand, view::Action};
 
 /// In a few words, or `None` for what is seen at once, as a kill.
 pub fn needs_time(action: &Action) -> Option<String> {
@@ -9,12 +9,29 @@ pub fn needs_time(action: &Action) -> Option<String> {
         Action::Produce { topic, .. } => format!("a record for {topic}"),
         Action::Load { topic, .. } => format!("many records for {topic}"),
         Action::CreateTopic { topic, .. } => format!("the topic {topic}"),
-        Action::Admin { .. } => "a change by an administrator".into(),
+        Action::Admin { command } => admin_operation(command),
+        Action::AddBroker { .. } => "the registration of a new broker".into(),
         Action::AddConsumer { .. } | Action::AnotherConsumer { .. } => "a consumer".into(),
         Action::RemoveConsumer { .. } => "a consumer's clean end".into(),
         Action::Stop { node } => format!("the clean stop of {node}"),
         _ => return None,
     })
+}
+
+fn admin_operation(command: &AdminCommand) -> String {
+    match command {
+        AdminCommand::DeleteTopic { topic } => format!("the deletion of topic {topic}"),
+        AdminCommand::Grow { topic, partitions } => format!("an increase of {topic} to {partitions} partitions"),
+        AdminCommand::Config { topic, key, value } => format!("{key}={value} on topic {topic}"),
+        AdminCommand::DeleteRecords { partition, before } => {
+            format!("the deletion of the records before offset {before} in {partition}")
+        }
+        AdminCommand::Reassign { partition, replicas } => {
+            let brokers: Vec<String> = replicas.iter().map(ToString::to_string).collect();
+            format!("the reassignment of {partition} to brokers {}", brokers.join(", "))
+        }
+        AdminCommand::Elect { partition } => format!("a preferred leader election for {partition}"),
+    }
 }
 
 /// `a record with key alice for orders, and 2 more`

@@ -6,7 +6,7 @@ mod scrub;
 
 use std::rc::Rc;
 
-use lab_core::view::ProducerView;
+use lab_core::view::{ClusterView, ProducerView};
 use yew::prelude::*;
 
 use crate::{
@@ -15,14 +15,13 @@ use crate::{
     icon::Icon,
     inspector::Inspector,
     lab::Snapshot,
-    lesson::{Lesson, LessonLinks},
+    lesson::Lesson,
     model,
-    settings::Settings,
-    shell::share,
+    shell::TopBar,
     stage::{
-        Acts, Caption, Mirror, ProduceForm,
+        Acts, AddBroker, Caption, Editing, Legend, Mirror, ProduceForm, StatusRow, Symbols,
         groups::{GroupCard, use_groups},
-        links,
+        links, slow_button,
     },
     timeline::TransportButtons,
     ui::{Choose, Dialog, Sheet, Ui},
@@ -61,9 +60,11 @@ pub fn Phone(props: &PhoneProps) -> Html {
     // A lesson that asks for a record shows where, however many logs there are.
     let produces = snapshot.course.as_ref().is_some_and(|course| course.produces);
     html! {
-        <div class={classes!("app", hidden)}>
-            <Top snapshot={snapshot.clone()} ui={ui.clone()} />
+        <ContextProvider<Editing> context={Editing::of(snapshot)}>
+        <div class={classes!("app", "sb-app", hidden)}>
+            <TopBar snapshot={snapshot.clone()} is_phone=true />
             <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
+                <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
                 <div class="scroll">
                     <Quorum view={view.clone()} />
                     <Nodes view={view.clone()} />
@@ -73,16 +74,10 @@ pub fn Phone(props: &PhoneProps) -> Html {
                     { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }
                     if groups_first { { for partitions(false) } }
                     { for partitions(true) }
-                    { for view.writers().map(|p| (p, model::transactional_words(p).unwrap_or_else(|| counts(p)))).map(|(p, words)| html! {
-                        <p key={p.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center" role="group" aria-label={format!("Producer {}", p.name)}>
-                            <Icon name="producer" /><b>{ &p.name }</b><span style="flex:1;min-width:0">{ words }</span><Acts node={p.id} kind={if view.producers().any(|it| it.id == p.id) { "producer" } else { "application" }} process={p.process} narrow=true /></p>
-                    }) }
-                    { for model::without_group(view).iter().map(|c| html! {
-                        <p key={c.id.0} class="small mid" style="padding:6px 14px 0;display:flex;gap:6px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>
-                            { format!("read {}", c.read) }<span data-word="lag">{ format!("lag {}", c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum::<i64>()) }</span></p>
-                    }) }
+                    { clients(view) }
                     if !produces { <ProduceForm topic={ui.partition.topic.clone()} /> }
                     <More snapshot={snapshot.clone()} />
+                    <Legend symbols={Symbols::of(view)} />
                 </div>
                 if produces { <ProduceForm topic={ui.partition.topic.clone()} /> }
                 <Mirror view={view.clone()} />
@@ -91,41 +86,36 @@ pub fn Phone(props: &PhoneProps) -> Html {
             <div class="trans"><TransportButtons playing={snapshot.playing} live={snapshot.no_rewind.is_some()} /></div>
             <Bottom snapshot={snapshot.clone()} ui={ui.clone()} />
         </div>
+        </ContextProvider<Editing>>
     }
+}
+
+/// A row for each producer, and for each consumer without a group.
+fn clients(view: &ClusterView) -> Html {
+    let producers = view.writers().map(|p| {
+        let kind = if view.producers().any(|it| it.id == p.id) { "producer" } else { "application" };
+        html! {
+            <p key={p.id.0} class="small mid sb-client" role="group" aria-label={format!("Producer {}", p.name)}>
+                <Icon name="producer" /><b>{ &p.name }</b>
+                <span style="flex:1;min-width:0">{ model::transactional_words(p).unwrap_or_else(|| counts(p)) }</span>
+                <Acts node={p.id} {kind} process={p.process} narrow=true />
+            </p>
+        }
+    });
+    let consumers = model::without_group(view);
+    let consumers = consumers.iter().map(|c| {
+        let lag: i64 = c.positions.iter().map(|p| (p.high_watermark - p.position).max(0)).sum();
+        html! {
+            <p key={c.id.0} class="small mid sb-client"><Icon name="consumer" /><b>{ &c.name }</b>
+                { format!("read {}", c.read) }<span data-word="lag">{ format!("lag {lag}") }</span>{ slow_button(c) }</p>
+        }
+    });
+    html! { <>{ for producers }{ for consumers }</> }
 }
 
 /// What the table of producers says where there is room for it.
 fn counts(p: &ProducerView) -> String {
     format!("acked {}, waiting {}, retries {}, failed {}", p.acked, p.waiting, p.retries, p.failed)
-}
-
-#[component]
-fn Top(props: &PhoneProps) -> Html {
-    let (choose, lab) = (use_choose(), use_lab());
-    let theme = {
-        let (choose, theme) = (choose.clone(), props.ui.settings.theme.next());
-        Callback::from(move |_| choose.dispatch(Choose::Settings(Settings { theme, ..Settings::load() })))
-    };
-    let build = {
-        let choose = choose.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(Dialog::Build))))
-    };
-    let settings = Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(Dialog::Settings))));
-    let onshare = Callback::from(move |_| share(&lab));
-    html! {
-        <header class="topbar" role="banner">
-            <span class="brand"><svg width="20" height="18" aria-hidden="true"><use href="#logo" /></svg>{ "Kafka Lab" }</span>
-            <nav aria-label="Lessons">
-                if let Some(course) = &props.snapshot.course { <b>{ format!("{} {}", course.number, course.title) }</b> } else if props.snapshot.interview.is_some() { <b>{ "Interview" }</b> } else { <LessonLinks /> }
-            </nav>
-            <span class="tools" style="gap:0">
-                <button class="hit" aria-label="Build" onclick={build}><Icon name="plus" /></button>
-                <button class="hit" aria-label="Share" onclick={onshare}><Icon name="share" /></button>
-                <button class="hit" aria-label={format!("Theme: {}", props.ui.settings.theme.name())} onclick={theme}><Icon name="theme" /></button>
-                <button class="hit" aria-label="Settings" onclick={settings}><Icon name="sliders" /></button>
-            </span>
-        </header>
-    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -154,6 +144,7 @@ fn More(props: &MoreProps) -> Html {
     let compare = use_click(|| Choose::Dialog(Some(Dialog::Compare)));
     html! {
         <div class="strip-row">
+            <AddBroker />
             <button class="btn" aria-pressed={if shown { "true" } else { "false" }} onclick={background}>{ "Background traffic" }</button>
             if props.snapshot.no_rewind.is_none() { <button class="btn" onclick={fork}><Icon name="fork" />{ "Fork here" }</button> }
             if branches.len() > 1 {

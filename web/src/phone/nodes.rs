@@ -1,14 +1,14 @@
 //! The quorum in one row, and the brokers with their buttons, large enough for a thumb.
 
-use std::{collections::BTreeSet, rc::Rc};
+use std::rc::Rc;
 
-use lab_core::view::{ClusterView, NodeView};
+use lab_core::view::{ClusterView, Headline, NodeView};
 use yew::prelude::*;
 
 use crate::{
-    model,
+    model::{self, rack::Rack},
     stage::{
-        Acts, RackPower,
+        Acts, RackGroup,
         controllers::{HexMark, description, epoch, hex, words},
     },
 };
@@ -31,45 +31,48 @@ pub fn Quorum(props: &NodesProps) -> Html {
     }
 }
 
-/// Every process with its buttons: brokers first, then controllers.
+/// Every process with its buttons, by rack: brokers first, then controllers.
 #[component]
 pub fn Nodes(props: &NodesProps) -> Html {
     let view = &props.view;
     let headlines = model::headlines(view);
-    let racks: BTreeSet<&String> = view.nodes.iter().filter_map(|node| node.rack.as_ref()).collect();
+    let rack = |rack: Rack| {
+        let brokers = rack.brokers.iter().filter_map(|id| view.node(*id)).map(|node| broker(view, node, &headlines));
+        let controllers = rack.controllers.iter().filter_map(|id| view.node(*id)).map(|node| controller(view, node));
+        html! {
+            <RackGroup key={rack.name.clone().unwrap_or_default()} rack={rack.clone()}>
+                <div class="nodes">{ for brokers.chain(controllers) }</div>
+            </RackGroup>
+        }
+    };
+    model::rack::racks(view).into_iter().map(rack).collect()
+}
+
+fn broker(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> Html {
+    let condition = model::condition(view, node).word();
+    let note = if model::fenced(view, node.id) && condition != "fenced" {
+        ", fenced"
+    } else if !headlines.is_empty() && !headlines.iter().any(|h| h.partition.replicas.contains(&node.id)) {
+        ", empty"
+    } else {
+        ""
+    };
     html! {
-        <div class="nodes">
-            { for model::brokers(view).map(|(node, _)| {
-                let condition = model::condition(view, node);
-                let fenced = if model::fenced(view, node.id) { ", fenced" } else { "" };
-                html! {
-                    <section key={node.id.0} class={classes!("node", condition.word())} role="group" aria-label={format!("Broker {}", node.id)}
-                        aria-description={model::broker_words(view, node, &headlines)} data-node={node.id.to_string()} data-state={condition.word()}>
-                        <p class="small"><b>{ format!("B{}", node.id) }</b>{ format!(" {}{fenced}{}", condition.word(), in_rack(node)) }</p>
-                        <span class="acts"><Acts node={node.id} kind="broker" process={node.process} /></span>
-                    </section>
-                }
-            }) }
-            { for model::controllers(view).map(|node| {
-                let hex = hex(view, node);
-                html! {
-                    <section key={format!("c{}", node.id)} class="node" role="group" aria-label={format!("Controller {}", node.id)}
-                        aria-description={description(&hex)} data-node={node.id.to_string()} data-state={hex.role}>
-                        <p class="small"><b>{ format!("C{}", node.id) }</b>{ format!(" {}{}", hex.role, in_rack(node)) }</p>
-                        <span class="acts"><Acts node={node.id} kind="controller" process={node.process} /></span>
-                    </section>
-                }
-            }) }
-            { for racks.into_iter().map(|rack| html! {
-                <section key={format!("rack {rack}")} class="node" role="group" aria-label={format!("Rack {rack}")}>
-                    <p class="small"><b>{ format!("Rack {rack}") }</b></p>
-                    <RackPower view={view.clone()} rack={rack.clone()} text="Power fails" />
-                </section>
-            }) }
-        </div>
+        <section key={node.id.0} class={classes!("node", condition)} role="group" aria-label={format!("Broker {}", node.id)}
+            aria-description={model::broker_words(view, node, headlines)} data-node={node.id.to_string()} data-state={condition}>
+            <p class="small"><b>{ format!("B{}", node.id) }</b>{ format!(" {condition}{note}") }</p>
+            <span class="acts"><Acts node={node.id} kind="broker" process={node.process} /></span>
+        </section>
     }
 }
 
-fn in_rack(node: &NodeView) -> String {
-    node.rack.as_ref().map(|rack| format!(", rack {rack}")).unwrap_or_default()
+fn controller(view: &ClusterView, node: &NodeView) -> Html {
+    let hex = hex(view, node);
+    html! {
+        <section key={format!("c{}", node.id)} class="node" role="group" aria-label={format!("Controller {}", node.id)}
+            aria-description={description(&hex)} data-node={node.id.to_string()} data-state={hex.role}>
+            <p class="small"><b>{ format!("C{}", node.id) }</b>{ format!(" {}", hex.role) }</p>
+            <span class="acts"><Acts node={node.id} kind="controller" process={node.process} /></span>
+        </section>
+    }
 }

@@ -12,7 +12,7 @@ use crate::{
     context::use_choose,
     icon::Crown,
     model::{self, Role, Strip},
-    stage::{log::Log, size::Size, strip::LogStrip},
+    stage::{log::Log, move_button, size::Size, strip::LogStrip},
     ui::{Choose, Selection},
 };
 
@@ -67,8 +67,8 @@ fn row(view: &ClusterView, id: NodeId, strip: &Strip, big: bool) -> Html {
                 if strip.role == Role::Leader { <Crown /> } if strip.was_leader { <Crown was=true /> }
                 if strip.role == Role::InSync && big { <svg width="11" height="11" viewBox="0 0 11 11" aria-hidden="true"><path class="tick" d="M2 5.8 4.5 8.3 9 3" /></svg> }
             </span>
-            if big { <span class="st" data-word="replica">{ state }</span> } else { <span class="far" data-word="high watermark">{ format!("HW {}", strip.high_watermark) }</span> }
-            if big { <Log strip={strip.clone()} size={Size::PHONE} /> } else { <LogStrip strip={strip.clone()} size={Size::LITTLE} /> }
+            if big { <span class="st" data-word="replica">{ strip.reassignment.unwrap_or(state) }</span> } else { <span class="far" data-word="high watermark">{ format!("HW {}", strip.high_watermark) }</span> }
+            if big { <Log strip={strip.clone()} size={Size::PHONE} />{ move_button(strip) } } else { <LogStrip strip={strip.clone()} size={Size::LITTLE} /> }
         </div>
     }
 }

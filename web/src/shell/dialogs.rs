@@ -7,7 +7,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
-use super::{progress::Progress, word::Glossary};
+use super::{progress::Progress, reset::ResetForm, word::Glossary};
 use crate::{
     build::Builder,
     console::Compare,
@@ -17,6 +17,7 @@ use crate::{
     lab::Snapshot,
     lesson::CourseMap,
     settings::{Settings, Theme},
+    stage::{MoveForm, ProcessingForm},
     ui::{Choose, Dialog, Ui},
     words,
 };
@@ -55,11 +56,19 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
     let (title, body) = match dialog {
         Dialog::Build => ("Build a cluster", html! { <Builder seed={props.snapshot.seed.unwrap_or(1)} /> }),
         Dialog::Help => ("Keys and commands", html! { <Help /> }),
-        Dialog::Words => ("Words", html! { <Glossary /> }),
+        Dialog::Words => ("Glossary", html! { <Glossary /> }),
         Dialog::Map => ("Map of the course", html! { <CourseMap /> }),
-        Dialog::Settings => ("Settings", html! { <SettingsForm settings={props.ui.settings.clone()} /> }),
+        Dialog::Settings => {
+            ("Settings", html! { <SettingsForm settings={props.ui.settings.clone()} seed={props.snapshot.seed} /> })
+        }
         Dialog::Compare => ("Compare branches", html! { <Compare snapshot={props.snapshot.clone()} /> }),
         Dialog::Fidelity => ("What is simplified", html! { <Fidelity snapshot={props.snapshot.clone()} /> }),
+        Dialog::Reset => ("Reset the Sandbox", html! { <ResetForm /> }),
+        Dialog::Move(from) => {
+            let (view, partition) = (props.snapshot.view.clone(), props.ui.partition.clone());
+            ("Move a replica", html! { <MoveForm {view} {partition} {from} /> })
+        }
+        Dialog::Slow(consumer) => ("Slow a consumer", html! { <ProcessingForm {consumer} /> }),
     };
     html! {
         <div class="over-all" onclick={close.clone()}>
@@ -106,6 +115,7 @@ fn Help() -> Html {
 #[derive(Properties, PartialEq)]
 struct SettingsProps {
     settings: Settings,
+    seed: Option<u64>,
 }
 
 #[component]
@@ -133,6 +143,10 @@ fn SettingsForm(props: &SettingsProps) -> Html {
             <h2>{ "Movement and keys" }</h2>
             <label><input type="checkbox" checked={props.settings.less_motion} onchange={change(|s, on| s.less_motion = on)} />{ "Less motion: messages do not travel, their way lights up" }</label>
             <label><input type="checkbox" checked={props.settings.shortcuts} onchange={change(|s, on| s.shortcuts = on)} />{ "Single-key shortcuts" }</label>
+            if let Some(seed) = props.seed {
+                <h2>{ "Simulation" }</h2>
+                <p>{ format!("The seed is {seed:X}. The same scenario, seed and actions always produce the same run.") }</p>
+            }
             <Progress />
         </>
     }

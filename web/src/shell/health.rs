@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::{
     context::use_choose,
     icon::Glyph,
-    lab::Snapshot,
+    lab::{Place, Snapshot},
     model::health::{Health, Level},
     pace,
     ui::{Choose, Selection, Tab},
@@ -30,6 +30,11 @@ pub(crate) struct HealthLineProps {
 #[component]
 pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let (snapshot, choose) = (&props.snapshot, use_choose());
+    if is_question_open(snapshot) {
+        return html! {
+            <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
+        };
+    }
     let health = Health::of(&snapshot.view, Some(&props.focus));
     let (class, glyph) = match health.level {
         Level::Healthy => ("is-healthy", "check"),
@@ -61,4 +66,11 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             if props.has_why { <button onclick={why}>{ "Why?" }</button> }
         </div>
     }
+}
+
+/// Whether an interview question awaits its answer, which the cluster's state could give away.
+pub(crate) fn is_question_open(snapshot: &Snapshot) -> bool {
+    let is_open =
+        |place: &Place| matches!(place, Place::Asking { asked, .. } if !asked.locked && asked.question.is_ok());
+    snapshot.interview.as_ref().is_some_and(|interview| is_open(&interview.place))
 }

@@ -6,13 +6,14 @@ mod elsewhere;
 mod health;
 mod message;
 mod progress;
+mod reset;
 mod topbar;
 mod word;
 
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
 pub use elsewhere::OneTab;
-pub(crate) use health::HealthLine;
+pub(crate) use health::{HealthLine, is_question_open};
 pub use message::Message;
-pub use topbar::{TopBar, share};
+pub use topbar::TopBar;
 pub use word::{LaterWords, WordCard};

@@ -1,4 +1,4 @@
-//! Name, lessons, seed, share, theme, settings, help.
+//! The site header as the Sandbox, the interview and lessons in the dense view use it.
 
 use std::rc::Rc;
 
@@ -7,70 +7,96 @@ use yew::prelude::*;
 
 use crate::{
     context::{use_choose, use_lab},
-    icon::Icon,
+    icon::{Glyph, Icon},
     lab::{Lab, Snapshot},
-    lesson::LessonLinks,
-    settings::{Settings, Theme},
+    route::Section,
+    site::SiteHeader,
     ui::{Choose, Dialog},
 };
 
 #[derive(Properties, PartialEq)]
 pub struct TopBarProps {
     pub snapshot: Rc<Snapshot>,
-    pub theme: Theme,
+    /// On a phone, only the title, Build and Share stay outside the menu.
+    #[prop_or_default]
+    pub is_phone: bool,
+    /// Whether the guide column is open, and the callback that changes that. `None` where it cannot be closed.
+    #[prop_or_default]
+    pub guide: Option<(bool, Callback<bool>)>,
 }
 
 #[component]
 pub fn TopBar(props: &TopBarProps) -> Html {
-    let (lab, choose) = (use_lab(), use_choose());
+    let (lab, choose, snapshot) = (use_lab(), use_choose(), &props.snapshot);
+    let section = match (&snapshot.course, &snapshot.interview) {
+        (Some(_), _) => Section::Course,
+        (_, Some(_)) => Section::Interview,
+        _ => Section::Sandbox,
+    };
     let open = |dialog: Dialog| {
         let choose = choose.clone();
         Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(dialog))))
     };
-    let onshare = {
-        let lab = lab.clone();
-        Callback::from(move |_| share(&lab))
+    let has_run = lab.workspace().address.is_some();
+    let primary = html! {
+        <>
+            { lessons_nav(snapshot) }
+            if section == Section::Sandbox { { tool("Build", html! { <Icon name="plus" /> }, open(Dialog::Build)) } }
+            { tool("Share", html! { <Icon name="share" /> }, Callback::from(move |_| share(&lab))) }
+        </>
     };
-    let theme = {
-        let (choose, theme) = (choose.clone(), props.theme.next());
-        Callback::from(move |_| choose.dispatch(Choose::Settings(Settings { theme, ..Settings::load() })))
-    };
-    let live = props.snapshot.live.is_some();
-    html! {
-        <header class="topbar" role="banner">
-            <span class="brand"><svg width="20" height="18" aria-hidden="true"><use href="#logo" /></svg>{ "Kafka Lab" }</span>
-            <span class="bar"></span>
-            <nav aria-label="Lessons">
-                if let Some(course) = &props.snapshot.course {
-                    <span class="small">{ &course.module }</span><b>{ format!("{} {}", course.number, course.title) }</b>
-                    <span class="small">{ if course.boss { "incident".to_owned() } else { format!("step {} of {}", course.step + 1, course.steps) } }</span>
-                    <button class="btn low quiet" onclick={open(Dialog::Map)}>{ "All lessons" }</button>
-                    <a href="#sandbox" class="small">{ "to the sandbox" }</a>
-                } else if props.snapshot.interview.is_some() {
-                    <b>{ "Interview" }</b>
-                    <button class="btn low quiet" onclick={open(Dialog::Map)}>{ "All lessons" }</button>
-                    <a href="#sandbox" class="small">{ "to the sandbox" }</a>
-                } else {
-                    <b>{ if props.snapshot.no_faults.is_some() { "Attached cluster" } else if live { "Live cluster" } else { "Sandbox" } }</b>
-                    <button class="btn low" onclick={open(Dialog::Build)}><Icon name="plus" class="s" />{ "Build" }</button>
-                    <LessonLinks />
-                    if live { <a href="#sandbox" class="small">{ "to the sandbox" }</a> } else { <a href="#live" class="small">{ "to a live cluster" }</a> }
-                }
-            </nav>
-            <span class="tools">
-                if let Some(seed) = props.snapshot.seed { <span class="dim small">{ "seed " }<span class="mono" style="color:var(--ink)">{ format!("{seed:X}") }</span></span> }
-                <button class="btn quiet" onclick={onshare}><Icon name="share" />{ "Share" }</button>
-                <span class="bar" style="margin:0 6px"></span>
-                <button class="btn quiet icon" aria-label={format!("Theme: {}", props.theme.name())} title={format!("Theme: {}", props.theme.name())} onclick={theme}><Icon name="theme" /></button>
-                <button class="btn quiet icon" aria-label="Settings" onclick={open(Dialog::Settings)}><Icon name="sliders" /></button>
-                <button class="btn quiet icon" aria-label="Help and shortcuts" onclick={open(Dialog::Help)}><Icon name="help" /></button>
+    let secondary = html! {
+        <>
+            if has_run { { tool("Reset", html! { <Glyph name="replay" /> }, open(Dialog::Reset)) } }
+            if let Some((is_open, set_open)) = props.guide.clone() {
+                <button class="sb-tool" aria-label="Guide" title="Show or hide the guide" aria-expanded={is_open.to_string()}
+                    onclick={move |_| set_open.emit(!is_open)}><Glyph name="bulb" /><span>{ "Guide" }</span></button>
+            }
+            if section == Section::Sandbox && snapshot.live.is_none() {
+                <a class="sb-tool" href="#live" aria-label="Live cluster" title="Connect to a live cluster"><Glyph name="pulse" /><span>{ "Live cluster" }</span></a>
+            }
+            if let Some(seed) = snapshot.seed { <span class="sb-seed">{ "seed " }<span class="mono">{ format!("{seed:X}") }</span></span> }
+            <span class="sb-icons">
+                { tool("Settings", html! { <Icon name="sliders" /> }, open(Dialog::Settings)) }
+                { tool("Help and shortcuts", html! { <Icon name="help" /> }, open(Dialog::Help)) }
             </span>
-        </header>
+        </>
+    };
+    match props.is_phone {
+        true => html! { <SiteHeader {section} title={primary}><div class="sb-tools">{ secondary }</div></SiteHeader> },
+        false => html! { <SiteHeader {section}><div class="sb-tools">{ primary }{ secondary }</div></SiteHeader> },
     }
 }
 
-/// Copies an address that shows this again, to the millisecond.
-pub fn share(lab: &Lab) {
+/// A button whose label is hidden where space is short.
+fn tool(label: &'static str, icon: Html, onclick: Callback<MouseEvent>) -> Html {
+    html! { <button class="sb-tool" aria-label={label} title={label} {onclick}>{ icon }<span>{ label }</span></button> }
+}
+
+/// What is on screen, and the link to all lessons.
+fn lessons_nav(snapshot: &Snapshot) -> Html {
+    let place = match &snapshot.course {
+        Some(course) => {
+            let title = format!("{} {}", course.number, course.title);
+            let step =
+                if course.boss { "incident".into() } else { format!("step {} of {}", course.step + 1, course.steps) };
+            html! { <><b title={title.clone()}>{ title }</b><span class="sb-step">{ step }</span></> }
+        }
+        None if snapshot.interview.is_some() => html! { <b class="sb-section">{ "Interview" }</b> },
+        None if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },
+        None if snapshot.live.is_some() => html! { <b>{ "Live cluster" }</b> },
+        None => html! { <b class="sb-section">{ "Sandbox" }</b> },
+    };
+    html! {
+        <nav class="sb-place" aria-label="Lessons">
+            { place }
+            <a class="sb-tool" href="#course" aria-label="All lessons" title="All lessons"><Glyph name="book" /></a>
+        </nav>
+    }
+}
+
+/// Copies a link that reproduces this moment to the millisecond.
+fn share(lab: &Lab) {
     let fragment = match lab.share() {
         Ok(fragment) => fragment,
         Err(why) => return lab.say(why),
@@ -83,7 +109,7 @@ pub fn share(lab: &Lab) {
         // Outside a secure context, as on plain http from another machine, `navigator.clipboard` is undefined.
         let clipboard = window.navigator().clipboard();
         if !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(&address)).await.is_ok() {
-            lab.tell("A link to this instant is in your clipboard: scenario, seed and everything you did.");
+            lab.tell("Copied a link to this moment. It holds the scenario, the seed and all your actions.");
         } else {
             lab.show_link(address);
         }

@@ -1,10 +1,10 @@
 //! The buttons of a node or client: what can be done to its process in its present state.
 
-use std::{cell::Cell, rc::Rc};
+use std::cell::Cell;
 
 use lab_core::{
     id::NodeId,
-    view::{Action, ClusterView, ProcessState},
+    view::{Action, ProcessState},
 };
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
@@ -79,23 +79,4 @@ pub fn Acts(props: &ActsProps) -> Html {
         return Html::default();
     }
     html! { <span class="acts-in" ref={place}>{ buttons }</span> }
-}
-
-#[derive(Properties, PartialEq)]
-pub struct RackPowerProps {
-    pub view: Rc<ClusterView>,
-    pub rack: String,
-    /// What it says; its name is whole.
-    pub text: String,
-}
-
-/// What stands together fails together.
-#[component]
-pub fn RackPower(props: &RackPowerProps) -> Html {
-    let (lab, rack) = (use_lab(), props.rack.clone());
-    let mut inside = props.view.nodes.iter().filter(|node| node.rack.as_ref() == Some(&rack));
-    let down = inside.all(|node| node.process == ProcessState::Down);
-    let label = format!("Power fails in rack {rack}");
-    let onclick = Callback::from(move |_: MouseEvent| lab.wish(&Action::LoseRack { rack: rack.clone() }));
-    html! { <button class="btn low" aria-label={label} disabled={down} {onclick}>{ &props.text }</button> }
 }

@@ -12,8 +12,10 @@ use yew::prelude::*;
 
 use super::{
     Acts,
-    geometry::{BROKERS_TOP, CARD_WIDTH, Density},
+    edit::use_editing,
+    geometry::Density,
     log::Log,
+    reassign::{drag_handle, move_button},
     size::Size,
     strip::LogStrip,
 };
@@ -86,11 +88,13 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// As many as there is room for: the picked one first, then those of its topic, then others.
+    /// As many as there is room for: the picked one first, then those of its topic, then others. Internal
+    /// partitions without records come last, so that the one in use is visible.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
-            let name = &headlines[*at].partition.name;
-            (name != picked, name.topic != picked.topic, *at)
+            let Headline { partition, log_end_offset, .. } = &headlines[*at];
+            let is_unused = model::is_internal(partition) && *log_end_offset == 0;
+            (partition.name != *picked, partition.name.topic != picked.topic, is_unused, *at)
         };
         let mut partitions: Vec<usize> = (0..headlines.len()).collect();
         partitions.sort_by_key(near);
@@ -114,8 +118,7 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     }
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();
-    let rack = node.rack.as_ref().map(|rack| format!(", rack {rack}")).unwrap_or_default();
-    format!("leads {leads} of its {holds}{rack}").into()
+    format!("leads {leads} of {}", model::health::count(holds, "partition")).into()
 }
 
 /// What happened to the brokers that are not well, from the events: "killed 12.431, fenced 20.904".
@@ -148,8 +151,9 @@ pub fn feet(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrVa
 #[derive(Properties, PartialEq)]
 pub struct BrokerProps {
     pub card: Card,
-    pub left: f64,
-    pub height: f64,
+    /// Its position and size.
+    pub style: String,
+    pub is_narrow: bool,
     pub picked: bool,
 }
 
@@ -161,8 +165,14 @@ pub fn Broker(props: &BrokerProps) -> Html {
         let (choose, id) = (choose.clone(), card.id);
         Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Node(id))))
     };
-    let style = format!("left:{}px;top:{BROKERS_TOP}px;width:{CARD_WIDTH}px;height:{}px", props.left, props.height);
-    let class = classes!("card", "broker", card.condition.word(), props.picked.then_some("sel"));
+    let (style, is_narrow, can_move) = (props.style.clone(), props.is_narrow, use_editing().moves_replicas);
+    let class = classes!(
+        "card",
+        "broker",
+        card.condition.word(),
+        props.picked.then_some("sel"),
+        is_narrow.then_some("sb-narrow")
+    );
     html! {
         <section {class} role="group" aria-label={format!("Broker {}", card.id)} aria-description={card.description.clone()}
             data-node={card.id.to_string()} data-state={card.condition.word()} {style}>
@@ -176,15 +186,15 @@ pub fn Broker(props: &BrokerProps) -> Html {
             </header>
             <div role="group" aria-label={format!("Replicas on broker {}", card.id)} data-roving="vertical">
                 { for card.strips.iter().enumerate().map(|(i, strip)| html! {
-                    <Replica key={strip.partition.to_string()} strip={strip.clone()} big={strip.partition == card.picked_partition} flat={card.flat} first={i == 0} />
+                    <Replica key={strip.partition.to_string()} strip={strip.clone()} big={strip.partition == card.picked_partition} flat={card.flat} first={i == 0} {is_narrow} />
                 }) }
             </div>
             if card.strips.is_empty() {
-                <p class="empty micro">{ if card.awaits_picked { format!("has not opened {} yet", card.picked_partition) } else { "holds none of the partitions shown".into() } }</p>
+                <p class="empty micro">{ empty_text(card, can_move) }</p>
             }
             <div class="foot">
-                // Beside two badges there is no room for what the crowns say too.
-                if card.coordinates.is_empty() || card.transactions.is_empty() || !card.foot.starts_with("leads ") {
+                // A transaction's state needs the space, and the crowns already show what the broker leads.
+                if card.transactions.is_empty() || !card.foot.starts_with("leads ") {
                     <span title={card.foot.clone()} data-word={card.foot.starts_with("leads ").then_some("leader")}>{ &card.foot }</span>
                 }
                 if !card.coordinates.is_empty() {
@@ -192,7 +202,7 @@ pub fn Broker(props: &BrokerProps) -> Html {
                         <Icon name="coordinator" class="xs" />{ card.coordinates.join(", ") }</span>
                 }
                 if !card.transactions.is_empty() {
-                    <span class="badge line coordinates" data-word="transaction coordinator" title={format!("It coordinates transactional ids: {}", card.transactions.join(", "))}>
+                    <span class="badge line coordinates sb-transactions" data-word="transaction coordinator" title={format!("It coordinates transactional ids: {}", card.transactions.join(", "))}>
                         { card.transactions.join(", ") }</span>
                 }
                 { more(card, &choose) }
@@ -201,6 +211,15 @@ pub fn Broker(props: &BrokerProps) -> Html {
                 }
             </div>
         </section>
+    }
+}
+
+/// Why a card shows no replica.
+fn empty_text(card: &Card, can_move: bool) -> String {
+    match card.more {
+        _ if card.awaits_picked => format!("has not opened {} yet", card.picked_partition),
+        0 if can_move => "No replicas. Kafka does not move any by itself: drag one here, or use Move.".into(),
+        _ => "holds none of the partitions shown".into(),
     }
 }
 
@@ -268,6 +287,7 @@ pub struct ReplicaProps {
     pub flat: bool,
     /// The tab stop of the card's replicas.
     pub first: bool,
+    pub is_narrow: bool,
 }
 
 #[component]
@@ -283,18 +303,23 @@ fn Replica(props: &ReplicaProps) -> Html {
         "replica",
         if props.big { "big" } else { "little" },
         props.big.then_some("sel"),
-        (props.flat && !props.big).then_some("flat")
+        (props.flat && !props.big).then_some("flat"),
+        strip.reassignment
     );
-    let little = if props.flat { Size::FLAT } else { Size::LOW };
+    let fitted = |size: Size| if props.is_narrow { size.narrowed() } else { size };
+    let little = if props.flat { Size::FLAT } else { fitted(Size::LOW) };
+    let handle = drag_handle(strip, use_editing());
     let offsets = strip.offsets();
     html! {
-        <div {class} data-partition={name.to_string()}>
+        <div {class} data-partition={name.to_string()} data-replica={handle}>
             <button class="head" onclick={onclick.clone()} tabindex={if props.first { "0" } else { "-1" }}>
                 if strip.role == Role::Leader { <Crown /> }
                 if strip.was_leader { <Crown was=true /> }
                 <span class="nm">{ name.to_string() }</span>
                 <span class="end">
-                    if props.big {
+                    if let Some(state) = strip.reassignment {
+                        <span class="badge lead">{ state }</span>
+                    } else if props.big {
                         if strip.role != Role::Out && !strip.under_min { <svg width="11" height="11" viewBox="0 0 11 11" aria-hidden="true" data-word="in-sync replicas"><path class="tick" d="M2 5.8 4.5 8.3 9 3" /></svg> }
                         <span data-word="in-sync replicas" class={strip.under_min.then_some("warn")}>{ &strip.isr }</span>
                     } else if !props.flat {
@@ -304,10 +329,11 @@ fn Replica(props: &ReplicaProps) -> Html {
                 <span class="hide">{ format!(" on broker {}, {}, {offsets}", strip.broker, strip.isr) }</span>
             </button>
             if props.big {
-                <Log strip={strip.clone()} size={Size::BIG} {onclick} />
+                <Log strip={strip.clone()} size={fitted(Size::BIG)} {onclick} />
+                { move_button(strip) }
             } else {
                 // The mouse may hit the log as well.
-                <div {onclick}><LogStrip strip={strip.clone()} size={little} /></div>
+                <div class="sb-strip" {onclick}><LogStrip strip={strip.clone()} size={little} /></div>
             }
         </div>
     }

@@ -2,19 +2,17 @@
 
 use std::rc::Rc;
 
-use lab_core::{
-    trace::{Event, EventKind},
-    view::{ClusterView, InTransaction, ProcessState},
-};
+use lab_core::trace::{Event, EventKind};
 use lab_lessons::glossary::{self, Piece};
 use yew::prelude::*;
 
-use super::{chip::Chip, shown, strip::mishap_mark};
+use super::{Legend, Symbols, chip::Chip, shown};
 use crate::{
-    context::{use_choose, use_click, use_lab, use_marked},
-    lab::{Place, Snapshot},
+    context::{use_choose, use_lab},
+    lab::Snapshot,
     model,
-    ui::{Choose, Dialog},
+    shell::is_question_open,
+    ui::Choose,
 };
 
 #[derive(Properties, PartialEq)]
@@ -74,15 +72,12 @@ pub fn Caption(props: &CaptionProps) -> Html {
         html! { <span class="words" role="status"><b>{ "Nothing happens by itself now: " }</b>{ "time stopped. Do something, or press Play to go on waiting." }</span> }
     });
     // The last event may be the answer.
-    let is_asked =
-        |place: &Place| matches!(place, Place::Asking { asked, .. } if !asked.locked && asked.question.is_ok());
-    let secret = props.snapshot.interview.as_ref().is_some_and(|interview| is_asked(&interview.place));
-    let secret =
-        secret.then(|| html! { <span class="dim">{ "What happened last is told when you have answered." }</span> });
+    let secret = is_question_open(&props.snapshot)
+        .then(|| html! { <span class="dim">{ "The last event is hidden until you answer." }</span> });
     html! {
         <div class={props.class}>
             { waits.or(idle).or(secret).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else if begin.is_some() { "The cluster is ready." } else { "Nothing has happened yet." } }</span> }) }
-            if props.legend { <Legend marks={marks(view)} /> }
+            if props.legend { <Legend symbols={Symbols::of(view)} /> }
         </div>
     }
 }
@@ -128,62 +123,6 @@ fn Sentence(props: &SentenceProps) -> Html {
     };
     let (head, rest) = props.text.split_at(props.text.find(": ").map_or(props.text.len(), |colon| colon + 2));
     html! { <span class="words" title={&props.text}><b>{ marked(head) }</b>{ marked(rest) }</span> }
-}
-
-/// What of transactions stands in some log's newest records.
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-struct Marks {
-    aborted: bool,
-    marker: bool,
-    at_work: bool,
-}
-
-fn marks(view: &ClusterView) -> Marks {
-    let replicas = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|broker| &broker.replicas);
-    let plain = replicas.filter(|replica| !replica.name.topic.starts_with("__"));
-    // Also between two records: a legend should not flicker.
-    let at_work = view.consumers().any(|consumer| consumer.processing_ms > 0 && consumer.process != ProcessState::Down);
-    plain.flat_map(|replica| &replica.tail).fold(Marks { at_work, ..Marks::default() }, |marks, record| Marks {
-        aborted: marks.aborted || record.transaction == InTransaction::Aborted,
-        marker: marks.marker || record.transaction.is_marker(),
-        ..marks
-    })
-}
-
-#[derive(Properties, PartialEq)]
-struct LegendProps {
-    marks: Marks,
-}
-
-#[component]
-fn Legend(props: &LegendProps) -> Html {
-    let words = use_click(|| Choose::Dialog(Some(Dialog::Words)));
-    let mishaps = use_marked().mishaps;
-    let mishap = |is_done_again: bool, words: &'static str| {
-        html! {
-            if mishaps.iter().any(|mishap| mishap.is_done_again == is_done_again) {
-                <span><svg width="10" height="12" aria-hidden="true">{ mishap_mark(is_done_again, (0.0, 0.0), (10.0, 12.0)) }</svg>{ words }</span>
-            }
-        }
-    };
-    // The caption needs its room: where there are markers and more, the usual marks give theirs.
-    let usual = !props.marks.marker || mishaps.is_empty() && !props.marks.at_work;
-    html! {
-        <span class="legend">
-            <button class="btn low quiet" onclick={words}>{ "Words" }</button>
-            if usual {
-                <span data-word="committed" data-tells="committed\nA filled record. This broker knows that all in-sync replicas have it, so consumers may read it."><svg width="8" height="12" aria-hidden="true"><rect class="rec" width="8" height="12" /></svg>{ "committed" }</span>
-                <span data-word="committed" data-tells="appended\nA hollow record. This broker has it, and does not know yet that it is committed."><svg width="8" height="12" aria-hidden="true"><rect class="rec-o" x=".6" y=".6" width="6.8" height="10.8" /></svg>{ "appended" }</span>
-            }
-            // Both are crossed out: records that do not count, and records that are gone.
-            if usual || props.marks.aborted {
-                <span data-word={if props.marks.aborted { "transaction" } else { "truncated" }}><svg width="9" height="12" aria-hidden="true"><rect class="rec-x" x=".6" y=".6" width="7" height="10.8" /><path class="strike" d="M-1 6h11" /></svg>{ if props.marks.aborted { "aborted" } else { "truncated" } }</span>
-            }
-            if props.marks.marker { <span data-word="transaction marker"><b>{ "✓ ×" }</b>{ "markers" }</span> }
-            if props.marks.at_work { <span><svg width="12" height="14" aria-hidden="true"><rect class="at-work" x="1.5" y="1.5" width="9" height="11" /></svg>{ "worked on" }</span> }
-            { mishap(false, "not done") }{ mishap(true, "done twice") }
-        </span>
-    }
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use lab_core::{
 };
 use yew::prelude::*;
 
-use super::{Acts, geometry::CLIENTS_HEIGHT};
+use super::{Acts, geometry::CLIENTS_HEIGHT, slow_button};
 use crate::{context::use_lab, icon::Icon};
 
 #[derive(Properties, PartialEq)]
@@ -71,7 +71,7 @@ fn rows(consumer: &ConsumerView) -> Html {
     let row = |(i, p): (usize, &PositionView)| {
         html! {
             <tr key={p.name.to_string()}>
-                <td style="width:52px">if i == 0 { <span class="who"><Icon name="consumer" />{ &consumer.name }
+                <td style="width:52px">if i == 0 { <span class="who"><Icon name="consumer" />{ &consumer.name }{ slow_button(consumer) }
                     if consumer.process == ProcessState::Down { <Acts node={consumer.id} kind="consumer" process={consumer.process} /> }</span> }</td>
                 <td class="n">if i == 0 { { consumer.read } }</td>
                 <td style="padding-left:10px;white-space:nowrap">{ p.name.to_string() }</td>

@@ -12,10 +12,13 @@ use super::{
     Acts,
     broker::ring,
     consumers::lag,
+    edit::{Editing, use_editing},
     groups::use_groups,
     links::links,
     log::Log,
     partitions::{Clients, Quorum},
+    rack::RackGroup,
+    reassign::{drag_handle, move_button},
     size::Size,
 };
 use crate::{
@@ -25,6 +28,8 @@ use crate::{
     model::{
         self, Condition, Role,
         group::{Group, Share},
+        rack::Rack,
+        reassign,
     },
     ui::{Choose, Selection, Ui},
 };
@@ -45,6 +50,10 @@ enum Cell {
     Out,
     /// Its process is down.
     Down,
+    /// A reassignment is adding it.
+    Adding,
+    /// A reassignment is removing it.
+    Removing,
 }
 
 impl Cell {
@@ -55,6 +64,8 @@ impl Cell {
             Self::Behind => "in behind",
             Self::Out => "out",
             Self::Down => "dead",
+            Self::Adding => "adding",
+            Self::Removing => "removing",
         }
     }
 
@@ -65,6 +76,8 @@ impl Cell {
             Self::Behind => "in sync, behind",
             Self::Out => "out of the ISR",
             Self::Down => "down",
+            Self::Adding => "being added",
+            Self::Removing => "being removed",
         }
     }
 }
@@ -78,7 +91,6 @@ struct Line {
     condition: Condition,
     fenced: bool,
     description: String,
-    rack: Option<String>,
     leads: usize,
     holds: usize,
     /// For each column its replica.
@@ -91,7 +103,15 @@ pub fn Fleet(props: &FleetProps) -> Html {
     let headlines = model::headlines(view);
     let names: Rc<Vec<TopicPartition>> = Rc::new(headlines.iter().map(|h| h.partition.name.clone()).collect());
     let picked = names.iter().position(|name| *name == ui.partition);
-    let lines = lines(view, &headlines);
+    let racks = model::rack::racks(view);
+    let lines = lines(view, &racks, &headlines);
+    let movable: Rc<Vec<bool>> =
+        Rc::new(headlines.iter().map(|h| !reassign::targets(view, &h.partition).is_empty()).collect());
+    let rack = |rack: &Rack| {
+        let rows = lines.iter().filter(|line| rack.brokers.contains(&line.id));
+        let row = |line: &Line| html! { <Row key={line.id.0} line={line.clone()} names={names.clone()} movable={movable.clone()} {picked} /> };
+        html! { <RackGroup key={rack.name.clone().unwrap_or_default()} rack={rack.clone()}>{ for rows.map(row) }</RackGroup> }
+    };
     let groups = use_groups(&props.snapshot);
     let selected = picked.and_then(|at| headlines.get(at)).or(headlines.first());
     html! {
@@ -101,18 +121,18 @@ pub fn Fleet(props: &FleetProps) -> Html {
             <section class="card" style="padding:8px 12px 10px">
                 <div class="matrix" role="group" aria-label="Replicas: brokers down, partitions across" data-roving="grid">
                     <Heads names={names.clone()} {picked} short={short(view, &headlines)} />
-                    { for lines.iter().map(|line| html! { <Row key={line.id.0} line={line.clone()} names={names.clone()} {picked} /> }) }
+                    { for racks.iter().map(rack) }
                     { lags(view, &groups, &names) }
                 </div>
                 <Key />
             </section>
-            if let Some(headline) = selected { { strips(view, headline) } }
+            if let Some(headline) = selected { { strips(view, headline, Editing::of(&props.snapshot)) } }
             <Clients snapshot={props.snapshot.clone()} topic={ui.partition.topic.clone()} />
         </div>
     }
 }
 
-fn lines(view: &ClusterView, headlines: &[Headline]) -> Vec<Line> {
+fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line> {
     let ends: Vec<i64> = headlines
         .iter()
         .map(|h| {
@@ -129,6 +149,8 @@ fn lines(view: &ClusterView, headlines: &[Headline]) -> Vec<Line> {
                 match () {
                     () if down => Cell::Down,
                     () if p.leader == node.id.0 => Cell::Leader,
+                    () if p.adding.contains(&node.id) => Cell::Adding,
+                    () if p.removing.contains(&node.id) => Cell::Removing,
                     () if !p.isr.contains(&node.id) => Cell::Out,
                     () if log_end < *end => Cell::Behind,
                     () => Cell::InSync,
@@ -143,13 +165,13 @@ fn lines(view: &ClusterView, headlines: &[Headline]) -> Vec<Line> {
             condition: model::condition(view, node),
             fenced: model::fenced(view, node.id),
             description: model::broker_words(view, node, headlines),
-            rack: node.rack.clone(),
             leads: headlines.iter().filter(|h| h.partition.leader == node.id.0).count(),
             holds: cells.iter().flatten().count(),
             cells,
         }
     };
-    model::brokers(view).enumerate().map(line).collect()
+    let nodes = racks.iter().flat_map(|rack| &rack.brokers).filter_map(|id| view.node(*id));
+    nodes.filter_map(|node| Some((node, node.broker.as_ref()?))).enumerate().map(line).collect()
 }
 
 /// Which partitions have fewer in-sync replicas than replicas (1) or than the minimum, or no leader that lives (2).
@@ -201,13 +223,15 @@ fn Heads(props: &HeadsProps) -> Html {
 struct RowProps {
     line: Line,
     names: Rc<Vec<TopicPartition>>,
+    /// For each column, whether another broker can take its replicas.
+    movable: Rc<Vec<bool>>,
     picked: Option<usize>,
 }
 
 #[component]
 fn Row(props: &RowProps) -> Html {
     let choose = use_choose();
-    let line = &props.line;
+    let (line, editing) = (&props.line, use_editing());
     let pick = {
         let (choose, id) = (choose.clone(), line.id);
         Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Select(Selection::Node(id))))
@@ -218,6 +242,7 @@ fn Row(props: &RowProps) -> Html {
         let Some(cell) = cell else { return html! { <span key={i} class={classes!("cell", "none", picked)}></span> } };
         let name = props.names[i].clone();
         let label = format!("{name} on broker {}, {}", line.id, cell.word());
+        let handle = (editing.moves_replicas && props.movable[i]).then(|| name.to_string());
         let (choose, row) = (choose.clone(), line.row);
         let onclick = Callback::from(move |_: MouseEvent| {
             choose.dispatch(Choose::Select(Selection::Partition(name.clone())));
@@ -225,7 +250,7 @@ fn Row(props: &RowProps) -> Html {
         // The first cell is the tab stop of the whole matrix; from there arrows go on.
         let tabindex = if row == 0 && line.cells[..i].iter().all(Option::is_none) { "0" } else { "-1" };
         html! {
-            <button key={i} class={classes!("cell", cell.class(), picked)} {onclick} {tabindex} data-cell={format!("{row},{i}")} aria-label={label.clone()} title={label}>
+            <button key={i} class={classes!("cell", cell.class(), picked)} {onclick} {tabindex} data-cell={format!("{row},{i}")} data-replica={handle} aria-label={label.clone()} title={label}>
                 if *cell == Cell::Leader { <Crown /> }
             </button>
         }
@@ -235,14 +260,13 @@ fn Row(props: &RowProps) -> Html {
             data-node={line.id.to_string()} data-state={condition}>
             <span class="who">{ ring(line.condition) }
                 <button class="name" onclick={pick} aria-label={format!("Inspect broker {}", line.id)}>{ format!("Broker {}", line.id) }</button>
-                if let Some(rack) = &line.rack { <span class="micro dim">{ format!("rack {rack}") }</span> }
                 if line.fenced { <span class="badge line">{ "FENCED" }</span> }
                 else if line.condition != Condition::Alive { <span class="badge fault">{ condition.to_uppercase() }</span> }
                 <span class="push"></span>
                 <Acts node={line.id} kind="broker" process={line.process} />
             </span>
             { for cells }
-            <span class="micro dim count">{ format!("{} of {}", line.leads, line.holds) }</span>
+            <span class="micro dim count">{ if line.holds == 0 { "no replicas".to_owned() } else { format!("leads {} of {}", line.leads, line.holds) } }</span>
         </section>
     }
 }
@@ -280,23 +304,26 @@ fn Key() -> Html {
         <p class="key-line micro" aria-hidden="true">
             { sample(Cell::Leader, "leader") }{ sample(Cell::InSync, "in sync") }{ sample(Cell::Behind, "records behind") }
             { sample(Cell::Out, "out of ISR") }{ sample(Cell::Down, "process down") }
+            { sample(Cell::Adding, "being added") }{ sample(Cell::Removing, "being removed") }
             <span>{ "▾ replicas missing" }</span><span>{ "! under min.insync.replicas, or no leader" }</span>
         </p>
     }
 }
 
 /// The replicas of the partition that is inspected, on one axis.
-fn strips(view: &ClusterView, h: &Headline) -> Html {
+fn strips(view: &ClusterView, h: &Headline, editing: Editing) -> Html {
     let strips = h.partition.replicas.iter().filter_map(|id| model::strip(view, h, *id, Size::BIG.cells() as usize));
     html! {
         <section class="card" style="padding-bottom:6px">
             <div class="row"><h3>{ h.partition.name.to_string() }</h3>
                 <span class="micro dim push">{ format!("{}, epoch {}", model::isr_words(&h.partition), h.partition.leader_epoch) }</span></div>
             { for strips.map(|strip| html! {
-                <div key={strip.broker.0} class="rowed micro">
+                <div key={strip.broker.0} class="rowed micro" data-node={strip.broker.to_string()} data-replica={drag_handle(&strip, editing)}>
                     <b>{ format!("broker {}", strip.broker) }</b><span class="mark">if strip.role == Role::Leader { <Crown /> }</span>
                     <span class="dim state">{ &strip.isr }</span>
                     <Log strip={strip.clone()} size={Size::BIG} />
+                    if let Some(state) = strip.reassignment { <span class="badge lead">{ state }</span> }
+                    { move_button(&strip) }
                 </div>
             }) }
         </section>

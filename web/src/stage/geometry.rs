@@ -8,8 +8,14 @@ use lab_core::{
 use super::{applications, groups, producers};
 use crate::model::{self, group::Group};
 
-pub const CARD_WIDTH: f64 = 220.0;
-pub const CARD_GAP: f64 = 40.0;
+const CARD_WIDTH: f64 = 220.0;
+const CARD_GAP: f64 = 40.0;
+/// The width and the gap of cards that would not fit at their usual size.
+const NARROW_CARD_WIDTH: f64 = 196.0;
+const MIN_CARD_GAP: f64 = 20.0;
+/// The space that a rack's frame takes above its cards, and on their other sides.
+const RACK_HEADER: f64 = 28.0;
+const RACK_PADDING: f64 = 6.0;
 pub const TOP: f64 = 8.0;
 pub const CONTROLLERS_HEIGHT: f64 = 76.0;
 pub const BROKERS_TOP: f64 = TOP + CONTROLLERS_HEIGHT + 32.0;
@@ -20,6 +26,35 @@ pub const HEX_LEFT: f64 = 134.0;
 pub const HEX_PITCH: f64 = 62.0;
 
 pub type Point = (f64, f64);
+
+/// A box on the stage.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Rect {
+    left: f64,
+    top: f64,
+    width: f64,
+    height: f64,
+}
+
+impl Rect {
+    pub(super) fn style(&self) -> String {
+        format!("left:{}px;top:{}px;width:{}px;height:{}px", self.left, self.top, self.width, self.height)
+    }
+
+    pub(super) fn style_within(&self, parent: &Self) -> String {
+        Self { left: self.left - parent.left, top: self.top - parent.top, ..*self }.style()
+    }
+}
+
+/// The card width and gap with which `count` brokers best fit into `width`.
+fn card_spacing(count: f64, width: f64) -> (f64, f64) {
+    match ((width - count * CARD_WIDTH) / (count - 1.0)).floor() {
+        // The clients' cards need the width of three brokers.
+        _ if count <= 3.0 => (CARD_WIDTH, CARD_GAP),
+        gap @ MIN_CARD_GAP.. => (CARD_WIDTH, gap.min(CARD_GAP)),
+        _ => (NARROW_CARD_WIDTH, MIN_CARD_GAP),
+    }
+}
 
 /// How much is drawn of what there is.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -69,6 +104,11 @@ pub struct Geometry {
     /// What is left out at the top: the controllers, until a lesson brings them in.
     pub above: f64,
     pub density: Density,
+    card_width: f64,
+    card_gap: f64,
+    /// Zero without racks.
+    rack_header: f64,
+    /// From left to right, which is by rack.
     brokers: Vec<NodeId>,
     controllers: Vec<NodeId>,
     producers: Vec<NodeId>,
@@ -82,27 +122,33 @@ pub struct Lane {
 }
 
 impl Geometry {
-    /// As much as fits into `room` pixels of height, and `wanted` replicas a card. What does not fit even so is scrolled to.
-    pub fn new(view: &ClusterView, groups: &[Group], has_controllers: bool, room: f64, wanted: usize) -> Self {
-        let brokers: Vec<_> = model::brokers(view).map(|(node, _)| node.id).collect();
+    /// As much as fits into the width and height of `room`, and `wanted` replicas a card. What does not fit even so is scrolled to.
+    pub fn new(view: &ClusterView, groups: &[Group], has_controllers: bool, room: (f64, f64), wanted: usize) -> Self {
+        let brokers: Vec<_> = model::rack::racks(view).into_iter().flat_map(|rack| rack.brokers).collect();
+        let has_racks = view.nodes.iter().any(|node| node.rack.is_some());
+        let (rack_header, margins) = if has_racks { (RACK_HEADER, 2.0 * RACK_PADDING) } else { (0.0, 0.0) };
         let count = brokers.len().max(3) as f64;
-        let width = count * CARD_WIDTH + (count - 1.0) * CARD_GAP;
+        let (card_width, card_gap) = card_spacing(count, room.0 - margins - MIN_CARD_GAP);
+        let width = count * card_width + (count - 1.0) * card_gap + margins;
         let alone = if model::without_group(view).is_empty() { 0.0 } else { CLIENTS_HEIGHT };
         let height = |density: &Density| {
             let card = |group| groups::height(group, density.rows, width - CONSUMERS_LEFT) + groups::GAP;
             let applications = view.applications().count() as f64 * applications::HEIGHT;
             let readers = groups.iter().map(card).sum::<f64>() + applications + alone;
-            density.clients_top() + readers.max(CLIENTS_HEIGHT + producers::more_height(view)) + 6.0
+            density.clients_top() + rack_header + readers.max(CLIENTS_HEIGHT + producers::more_height(view)) + 6.0
         };
         let above = if has_controllers { 0.0 } else { BROKERS_TOP - TOP };
         let densities = densities(wanted);
-        let fits = densities.into_iter().find(|density| height(density) - above <= room);
+        let fits = densities.into_iter().find(|density| height(density) - above <= room.1);
         let density = fits.unwrap_or(densities[densities.len() - 1]);
         Self {
             width,
             height: height(&density),
             above,
             density,
+            card_width,
+            card_gap,
+            rack_header,
             brokers,
             controllers: model::controllers(view).map(|node| node.id).collect(),
             producers: view.producers().map(|p| p.id).collect(),
@@ -110,12 +156,33 @@ impl Geometry {
         }
     }
 
-    pub fn brokers_height(&self) -> f64 {
-        self.density.brokers_height()
+    pub(super) fn has_narrow_cards(&self) -> bool {
+        self.card_width < CARD_WIDTH
+    }
+
+    pub(super) fn card(&self, broker: NodeId) -> Rect {
+        let (left, top) = (self.broker_left(self.broker(broker).unwrap_or_default()), BROKERS_TOP + self.rack_header);
+        Rect { left, top, width: self.card_width, height: self.density.brokers_height() }
+    }
+
+    /// The frame around adjacent brokers.
+    pub(super) fn rack_frame(&self, brokers: &[NodeId]) -> Option<Rect> {
+        let (first, last) = (self.card(*brokers.first()?), self.card(*brokers.last()?));
+        Some(Rect {
+            left: first.left - RACK_PADDING,
+            top: BROKERS_TOP,
+            width: last.left + last.width - first.left + 2.0 * RACK_PADDING,
+            height: self.rack_header + first.height + RACK_PADDING,
+        })
+    }
+
+    /// Where a broker's line to the controllers runs. A narrow card leaves more space for the label on its right.
+    pub(super) fn session_x(&self, broker: NodeId) -> f64 {
+        self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
 
     fn brokers_bottom(&self) -> f64 {
-        BROKERS_TOP + self.brokers_height()
+        BROKERS_TOP + self.rack_header + self.density.brokers_height()
     }
 
     /// Where a word beside a lane that comes by at `y` lies on no card.
@@ -124,13 +191,13 @@ impl Geometry {
     }
 
     pub fn clients_top(&self) -> f64 {
-        self.density.clients_top()
+        self.density.clients_top() + self.rack_header
     }
 
     /// Fewer brokers than the picture has room for stand in its middle.
-    pub fn broker_left(&self, index: usize) -> f64 {
-        let taken = self.brokers.len() as f64 * (CARD_WIDTH + CARD_GAP) - CARD_GAP;
-        (self.width - taken).max(0.0) / 2.0 + index as f64 * (CARD_WIDTH + CARD_GAP)
+    fn broker_left(&self, index: usize) -> f64 {
+        let taken = self.brokers.len() as f64 * (self.card_width + self.card_gap) - self.card_gap;
+        (self.width - taken).max(0.0) / 2.0 + index as f64 * (self.card_width + self.card_gap)
     }
 
     fn broker(&self, id: NodeId) -> Option<usize> {
@@ -154,8 +221,8 @@ impl Geometry {
             ];
             return Some(Lane { points });
         }
-        if let (Some(b), Some(c)) = (self.broker(from), controller(to)) {
-            let x = self.broker_left(b) + 110.0 + (c as f64 - (self.controllers.len() as f64 - 1.0) / 2.0) * 30.0;
+        if let (Some(_), Some(c)) = (self.broker(from), controller(to)) {
+            let x = self.session_x(from) + (c as f64 - (self.controllers.len() as f64 - 1.0) / 2.0) * 30.0;
             return Some(Lane { points: vec![(x, BROKERS_TOP), (x, TOP + CONTROLLERS_HEIGHT)] });
         }
         let clients = || self.producers.iter().chain(&self.consumers);
@@ -168,7 +235,7 @@ impl Geometry {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;
         let slots = (clients + others).max(2) as f64;
-        self.broker_left(broker) + 14.0 + (CARD_WIDTH - 28.0) * (slot as f64 + 0.5) / slots
+        self.broker_left(broker) + 14.0 + (self.card_width - 28.0) * (slot as f64 + 0.5) / slots
     }
 
     fn between_brokers(&self, from: usize, to: usize) -> Lane {
@@ -185,7 +252,9 @@ impl Geometry {
             }
         };
         let (x1, x2) = (self.port(from, slot(from, to)), self.port(to, slot(to, from)));
-        let depth = (high - low - 1) as f64 * 22.0 + if way == 1 { 14.0 } else { 25.0 };
+        // The longest lane must turn above the clients.
+        let step = ((self.density.lanes - 40.0) / self.brokers.len().saturating_sub(2).max(1) as f64).min(22.0);
+        let depth = (high - low - 1) as f64 * step + if way == 1 { 14.0 } else { 25.0 };
         let bottom = self.brokers_bottom();
         let y = bottom + depth;
         Lane { points: vec![(x1, bottom), (x1, y), (x2, y), (x2, bottom)] }

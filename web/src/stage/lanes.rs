@@ -120,8 +120,8 @@ pub fn Lanes(props: &LanesProps) -> Html {
             </g>
         })
     });
-    let sessions = props.sessions.iter().enumerate().map(|(i, (id, text, fault))| {
-        let x = props.geometry.broker_left(i) + 110.0;
+    let sessions = props.sessions.iter().map(|(id, text, fault)| {
+        let x = props.geometry.session_x(*id);
         let class = if *fault { "lane dead" } else { "lane meta" };
         html! {
             <g key={id.0}>
@@ -141,8 +141,8 @@ pub fn Delays(props: &LanesProps) -> Html {
         let State::Slow(ms) = state else { continue };
         let Some(((x, y), _)) = props.geometry.lane(from, to).map(|lane| lane.at(0.5)) else { continue };
         // Above a broker, its session is told on the right.
-        let broker = props.sessions.iter().position(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
-        let (x, y) = broker.map_or((x, y - 4.0), |i| (props.geometry.broker_left(i) + 70.0, BROKERS_TOP - 11.0));
+        let broker = props.sessions.iter().find(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
+        let (x, y) = broker.map_or((x, y - 4.0), |(id, ..)| (props.geometry.session_x(*id) - 40.0, BROKERS_TOP - 11.0));
         say_delay(&mut delays, x, y, ms);
     }
     let say = |(x, y, ms): (f64, f64, u64)| {

@@ -5,6 +5,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
+use super::edit::SlowConsumer;
 use crate::{
     context::{use_choose, use_lab},
     icon::Icon,
@@ -208,7 +209,7 @@ fn Acts(props: &ActsProps) -> Html {
                 ProcessState::Down => button("Start", "play", "", "Start it again: without a group.instance.id it joins as somebody new", Action::AddConsumer { consumer: Some(consumer) }),
                 ProcessState::Paused => button("Resume", "play", "", "Let it run again (SIGCONT)", Action::Resume { node: consumer }),
                 ProcessState::Stopping => kill(),
-                ProcessState::Alive => html! { <>{ remove() }{ kill() }</> },
+                ProcessState::Alive => html! { <><SlowConsumer {consumer} name={member.name.clone()} processing_ms={member.processing_ms} />{ remove() }{ kill() }</> },
             } }
         </span>
     }

@@ -8,11 +8,14 @@ pub mod chip;
 mod consumers;
 pub mod controllers;
 mod crowns;
+mod drag;
+mod edit;
 mod fleet;
 mod flights;
 mod geometry;
 pub mod groups;
 mod lanes;
+mod legend;
 mod links;
 pub mod log;
 mod member;
@@ -20,27 +23,38 @@ mod metadata;
 mod mirror;
 mod partitions;
 mod producers;
+mod rack;
+mod reassign;
 mod shown;
 pub mod size;
+mod status;
 pub mod strip;
 
-use std::rc::Rc;
+use std::{collections::BTreeMap, rc::Rc};
 
-use lab_core::view::Headline;
+use lab_core::{
+    id::NodeId,
+    view::{ClusterView, Headline},
+};
 use yew::prelude::*;
 
-pub use acts::{Acts, RackPower};
+pub use acts::Acts;
 pub use caption::Caption;
+pub(crate) use edit::{AddBroker, Editing, MAX_BROKER_CARDS, ProcessingForm, slow_button};
+pub(crate) use legend::{Legend, Symbols};
 pub use links::links;
 pub use mirror::{Mirror, WholeMirror};
 pub use producers::ProduceForm;
+pub(crate) use rack::RackGroup;
+pub(crate) use reassign::{MoveForm, move_button};
+pub(crate) use status::StatusRow;
 
 use crate::{
     context::{use_choose, use_lab},
     hooks::use_size,
     icon::Hotkey,
     lab::Snapshot,
-    model,
+    model::{self, rack::Rack},
     ui::{Choose, Layout, Selection, Ui},
 };
 use applications::ApplicationCard;
@@ -48,6 +62,7 @@ use broker::Broker;
 use consumers::Consumers;
 use controllers::Controllers;
 use crowns::Crowns;
+use drag::ReplicaDrag;
 use fleet::Fleet;
 use flights::Flights;
 use geometry::{CONSUMERS_LEFT, Geometry};
@@ -66,7 +81,7 @@ pub struct StageProps {
 pub fn Stage(props: &StageProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let scroll = use_node_ref();
-    let (_, room) = use_size(&scroll);
+    let room = use_size(&scroll);
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let layout = |layout: Layout| {
         let choose = choose.clone();
@@ -78,15 +93,17 @@ pub fn Stage(props: &StageProps) -> Html {
     };
     let pressed = |on: bool| if on { "true" } else { "false" };
     html! {
+        <ContextProvider<Editing> context={Editing::of(snapshot)}>
         <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
             <header>
                 <h2>{ "Cluster" }</h2>
-                <span class="small dim">{ model::up_words(&snapshot.view, shown::has_controllers(snapshot.course.as_deref())) }</span>
+                <span class="small dim sb-summary">{ model::up_words(&snapshot.view, shown::has_controllers(snapshot.course.as_deref())) }</span>
                 if let Some(live) = &snapshot.live {
                     <span class="badge lead">{ if live.connected { "live" } else { "live, not connected" } }</span>
                 }
                 <span class="end">
-                    <button class="btn quiet" aria-pressed={pressed(snapshot.background)} onclick={background}
+                    <AddBroker />
+                    <button class="btn low quiet" aria-pressed={pressed(snapshot.background)} onclick={background}
                         title="Heartbeats, empty fetches, metadata polls (B)">{ "Background traffic" }</button>
                     <span class="choice" role="group" aria-label="Layout">
                         { for Layout::ALL.into_iter().map(|l| html! {
@@ -96,6 +113,7 @@ pub fn Stage(props: &StageProps) -> Html {
                     </span>
                 </span>
             </header>
+            <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
             <div class="scroll" ref={scroll}>
                 { match ui.layout {
                     Layout::Fleet => html! { <Fleet snapshot={snapshot.clone()} ui={ui.clone()} /> },
@@ -105,7 +123,9 @@ pub fn Stage(props: &StageProps) -> Html {
             </div>
             <Mirror view={snapshot.view.clone()} />
             <Caption snapshot={snapshot.clone()} legend=true />
+            <ReplicaDrag />
         </main>
+        </ContextProvider<Editing>>
     }
 }
 
@@ -113,8 +133,8 @@ pub fn Stage(props: &StageProps) -> Html {
 struct BrokersProps {
     snapshot: Rc<Snapshot>,
     ui: Rc<Ui>,
-    /// Height that is there to be drawn in.
-    room: f64,
+    /// The available width and height.
+    room: (f64, f64),
 }
 
 #[component]
@@ -129,15 +149,8 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     let wanted = wanted(&headlines, ui, course.is_some() || snapshot.interview.is_some());
     let geometry = Rc::new(Geometry::new(view, &groups, has_controllers, props.room, wanted));
     let lanes = LanesProps { geometry: geometry.clone(), lanes: lanes::connections(view), sessions };
-    let shown = broker::Shown::new(&headlines, &ui.partition, geometry.density, ui.unfolded);
     let lab = use_lab();
     let feet = broker::feet(view, &lab, snapshot.now);
-    let cards = model::brokers(view).enumerate().map(|(i, (node, _))| {
-        let foot = feet.get(&node.id).cloned().unwrap_or_default();
-        let card = broker::card(view, node, &headlines, &shown, foot);
-        let picked = ui.selection == Selection::Node(node.id);
-        html! { <Broker key={node.id.0} {card} {picked} left={geometry.broker_left(i)} height={geometry.brokers_height()} /> }
-    });
     let alone = model::without_group(view);
     let picked = match ui.selection {
         Selection::Event(event) => Some(event),
@@ -151,7 +164,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
                 <Lanes ..lanes.clone() />
             </svg>
             <Controllers view={view.clone()} selection={ui.selection.clone()} width={geometry.width} />
-            { for cards }
+            { broker_cards(view, &headlines, &geometry, ui, &feet) }
             <Producers {top} producers={view.producers().cloned().collect::<Vec<_>>()} topic={ui.partition.topic.clone()} live={snapshot.live.is_some()} />
             <div class="readers" style={format!("left:{CONSUMERS_LEFT}px;top:{top}px;width:{width}px")}>
                 { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row={geometry.density.rows} /> }) }
@@ -167,6 +180,29 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
             if view.nodes.is_empty() { <Nothing snapshot={snapshot.clone()} /> }
         </div>
     }
+}
+
+/// The brokers' cards, grouped by rack.
+fn broker_cards(
+    view: &ClusterView,
+    headlines: &[Headline],
+    geometry: &Geometry,
+    ui: &Ui,
+    feet: &BTreeMap<NodeId, AttrValue>,
+) -> Html {
+    let shown = broker::Shown::new(headlines, &ui.partition, geometry.density, ui.unfolded);
+    let rack = |rack: Rack| {
+        let frame = geometry.rack_frame(&rack.brokers)?;
+        let cards = rack.brokers.iter().filter_map(|id| {
+            let card =
+                broker::card(view, view.node(*id)?, headlines, &shown, feet.get(id).cloned().unwrap_or_default());
+            let (picked, style) = (ui.selection == Selection::Node(*id), geometry.card(*id).style_within(&frame));
+            Some(html! { <Broker key={id.0} {card} {picked} {style} is_narrow={geometry.has_narrow_cards()} /> })
+        });
+        let key = rack.name.clone().unwrap_or_default();
+        Some(html! { <RackGroup {key} rack={rack.clone()} style={frame.style()}>{ for cards }</RackGroup> })
+    };
+    model::rack::racks(view).into_iter().filter_map(rack).collect()
 }
 
 /// How many replicas a card has to show: a lesson or a question speaks of the whole topic.

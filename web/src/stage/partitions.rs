@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    view::{ClusterView, ConsumerView, Headline, PositionView, ProcessState},
+    view::{BrokerView, ClusterView, ConsumerView, Headline, NodeView, PositionView, ProcessState},
 };
 use yew::prelude::*;
 
@@ -13,10 +13,13 @@ use super::{
     chip::Chip,
     consumers::lag,
     controllers::{self, HexMark},
+    edit::{Editing, slow_button, use_editing},
     flights,
     groups::{GroupCard, use_groups},
     links::links,
     log::Log,
+    rack::{RackGroup, brokers_text},
+    reassign::{drag_handle, move_button},
     size::Size,
     strip::LogStrip,
 };
@@ -24,7 +27,7 @@ use crate::{
     context::use_choose,
     icon::{Crown, Icon},
     lab::Snapshot,
-    model::{self, Role, Strip},
+    model::{self, Role, Strip, rack::Rack},
     ui::{Choose, Selection, Ui},
 };
 
@@ -47,13 +50,42 @@ pub fn Partitions(props: &PartitionsProps) -> Html {
             { links(view) }
             if let Some(headline) = picked {
                 <Stacked view={view.clone()} headline={headline.clone()} background={props.snapshot.background} />
+                if Editing::of(&props.snapshot).moves_replicas { { other_brokers(view, &headlines, headline) } }
             }
+            { racks(view) }
             <div class="two">
                 { for others.map(|headline| html! { <Little key={headline.partition.name.to_string()} view={view.clone()} headline={headline.clone()} /> }) }
             </div>
             <Clients snapshot={props.snapshot.clone()} topic={ui.partition.topic.clone()} />
         </div>
     }
+}
+
+/// The brokers without a replica of the partition, onto which one can be dragged.
+fn other_brokers(view: &ClusterView, headlines: &[Headline], picked: &Headline) -> Html {
+    let others = model::brokers(view).filter(|(node, _)| !picked.partition.replicas.contains(&node.id));
+    let row = |(node, broker): (&NodeView, &BrokerView)| {
+        let held = match broker.replicas.is_empty() {
+            true => "no replicas".to_owned(),
+            false => format!("no replica of {}", picked.partition.name),
+        };
+        html! {
+            <section key={node.id.0} class="card row" role="group" aria-label={format!("Broker {}", node.id)}
+                aria-description={model::broker_words(view, node, headlines)} data-node={node.id.to_string()}>
+                <b>{ format!("Broker {}", node.id) }</b>
+                <span class="micro dim">{ format!("{}, {held}", model::condition(view, node).word()) }</span>
+                <span class="push"><Acts node={node.id} kind="broker" process={node.process} /></span>
+            </section>
+        }
+    };
+    let rows: Vec<Html> = others.map(row).collect();
+    html! { if !rows.is_empty() { <div class="two">{ for rows }</div> } }
+}
+
+fn racks(view: &ClusterView) -> Html {
+    let racks: Vec<Rack> = model::rack::racks(view).into_iter().filter(|rack| rack.name.is_some()).collect();
+    let group = |rack: &Rack| html! { <RackGroup rack={rack.clone()}><p class="small mid">{ brokers_text(rack) }</p></RackGroup> };
+    html! { if !racks.is_empty() { <div class="two">{ for racks.iter().map(group) }</div> } }
 }
 
 #[derive(Properties, PartialEq)]
@@ -105,7 +137,7 @@ const READER: f64 = 26.0;
 
 #[component]
 fn Stacked(props: &StackedProps) -> Html {
-    let (view, h) = (&props.view, &props.headline);
+    let (view, h, editing) = (&props.view, &props.headline, use_editing());
     let p = &h.partition;
     let name = p.name.clone();
     let strips: Vec<(usize, Strip)> = p
@@ -139,7 +171,7 @@ fn Stacked(props: &StackedProps) -> Html {
                     { bracket(&strips, top) }
                     { arriving(view, &row_of, props.background, top) }
                 </svg>
-                { for strips.iter().enumerate().map(|(row, (i, strip))| replica(view, strip, *i, top + ROW * row as f64)) }
+                { for strips.iter().enumerate().map(|(row, (i, strip))| replica(view, strip, *i, top + ROW * row as f64, editing)) }
             </div>
         </section>
     }
@@ -244,7 +276,7 @@ fn arriving(view: &ClusterView, row_of: &dyn Fn(NodeId) -> Option<usize>, backgr
         .collect()
 }
 
-fn replica(view: &ClusterView, strip: &Strip, order: usize, top: f64) -> Html {
+fn replica(view: &ClusterView, strip: &Strip, order: usize, top: f64, editing: Editing) -> Html {
     let node = view.node(strip.broker);
     let process = node.map_or(ProcessState::Down, |node| node.process);
     let rank = ["1st", "2nd", "3rd"].get(order).map_or_else(|| format!("{}th", order + 1), |s| (*s).to_string());
@@ -262,13 +294,14 @@ fn replica(view: &ClusterView, strip: &Strip, order: usize, top: f64) -> Html {
     let description = node.map(|node| model::broker_words(view, node, &model::headlines(view))).unwrap_or_default();
     html! {
         <div key={strip.broker.0} role="group" aria-label={format!("Broker {}", strip.broker)} aria-description={description}
-            data-node={strip.broker.to_string()} style={format!("position:absolute;left:0;right:0;top:{top}px;height:{ROW}px")}>
+            data-node={strip.broker.to_string()} data-replica={drag_handle(strip, editing)} style={format!("position:absolute;left:0;right:0;top:{top}px;height:{ROW}px")}>
             <span class="small dim" style="position:absolute;left:14px;top:16px">{ rank }</span>
             <span style="position:absolute;left:40px;top:15px;display:flex;gap:5px;align-items:center" class="small"><b>{ format!("Broker {}", strip.broker) }</b>
                 if strip.role == Role::Leader { <Crown /> } if strip.was_leader { <Crown was=true /> }</span>
             <span class={classes!("micro", if fault { "warn" } else { "dim" })} style="position:absolute;left:40px;top:31px">{ state }</span>
             <span style="position:absolute;left:34px;top:46px;display:flex"><Acts node={strip.broker} kind="broker" {process} /></span>
             <div style={format!("position:absolute;left:{LEFT}px;top:0")}><Log strip={strip.clone()} size={Size::KEYS} /></div>
+            <span class="sb-row-end">if let Some(state) = strip.reassignment { <span class="badge lead">{ state }</span> }{ move_button(strip) }</span>
         </div>
     }
 }
@@ -318,12 +351,14 @@ pub fn Clients(props: &ClientsProps) -> Html {
     html! {
         <>
         { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }
-        <section class="card row">
+        <section class="card row sb-clients" role="group" aria-label="Clients">
             { for view.producers().map(|p| html! {
-                <span key={p.id.0} class="small" style="display:flex;gap:5px;align-items:center"><Icon name="producer" /><b>{ &p.name }</b>{ format!("{} acked", p.acked) }</span>
+                <span key={p.id.0} class="small" style="display:flex;gap:5px;align-items:center"><Icon name="producer" /><b>{ &p.name }</b>{ format!("{} acked,", p.acked) }
+                    <span class={(p.waiting > 0).then_some("warn")}>{ format!("{} waiting", p.waiting) }</span>
+                    if p.failed > 0 { <b class="warn">{ format!("{} failed", p.failed) }</b> }</span>
             }) }
             { for model::without_group(view).iter().map(|c| html! {
-                <span key={c.id.0} class="small" style="display:flex;gap:5px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>{ format!("lag {}", c.positions.iter().map(lag).sum::<i64>()) }</span>
+                <span key={c.id.0} class="small" style="display:flex;gap:5px;align-items:center"><Icon name="consumer" /><b>{ &c.name }</b>{ format!("lag {}", c.positions.iter().map(lag).sum::<i64>()) }{ slow_button(c) }</span>
             }) }
             <span class="push" style="width:260px;margin-bottom:8px"><ProduceForm topic={props.topic.clone()} /></span>
         </section>

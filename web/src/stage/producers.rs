@@ -16,7 +16,7 @@ use crate::{
 
 /// What those that write in transactions need beside the table's usual lines.
 pub fn more_height(view: &ClusterView) -> f64 {
-    view.producers().filter(|producer| producer.transactional_id.is_some()).count() as f64 * 22.0
+    view.producers().filter(|producer| producer.transactional_id.is_some()).count() as f64 * 30.0
 }
 
 #[derive(Properties, PartialEq)]

@@ -74,6 +74,11 @@ impl Size {
         ..Self::BIG
     };
 
+    /// The same strip for a narrow card.
+    pub(super) fn narrowed(self) -> Self {
+        Self { wide: self.wide - 1, narrow: self.narrow - 1, tail: self.tail - 1, ..self }
+    }
+
     pub fn cells(&self) -> i64 {
         self.wide + self.narrow
     }

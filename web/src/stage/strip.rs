@@ -1,9 +1,11 @@
 //! The log strip: one replica's records, newest right, on the axis that all replicas of the partition share.
 //!
-//! Solid is below this replica's own high watermark, hollow is appended above it. The frame is the role. Records of a transaction
-//! are open at the top until its marker stands, and crossed out when that says that they do not count. Where compaction took records
-//! out there is a thread. What a group did twice, or committed and did not do, is orange; what an
-//! application works on has a green frame.
+//! A record has the colour of its key. It is filled below this replica's high watermark, and hollow above it. The frame shows the
+//! replica's role. A transaction's records are open at the top until its marker is written, and grey with a slash if it aborted.
+//! A dotted line replaces compacted records. A record that a group skipped or processed twice is orange, and the one being processed
+//! has a green frame.
+
+use std::collections::BTreeMap;
 
 use yew::prelude::*;
 
@@ -34,6 +36,7 @@ pub fn LogStrip(props: &StripProps) -> Html {
                 { bands(strip, size) }
                 { records(strip, size, &mishaps) }
                 { transactions(strip, size) }
+                { words(strip, size, &mishaps) }
                 { frame(strip, size) }
                 { segments(strip, size) }
                 { cut(strip, size) }
@@ -56,39 +59,51 @@ fn visible_start(strip: &Strip, size: Size) -> i64 {
     size.first(strip).max(strip.log_start).max(0)
 }
 
-/// Leader epochs as alternating bands, each with its number above its first record.
+/// Leader epochs as alternating bands, each labelled above its first record.
 fn bands(strip: &Strip, size: Size) -> Html {
     if !size.labels {
         return Html::default();
     }
     let from = visible_start(strip, size);
-    let bands = strip.epochs.iter().enumerate().filter_map(|(i, &(epoch, start))| {
+    // Readers' names and the truncation label share the line.
+    let half = |names: &str| 2.0 + 3.5 * names.len() as f64;
+    let mut taken: Vec<(f64, f64)> =
+        pin_names(strip, size).iter().map(|(x, it)| (x - half(it), x + half(it))).collect();
+    taken.extend(strip.cut.map(|_| (size.x(strip, strip.log_end) - 30.0, f64::MAX)));
+    taken.push((size.width() + 36.0, f64::MAX));
+    let bands = strip.epochs.iter().enumerate().rev().filter_map(|(i, &(epoch, start))| {
         let end = strip.epochs.get(i + 1).map_or(strip.log_end, |next| next.1).min(strip.log_end);
         let visible = start.max(from);
         if end <= visible {
             return None;
         }
         let (x, x2) = (size.x(strip, visible), size.x(strip, end));
-        // A reader's letter stands on the same line.
-        let pins = strip.pins.iter().filter(|_| !size.keys);
-        let pins = pins.map(|pin| (size.x(strip, pin.position.max(from)), pin.names.len() as f64));
-        let near: Vec<(f64, f64)> = pins.filter(|(pin, _)| (x - 7.0..x + 18.0).contains(pin)).collect();
-        let letters: f64 = near.iter().map(|(_, letters)| letters).sum();
-        let label = near.iter().fold(x + 1.0, |label, (pin, _)| label.max(pin + 2.5 + 3.5 * letters));
+        let label = [format!("epoch {epoch}"), format!("ep. {epoch}")].into_iter().find_map(|text| {
+            let width = 5.6 * text.len() as f64 + 3.0;
+            label_position((x, x2), width, &taken).map(|left| (text, left))
+        });
+        // Older labels stay to the left of this one.
+        taken.extend(label.as_ref().map(|(_, left)| (left - 3.0, f64::MAX)));
         let class = classes!("band", (epoch % 2 == 0).then_some("even"));
-        let room = x2 - x > 18.0 || i + 1 == strip.epochs.len();
-        let text = if size.keys { format!("epoch {epoch}") } else { format!("e{epoch}") };
         let current = i + 1 == strip.epochs.len() && strip.role == Role::Leader;
         Some(html! {
             <g key={epoch}>
                 <rect {class} x={px(x)} y={px(size.top)} width={px(x2 - x)} height={px(size.height)} />
-                if room && size.top > 10.0 {
-                    <text data-word="leader epoch" class={classes!("t", if current { "l" } else { "d" }, current.then_some("b"))} x={px(label)} y={px(size.top - 4.0)}>{ text }</text>
+                if let Some((text, left)) = label.filter(|_| size.top > 10.0) {
+                    <text data-word="leader epoch" class={classes!("t", if current { "l" } else { "d" })} x={px(left)} y={px(size.top - 4.0)}>{ text }</text>
                 }
             </g>
         })
     });
     bands.collect()
+}
+
+/// The free position nearest to the start of a band at which a label still overlaps that band.
+fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
+    let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
+    let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
+    let fitting = candidates.filter(|left| *left >= 0.0 && *left < end && left + width > start).filter(is_free);
+    fitting.min_by(|a, b| (a - start).abs().total_cmp(&(b - start).abs()))
 }
 
 fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
@@ -99,14 +114,17 @@ fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     let is_solid = |offset: &i64| {
         matches!(strip.transaction(*offset), InTransaction::None | InTransaction::Committed) && !strip.is_gone(*offset)
     };
-    let path = (from..solid_end)
-        .filter(is_solid)
-        .map(cell)
-        .map(|(x, width)| format!("M{} {y}h{width}v{height}h-{width}z", px(x)));
+    // One path per colour keeps the number of elements small.
+    let mut paths: BTreeMap<&'static str, String> = BTreeMap::new();
+    for offset in (from..solid_end).filter(is_solid) {
+        let (x, width) = cell(offset);
+        let (left, top, width, height) = (px(x + 0.4), y + 0.4, px(width - 0.8), px(height - 0.8));
+        *paths.entry(strip.colour(offset)).or_default() += &format!("M{left} {top}h{width}v{height}h-{width}z");
+    }
     let hollow = (solid_end..strip.log_end).map(|offset| {
         let (x, width) = cell(offset);
         html! {
-            <rect key={offset} class="rec-o new" data-offset={offset.to_string()} x={px(x + 0.6)}
+            <rect key={offset} class={classes!("rec-o", "new", "pending", strip.colour(offset))} data-offset={offset.to_string()} x={px(x + 0.6)}
                 y={px(y + 0.6)} width={px(width - 1.2)} height={px(height - 1.2)} />
         }
     });
@@ -128,12 +146,11 @@ fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     });
     html! {
         <>
-            <path class="rec" d={path.collect::<String>()} />
+            { for paths.into_iter().map(|(colour, d)| html! { <path class={classes!("rec", colour)} {d} /> }) }
             <path class="gone" d={thread.collect::<String>()} />
             { for hollow }
             { for marked }
             { for at_work }
-            { words(strip, size, from, solid_end) }
         </>
     }
 }
@@ -145,6 +162,12 @@ pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f6
         false => format!("M{} {}h-{2}l{2} {2}z", px(x + width), px(y), px(width.min(9.0) * 0.66)),
     };
     html! { <g class="mishap"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={sign} /></g> }
+}
+
+/// An aborted record keeps a solid outline, because it stays in the log.
+pub(super) fn aborted_mark((x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
+    let slash = format!("M{} {}L{} {}", px(x), px(y + height), px(x + width), px(y));
+    html! { <g class="rec-aborted"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={slash} /></g> }
 }
 
 /// What is not a plain record: of a transaction that is open or was aborted, and the markers that end them.
@@ -166,14 +189,11 @@ fn transactions(strip: &Strip, size: Size) -> Html {
             InTransaction::Open if offset < strip.high_watermark => {
                 let cup =
                     format!("M{} {}v{}h{}v-{}", px(x), px(y + 0.6), px(height - 1.2), px(width), px(height - 1.2));
-                html! { <path key={offset} class="rec-open" d={cup} /> }
+                html! { <path key={offset} class={classes!("rec-open", strip.colour(offset))} d={cup} /> }
             }
-            InTransaction::Aborted => html! {
-                <g key={offset}>
-                    <rect class="rec-x" x={px(x)} y={px(y + 0.6)} width={px(width)} height={px(height - 1.2)} />
-                    <path class="strike" d={format!("M{} {}L{} {}", px(x), px(y + height - 0.6), px(x + width), px(y + 0.6))} />
-                </g>
-            },
+            InTransaction::Aborted => {
+                html! { <g key={offset}>{ aborted_mark((x, y + 0.6), (width, height - 1.2)) }</g> }
+            }
             InTransaction::CommitMarker => {
                 let tick = format!(
                     "M{left} {center}L{} {}L{right} {}",
@@ -196,7 +216,8 @@ fn transactions(strip: &Strip, size: Size) -> Html {
 }
 
 /// What each of the newest records is called.
-fn words(strip: &Strip, size: Size, from: i64, solid_end: i64) -> Html {
+fn words(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
+    let from = visible_start(strip, size);
     let y = size.top + size.height / 2.0 + 4.0;
     let has_room = |record: &&Record| {
         (from..strip.log_end).contains(&record.offset)
@@ -209,7 +230,13 @@ fn words(strip: &Strip, size: Size, from: i64, solid_end: i64) -> Html {
         let name = name(record, size.keys && !size.apart(strip));
         let is_long = name.chars().count() > 2;
         let squeezed = (name.chars().count() > 3).then(|| px(size.wide_pitch - 3.0));
-        let class = classes!("key", (record.offset < solid_end && counts).then_some("on"), is_long.then_some("long"));
+        let is_marked = mishaps.iter().any(|it| it.offset == record.offset && it.partition == strip.partition);
+        let background = match record.offset < strip.high_watermark {
+            true if is_marked => Some("on-mishap"),
+            true if counts => Some("on"),
+            _ => None,
+        };
+        let class = classes!("key", background, is_long.then_some("long"));
         let middle = size.x(strip, record.offset) + (size.wide_pitch - 1.0) / 2.0;
         // Without a key: the elements of each place stay, and the browser has none to collect.
         html! { <text {class} x={px(middle)} y={px(y)} textLength={squeezed} lengthAdjust="spacingAndGlyphs">{ name }</text> }
@@ -349,10 +376,7 @@ fn pins(strip: &Strip, size: Size) -> Html {
     if !size.labels || size.keys {
         return Html::default();
     }
-    let at = |offset: i64| {
-        let from = visible_start(strip, size);
-        size.x(strip, offset.clamp(from, strip.log_end.max(from)))
-    };
+    let at = |offset: i64| pin_x(strip, size, offset);
     let pin = |(i, pin): (usize, &Pin)| {
         let (x, y) = (at(pin.position), size.top - 1.0);
         html! {
@@ -365,12 +389,18 @@ fn pins(strip: &Strip, size: Size) -> Html {
     let name = |(x, names): (f64, String)| {
         html! { <text key={names.clone()} data-word="position" class="t b pin-name to-mid plain" x={px(x)} y={px(size.top - 7.5)}>{ names.clone() }</text> }
     };
-    let names = if size.top > 10.0 {
-        together(strip.pins.iter().map(|pin| (at(pin.position), &*pin.names)))
-    } else {
-        Vec::new()
-    };
-    html! { <>{ for strip.pins.iter().enumerate().map(pin) }{ for names.into_iter().map(name) }</> }
+    html! { <>{ for strip.pins.iter().enumerate().map(pin) }{ for pin_names(strip, size).into_iter().map(name) }</> }
+}
+
+fn pin_x(strip: &Strip, size: Size, offset: i64) -> f64 {
+    let from = visible_start(strip, size);
+    size.x(strip, offset.clamp(from, strip.log_end.max(from)))
+}
+
+/// The names above the pins, each with the position of its middle.
+fn pin_names(strip: &Strip, size: Size) -> Vec<(f64, String)> {
+    let pins = strip.pins.iter().filter(|_| size.top > 10.0 && !size.keys);
+    together(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
 }
 
 /// Names of readers, each over its pin. Those of pins that stand too close have one place together, in the middle.
@@ -417,6 +447,13 @@ mod tests {
         };
         let names = [named("ana", 7), named("ana", 123), named("ana", 1204), named("lea", 11), named("\0\u{1}g", 8)];
         assert_eq!(names, ["a7", "a123", "a’04", "ℓ11", "8"]);
+    }
+
+    #[test]
+    fn an_epoch_label_avoids_a_readers_name() {
+        assert_eq!(label_position((50.0, 160.0), 42.0, &[]), Some(51.0));
+        assert_eq!(label_position((138.0, 160.0), 42.0, &[(154.0, 166.0)]), Some(112.0));
+        assert_eq!(label_position((0.0, 20.0), 42.0, &[(18.0, f64::MAX)]), None);
     }
 
     #[test]

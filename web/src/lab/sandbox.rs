@@ -1,0 +1,125 @@
+//! The Sandbox's cluster. It stays in memory while the user visits other pages, together with the state of its panels.
+
+use std::cell::{RefCell, RefMut};
+
+use lab_core::seam::Time;
+
+use super::{Lab, open::SEED};
+use crate::{
+    backend::{Backend, Session, Sim},
+    console::Screen,
+    memory::run,
+    route::SANDBOX,
+    ui::{Dock, Layout},
+};
+
+thread_local! {
+    /// The cluster that the Sandbox showed last.
+    static CURRENT: RefCell<Option<Lab>> = const { RefCell::new(None) };
+}
+
+/// Page state that belongs to one cluster and outlives the components that show it.
+#[derive(Default)]
+pub(crate) struct Workspace {
+    /// The address at which a Sandbox run started. Lessons, interviews and live clusters have none.
+    pub address: Option<String>,
+    /// The time that a shared link points to.
+    pub shared_at: Option<Time>,
+    pub panels: Option<(Layout, Option<Dock>)>,
+    pub is_guide_open: Option<bool>,
+    pub console: Screen,
+    /// Edits in the Build dialog that have not been applied.
+    pub draft: Option<String>,
+}
+
+impl Lab {
+    pub(crate) fn workspace(&self) -> RefMut<'_, Workspace> {
+        self.0.workspace.borrow_mut()
+    }
+
+    /// Whether the simulation runs the default scenario.
+    pub(crate) fn is_default_scenario(&self) -> bool {
+        self.0.state.borrow().backend.world().is_some_and(|world| world.scenario().name == SANDBOX)
+    }
+
+    /// Leaves this cluster and starts `address` from its beginning, discarding any earlier run of it.
+    pub(crate) fn restart_at(&self, address: &str) {
+        self.0.state.borrow_mut().kept = None;
+        CURRENT.take();
+        run::forget(address);
+        run::set_current(address);
+        let location = gloo::utils::window().location();
+        if location.hash().is_ok_and(|hash| hash.trim_start_matches('#') == address) {
+            run::mark_history(address);
+            let _ = location.reload();
+        } else {
+            let _ = location.set_hash(address);
+        }
+    }
+
+    /// Opens `sandbox`, `scenario=...` or `s=...`. The second value is an error or a warning for the user.
+    pub(super) fn open_sandbox(fragment: &str) -> (Self, Option<String>) {
+        let opened = match run::to_resume(fragment) {
+            Some(address) => Self::resume_run(&address),
+            None => Self::start_run(fragment),
+        };
+        let (lab, message) = opened.unwrap_or_else(|error| {
+            let fallback = Self::resume_run(&run::current()).or_else(|_| Self::start_run(SANDBOX));
+            (fallback.expect("the default scenario exists").0, Some(format!("{error}. Here is the sandbox instead.")))
+        });
+        let address = lab.workspace().address.clone().unwrap_or_default();
+        run::mark_history(&address);
+        run::set_current(&address);
+        CURRENT.set(Some(lab.clone()));
+        (lab, message)
+    }
+
+    /// Resumes a run from memory, or else from session storage, or else from its beginning.
+    fn resume_run(address: &str) -> Result<(Self, Option<String>), String> {
+        let in_memory = CURRENT.with_borrow(Clone::clone);
+        let in_memory = in_memory.filter(|lab| lab.workspace().address.as_deref() == Some(address));
+        let stored = || {
+            let (session, head) = run::kept(address)?;
+            let mut sim = Sim::from_link(&session).ok()?;
+            sim.restore_head(head);
+            Some(Self::of_run(sim, address))
+        };
+        in_memory.or_else(stored).map_or_else(|| Self::start_run(address), |lab| Ok((lab, None)))
+    }
+
+    fn start_run(address: &str) -> Result<(Self, Option<String>), String> {
+        run::forget(address);
+        let (sim, warning) = match address.split_once('=') {
+            Some(("s", link)) => {
+                (Sim::from_link(link).map_err(|error| format!("This link cannot be opened: {error}"))?, None)
+            }
+            Some((_, scenario)) => {
+                let sim = Sim::scenario(scenario, SEED)
+                    .map_err(|error| format!("This scenario cannot be opened: {error}"))?;
+                let warning = sim.world().scenario().warnings().first().map(|text| format!("Warning: {text}"));
+                (sim, warning)
+            }
+            None => (Sim::sandbox(SEED)?, None),
+        };
+        Ok((Self::of_run(sim, address), warning))
+    }
+
+    /// Wraps a simulation whose changes are stored under `address`.
+    fn of_run(sim: Sim, address: &str) -> Self {
+        let (session, unreached) = (sim.link(), sim.unreached());
+        let lab = Self::new(Backend::Sim(Box::new(sim)));
+        lab.0.state.borrow_mut().kept = Some((address.into(), session));
+        if let Some(cursor) = unreached {
+            lab.0.state.borrow_mut().run_to(cursor);
+        }
+        *lab.workspace() =
+            Workspace { address: Some(address.into()), shared_at: shared_at(address), ..Workspace::default() };
+        lab
+    }
+}
+
+fn shared_at(address: &str) -> Option<Time> {
+    let link = address.strip_prefix("s=").filter(|_| !run::is_own(address))?;
+    let link = link.split_once("&if=").map_or(link, |(link, _)| link);
+    Some(Session::from_link(link).ok()?.cursor)
+}

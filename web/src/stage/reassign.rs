@@ -1,0 +1,97 @@
+//! The Move button of a replica, and the dialog that it opens.
+
+use std::rc::Rc;
+
+use lab_core::{
+    id::{NodeId, TopicPartition},
+    view::{ClusterView, PartitionView},
+};
+use yew::prelude::*;
+
+use super::edit::{Editing, use_editing};
+use crate::{
+    context::{use_choose, use_lab},
+    lab::Lab,
+    model::{self, Condition, Strip, reassign},
+    ui::{Choose, Dialog},
+};
+
+/// Requests the reassignment, and plays the simulation so that the move can be watched.
+pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, to: NodeId) {
+    match lab.act(&reassign::action(partition, from, to)) {
+        Ok(()) if lab.is_live() => {}
+        Ok(()) => lab.play(true),
+        Err(error) => lab.say(error),
+    }
+}
+
+/// The value of `data-replica`, which makes an element draggable.
+pub(super) fn drag_handle(strip: &Strip, editing: Editing) -> Option<String> {
+    (editing.moves_replicas && strip.is_movable).then(|| strip.partition.to_string())
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct MoveButtonProps {
+    pub partition: TopicPartition,
+    pub from: NodeId,
+}
+
+/// The Move button, if some broker can take the replica.
+pub(crate) fn move_button(strip: &Strip) -> Html {
+    html! { if strip.is_movable { <MoveButton partition={strip.partition.clone()} from={strip.broker} /> } }
+}
+
+#[component]
+fn MoveButton(props: &MoveButtonProps) -> Html {
+    let (choose, partition, from) = (use_choose(), props.partition.clone(), props.from);
+    if !use_editing().moves_replicas {
+        return Html::default();
+    }
+    let label = format!("Move {partition} from broker {from}");
+    let onclick = Callback::from(move |_: MouseEvent| {
+        choose.dispatch(Choose::Large(partition.clone()));
+        choose.dispatch(Choose::Dialog(Some(Dialog::Move(from))));
+    });
+    html! { <button class="sb-move" aria-label={label} aria-haspopup="dialog" {onclick}>{ "Move" }</button> }
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct MoveFormProps {
+    pub view: Rc<ClusterView>,
+    pub partition: TopicPartition,
+    pub from: NodeId,
+}
+
+#[component]
+pub(crate) fn MoveForm(props: &MoveFormProps) -> Html {
+    let (lab, choose, view, from) = (use_lab(), use_choose(), &props.view, props.from);
+    let mut partitions = view.headline().into_iter().map(|headline| headline.partition);
+    let partition = partitions.find(|partition| partition.name == props.partition).unwrap_or_default();
+    let targets = if partition.replicas.contains(&from) { reassign::targets(view, &partition) } else { Vec::new() };
+    let button = |to: NodeId| {
+        let (lab, choose, partition) = (lab.clone(), choose.clone(), partition.clone());
+        let onclick = Callback::from(move |_: MouseEvent| {
+            choose.dispatch(Choose::Dialog(None));
+            move_replica(&lab, &partition, from, to);
+        });
+        html! { <li key={to.0}><button class="btn" {onclick}>{ format!("Move to broker {to}") }</button>{ details(view, to) }</li> }
+    };
+    html! {
+        <div class="sb-form">
+            <p>{ format!("Choose a new broker for the replica of {} on broker {from}. ", props.partition) }
+                { "The new replica catches up and joins the ISR before the old one is deleted." }</p>
+            if targets.is_empty() { <p class="warn">{ "No broker can take this replica now." }</p> }
+            <ul>{ for targets.into_iter().map(button) }</ul>
+        </div>
+    }
+}
+
+/// `2 replicas, rack a, down`
+fn details(view: &ClusterView, broker: NodeId) -> String {
+    let Some(node) = view.node(broker) else { return String::new() };
+    let replicas = node.broker.as_ref().map_or(0, |broker| broker.replicas.len());
+    let mut details = vec![model::health::count(replicas, "replica")];
+    details.extend(node.rack.as_ref().map(|rack| format!("rack {rack}")));
+    details.extend(Some(model::condition(view, node)).filter(|it| *it != Condition::Alive).map(|it| it.word().into()));
+    details.join(", ")
+}
