@@ -27,7 +27,7 @@ const LEADER: &str = "(() => { const v = window.lab && JSON.parse(JSON.stringify
 #[tokio::test]
 async fn browser_kill_by_keyboard_elects_and_rewind_restores() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let before = page
         .until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0))
         .await
@@ -70,13 +70,15 @@ async fn browser_kill_by_keyboard_elects_and_rewind_restores() {
 async fn browser_landmarks_and_names_of_the_contract() {
     let Some(server) = Server::serve() else { return };
     for (width, height, name) in [(1440, 900, "wide"), (390, 844, "narrow")] {
-        let page = Page::open(&server.url("/"), width, height).await;
+        let page = Page::open(&server.url("/#sandbox"), width, height).await;
         page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
         for (role, name) in [
             ("navigation", "Lessons"),
             ("main", "Cluster"),
             ("complementary", "Inspector"),
             ("region", "Timeline"),
+            ("region", "Legend"),
+            ("status", "Cluster health"),
             ("slider", "Time"),
             ("button", "Produce"),
             ("button", "Play"),
@@ -120,7 +122,7 @@ async fn browser_axe_finds_nothing_serious() {
     let Some(server) = Server::serve() else { return };
     let mut found = Vec::new();
     for (width, height) in [(1440, 900), (390, 844)] {
-        let page = Page::open(&server.url("/"), width, height).await;
+        let page = Page::open(&server.url("/#sandbox"), width, height).await;
         for scheme in ["light", "dark"] {
             page.prefer(scheme).await;
             page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
@@ -142,7 +144,7 @@ async fn browser_axe_finds_nothing_serious() {
 #[tokio::test]
 async fn browser_another_past_is_another_branch_and_both_are_compared() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
     page.act("kill 1").await;
     page.press("ArrowRight").await;
@@ -168,7 +170,7 @@ async fn browser_another_past_is_another_branch_and_both_are_compared() {
 #[tokio::test]
 async fn browser_wire_has_room_and_its_fields_are_reached_by_keyboard() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
     page.press("x").await;
     page.find("tab", "Wire").await;

@@ -31,7 +31,7 @@ async fn says(page: &Page, line: &str) {
 #[tokio::test]
 async fn browser_a_cluster_is_built_and_has_an_address() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.find("dialog", "Build a cluster").await;
     says(&page, "topic orders partitions=3 rf=3 min.insync.replicas=2").await;
@@ -74,7 +74,7 @@ async fn browser_a_cluster_is_built_and_has_an_address() {
 #[tokio::test]
 async fn browser_two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.press_button("Compare with the one on the screen").await;
     let why = page.until("a refusal", REFUSED, |why| why != "").await;
@@ -88,9 +88,7 @@ async fn browser_two_built_clusters_are_compared() {
     let table = page.until("what differs", differs, |text| text.as_str().is_some_and(|t| t.contains("broker 4"))).await;
     assert!(table.as_str().is_some_and(|text| text.contains("with brokers=4, broker.rack=d of broker 4")), "{table}");
     page.screenshot("build-compared").await;
-    // Four brokers are wider than the stage, which scrolls.
-    let misfits = page.misfits().await.into_iter().filter(|misfit| !misfit.starts_with("the stage is"));
-    assert_eq!(misfits.collect::<Vec<_>>(), Vec::<String>::new());
+    assert_eq!(page.misfits().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -98,7 +96,7 @@ async fn browser_two_built_clusters_are_compared() {
 #[tokio::test]
 async fn browser_a_broken_text_names_line_and_cure() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 390, 844).await;
+    let page = Page::open(&server.url("/#sandbox"), 390, 844).await;
     page.press_button("Build").await;
     page.screenshot("build-phone").await;
     choose(&page, "textbox", "The same as text", "brokers=2\ntopic orders partition=3").await;
@@ -114,7 +112,7 @@ async fn browser_a_broken_text_names_line_and_cure() {
     page.press_button("Build").await;
     page.press_button("Two racks").await;
     page.press_button("Start this cluster").await;
-    page.press_button("Power fails in rack a").await;
+    page.press_button("Switch off rack a").await;
     let down = "window.lab.view().nodes.filter(n => n.rack === 'a').map(n => n.process)";
     page.run_until("a rack without power", down, |states| {
         states.as_array().is_some_and(|states| !states.is_empty() && states.iter().all(|state| state == "down"))

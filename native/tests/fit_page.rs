@@ -23,7 +23,7 @@ const LOOKS: [(&str, &[(&str, &str)]); 4] = [
 #[tokio::test]
 async fn browser_everything_fits_at_every_size() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     for (width, height) in SIZES {
         for (look, features) in LOOKS {
             page.look(width, height, features).await;
@@ -43,7 +43,8 @@ async fn browser_everything_fits_at_every_size() {
                     check(&page, &format!("{place}-{dock}")).await;
                 }
             }
-            open(&page, &server, "/#").await;
+            // `#sandbox` would resume the broken cluster.
+            open(&page, &server, "/#scenario=sandbox").await;
             check(&page, &place).await;
             open(&page, &server, "/#question=min-insync/printed").await;
             check(&page, &format!("{place}-question")).await;
@@ -76,7 +77,7 @@ const ACTS_IN_THE_WAY: &str = "[...document.querySelectorAll('.timeline text.b[y
 #[tokio::test]
 async fn browser_what_is_crowded_fits() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let fits = async |place: &str| {
         let misfits = page.misfits().await;
         page.screenshot(&format!("crowded-{place}")).await;

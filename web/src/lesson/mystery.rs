@@ -27,7 +27,7 @@ pub fn FindTheFault(props: &FindTheFaultProps) -> Html {
     let body = match &props.snapshot.mystery {
         None => html! {
             <>
-                <p class="small">{ "Something breaks, and nobody tells you what. Look, ask, and say what it is." }</p>
+                <p class="small">{ "The lab injects a hidden fault. Inspect the cluster, then name the fault." }</p>
                 <button class="btn low" onclick={again}>{ "Break something for me" }</button>
             </>
         },

@@ -6,12 +6,16 @@ use lab_core::{
     view::{Action, ClusterView, PartitionView},
 };
 
-/// The registered brokers that hold no replica of the partition. Empty while it is being reassigned.
+use super::health::runs;
+
+/// The registered brokers that hold no replica of the partition. Empty while it is being reassigned,
+/// and while no active controller runs to accept the request.
 pub(crate) fn targets(view: &ClusterView, partition: &PartitionView) -> Vec<NodeId> {
     if !partition.adding.is_empty() || !partition.removing.is_empty() {
         return Vec::new();
     }
-    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    let active =
+        view.active_controller().filter(|node| runs(node)).and_then(|node| node.controller.as_ref()?.active.as_ref());
     let registered = active.into_iter().flat_map(|active| &active.brokers).map(|broker| broker.id);
     registered.filter(|id| !partition.replicas.contains(id)).collect()
 }

@@ -19,7 +19,7 @@ use crate::{
     model,
     shell::TopBar,
     stage::{
-        Acts, AddBroker, Caption, Editing, Legend, Mirror, ProduceForm, StatusRow, Symbols,
+        Acts, Caption, Editing, Legend, Mirror, ProduceForm, StatusRow, Symbols,
         groups::{GroupCard, use_groups},
         links, slow_button,
     },
@@ -144,7 +144,6 @@ fn More(props: &MoreProps) -> Html {
     let compare = use_click(|| Choose::Dialog(Some(Dialog::Compare)));
     html! {
         <div class="strip-row">
-            <AddBroker />
             <button class="btn" aria-pressed={if shown { "true" } else { "false" }} onclick={background}>{ "Background traffic" }</button>
             if props.snapshot.no_rewind.is_none() { <button class="btn" onclick={fork}><Icon name="fork" />{ "Fork here" }</button> }
             if branches.len() > 1 {

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::{
     model::{self, rack::Rack},
     stage::{
-        Acts, RackGroup,
+        Acts, AddBroker, RackGroup,
         controllers::{HexMark, description, epoch, hex, words},
     },
 };
@@ -41,7 +41,8 @@ pub fn Nodes(props: &NodesProps) -> Html {
         let controllers = rack.controllers.iter().filter_map(|id| view.node(*id)).map(|node| controller(view, node));
         html! {
             <RackGroup key={rack.name.clone().unwrap_or_default()} rack={rack.clone()}>
-                <div class="nodes">{ for brokers.chain(controllers) }</div>
+                // A rack has this button in its header.
+                <div class="nodes">{ for brokers }if rack.name.is_none() { <AddBroker /> }{ for controllers }</div>
             </RackGroup>
         }
     };

@@ -40,6 +40,8 @@ pub fn TopBar(props: &TopBarProps) -> Html {
     let has_run = lab.workspace().address.is_some();
     let primary = html! {
         <>
+            // The guide holds the page's heading while it is open.
+            if props.guide.as_ref().is_some_and(|(is_open, _)| !is_open) { <h1 class="hide">{ "Sandbox" }</h1> }
             { lessons_nav(snapshot) }
             if section == Section::Sandbox { { tool("Build", html! { <Icon name="plus" /> }, open(Dialog::Build)) } }
             { tool("Share", html! { <Icon name="share" /> }, Callback::from(move |_| share(&lab))) }

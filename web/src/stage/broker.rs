@@ -118,6 +118,9 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     }
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();
+    if holds == 0 {
+        return AttrValue::default();
+    }
     format!("leads {leads} of {}", model::health::count(holds, "partition")).into()
 }
 

@@ -124,6 +124,7 @@ pub fn Fleet(props: &FleetProps) -> Html {
                     { for racks.iter().map(rack) }
                     { lags(view, &groups, &names) }
                 </div>
+                { waiting(view) }
                 <Key />
             </section>
             if let Some(headline) = selected { { strips(view, headline, Editing::of(&props.snapshot)) } }
@@ -180,7 +181,7 @@ fn short(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
     let degree = |h: &Headline| {
         let p = &h.partition;
         let isr = p.isr.len();
-        u8::from(isr < p.replicas.len()) + u8::from((isr as i32) < p.min_insync_replicas || !lives(p.leader))
+        if (isr as i32) < p.min_insync_replicas || !lives(p.leader) { 2 } else { u8::from(isr < p.replicas.len()) }
     };
     headlines.iter().map(degree).collect()
 }
@@ -291,6 +292,19 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
                 html! { <span key={i} class={classes!("cell", begins(names, i).then_some("begins"))}><i style={format!("height:{height}px")}></i></span> }
             }) }
         </div>
+    }
+}
+
+/// The records that producers have sent or buffered and that are not acknowledged yet. They pile up during an outage.
+fn waiting(view: &ClusterView) -> Html {
+    // Only the lab's own producers report their buffers.
+    let waiting = view.writers().filter(|it| !it.foreign).map(|it| it.waiting as usize).reduce(|a, b| a + b);
+    html! {
+        if let Some(records) = waiting {
+            <p class={classes!("micro", if records > 0 { "warn" } else { "dim" })} role="note" aria-label="Waiting records">
+                { format!("{} waiting to be acknowledged", model::health::count(records, "record")) }
+            </p>
+        }
     }
 }
 

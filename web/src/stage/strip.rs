@@ -14,7 +14,7 @@ use lab_core::{goal::Mishap, view::InTransaction};
 use super::size::Size;
 use crate::{
     context::use_marked,
-    model::{Pin, Record, Role, Strip},
+    model::{Pin, Record, Role, Strip, key::KeyStyle},
 };
 
 #[derive(Properties, PartialEq)]
@@ -253,6 +253,10 @@ fn name(record: &Record, has_axis: bool) -> String {
         (false, ..1000, _) => format!("{}{}", letters(1).replace('l', "ℓ"), record.offset),
         (false, ..) => format!("{}’{:02}", letters(1), record.offset % 100),
         (true, _, None) => "·".into(),
+        // Numbered keys share their first letters.
+        (true, _, Some(key)) if key.len() > 3 && key.ends_with(|c: char| c.is_ascii_digit()) => {
+            format!("{}{}", letters(1), KeyStyle::of(Some(key)).letter)
+        }
         (true, ..) => letters(3),
     }
 }

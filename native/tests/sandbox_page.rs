@@ -1,0 +1,155 @@
+//! The Sandbox in real Chromium: editing a running cluster, reading an outage, and leaving without losing anything.
+
+#[path = "browser/page.rs"]
+#[allow(dead_code, reason = "other tests of the page use the rest")]
+mod page;
+#[path = "browser/server.rs"]
+#[allow(dead_code, reason = "other tests of the page use the rest")]
+mod server;
+
+use lab_core::{id::NodeId, seam::Time, sim::Session, view::Action};
+use page::Page;
+use serde_json::json;
+use server::Server;
+
+const TIME: &str = "window.lab?.view().at";
+const BROKERS: &str = "window.lab?.view().nodes.filter(n => n.kind === 'broker').length";
+/// The replicas of orders-1, as the active controller has them.
+const REPLICAS: &str = "lab.view().nodes.find(n => n.controller?.active).controller.active.partitions\
+    .find(p => p.topic === 'orders' && p.partition === 1).replicas";
+/// Drags the replica of orders-1 from broker 2 onto broker 1.
+const DRAG: &str = "(() => { \
+    const send = (type, selector) => { const e = document.querySelector(selector), box = e.getBoundingClientRect(); \
+        e.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: box.x + 20, clientY: box.y + 10 })); }; \
+    send('pointerdown', '[aria-label=\"Broker 2\"] [data-replica=\"orders-1\"]'); \
+    send('pointermove', '[aria-label=\"Broker 1\"]'); send('pointerup', '[aria-label=\"Broker 1\"]'); })()";
+
+async fn text_of(page: &Page, role: &str, name: &str) -> String {
+    let text = page.find(role, name).await.call("function() { return this.innerText; }").await;
+    text.as_str().unwrap_or_default().to_owned()
+}
+
+async fn type_into(page: &Page, role: &str, name: &str, text: &str) {
+    page.find(role, name).await.focus().await;
+    for letter in text.chars() {
+        page.press(&letter.to_string()).await;
+    }
+}
+
+async fn follow(page: &Page, link: &str) {
+    page.find("link", link).await.focus().await;
+    page.press("Enter").await;
+}
+
+async fn assert_clean(page: &Page, place: &str) {
+    assert_eq!(page.misfits().await, Vec::<String>::new(), "{place}");
+    assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");
+}
+
+#[tokio::test]
+async fn browser_a_running_cluster_is_edited_on_the_stage() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    page.find("complementary", "Lesson").await;
+    page.press_button("Add broker").await;
+    page.act("wait 5s").await;
+    assert!(text_of(&page, "group", "Broker 4").await.contains("No replicas"));
+    assert!(page.try_find("complementary", "Lesson").await.is_none(), "the tour describes three brokers");
+
+    page.press_button("Move orders-1 from broker 1").await;
+    page.press_button("Move to broker 4").await;
+    page.act("wait 5s").await;
+    assert_eq!(page.eval(REPLICAS).await, json!([4, 2, 3]));
+    page.rest().await;
+    page.eval(DRAG).await;
+    page.act("wait 5s").await;
+    assert_eq!(page.eval(REPLICAS).await, json!([4, 1, 3]));
+
+    page.press_button("Slow consumer A").await;
+    type_into(&page, "spinbutton", "Processing time per record (ms)", "3000").await;
+    page.press("Enter").await;
+    page.act("add-broker; wait 2s").await;
+    assert_eq!(page.eval("lab.view().consumers[0].processing_ms").await, 3000);
+    page.find("group", "Broker 5").await;
+    assert_clean(&page, "five brokers").await;
+    page.screenshot("sandbox-five-brokers").await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_a_rack_outage_is_named_with_its_cause() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#scenario=two-racks"), 1440, 900).await;
+    page.press_button("Add broker to rack a").await;
+    page.act("wait 5s").await;
+    assert_eq!(page.find("group", "Rack a").await.description, "on, brokers 1, 3, 5, controllers 101, 103");
+
+    page.press_button("Switch off rack a").await;
+    page.act("wait 15s").await;
+    assert_eq!(text_of(&page, "status", "Cluster health").await, "Writes stopped: no controller majority (1 of 3).");
+    assert_clean(&page, "rack a is off").await;
+    page.screenshot("sandbox-rack-outage").await;
+    page.press_button("Fleet").await;
+    let waiting = page.eval("lab.view().producers[0].waiting").await;
+    assert_eq!(
+        text_of(&page, "note", "Waiting records").await,
+        format!("{waiting} records waiting to be acknowledged")
+    );
+
+    page.look(390, 844, &[]).await;
+    page.find("region", "Panels").await;
+    page.press_button("Switch on rack a").await;
+    page.act("wait 30s").await;
+    assert_eq!(text_of(&page, "status", "Cluster health").await, "Healthy: all replicas are in sync.");
+    page.press_button("Switch off rack b").await;
+    page.act("wait 20s").await;
+    let health = text_of(&page, "status", "Cluster health").await;
+    assert!(health.starts_with("Writes with acks=all are rejected on orders-1"), "{health}");
+    assert_clean(&page, "rack b is off").await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn browser_a_shared_moment_survives_a_visit_to_a_lesson() {
+    let Some(server) = Server::serve() else { return };
+    let killed = (Time::from_ms(16_000), Action::Kill { node: NodeId(1) });
+    let session = Session { actions: vec![killed], cursor: Time::from_ms(18_000), ..Session::new("sandbox", 7) };
+    let page = Page::open(&server.url(&format!("/#s={}", session.to_link())), 1440, 900).await;
+    assert_eq!(text_of(&page, "note", "Shared moment").await, "Shared moment at 18.000 s");
+    assert!(page.try_find("complementary", "Lesson").await.is_none(), "a shared link skips the tour");
+    page.press_button("Build").await;
+    type_into(&page, "textbox", "every of traffic orders", "0").await;
+    let every = "document.querySelector('[aria-label=\"every of traffic orders\"]').value";
+    let edited = page.eval(every).await;
+    page.press("Escape").await;
+    page.press("/").await;
+    type_into(&page, "textbox", "Command", "add-broker").await;
+    page.press("Enter").await;
+    page.act("wait 1s").await;
+    let left_at = page.eval(TIME).await;
+
+    page.goto(&server.url("/#lesson=keys")).await;
+    follow(&page, "Sandbox").await;
+    page.until("the run that was left", TIME, |time| *time == left_at).await;
+    assert!(text_of(&page, "log", "Output").await.contains("Started broker 4."));
+    page.press_button("Build").await;
+    assert_eq!(page.eval(every).await, edited);
+    page.press("Escape").await;
+
+    // Another address starts another cluster, with an empty console.
+    page.goto(&server.url("/#scenario=one-broker")).await;
+    page.press("/").await;
+    assert!(!text_of(&page, "log", "Output").await.contains("add-broker"));
+    page.act("add-broker").await;
+    page.goto(&server.url("/#sandbox")).await;
+    page.reload().await;
+    assert_eq!(page.eval(BROKERS).await, 2);
+    page.press_button("Reset").await;
+    page.press_button("Reset to the default cluster").await;
+    page.until("the default cluster", BROKERS, |brokers| brokers == 3).await;
+    page.find("button", "Start the cluster").await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
