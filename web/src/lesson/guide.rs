@@ -61,7 +61,7 @@ pub(super) struct OverviewProps {
 pub(super) fn Overview(props: &OverviewProps) -> Html {
     let shared_at = use_lab().workspace().shared_at;
     html! {
-        <aside class="lesson" aria-label="Lesson">
+        <aside class="lesson sb-overview" aria-label="Lesson">
             <div class="body">
                 <p class="over">{ "Sandbox" }</p>
                 if let Some(at) = shared_at {

@@ -30,7 +30,8 @@ pub(crate) struct HealthLineProps {
 #[component]
 pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let (snapshot, choose) = (&props.snapshot, use_choose());
-    if is_question_open(snapshot) {
+    // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster.
+    if is_question_open(snapshot) || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
         return html! {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };
@@ -41,9 +42,8 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
         Level::Degraded => ("is-degraded", "info"),
         Level::Outage => ("is-outage", "alert"),
     };
-    // In an incident or a fault hunt, finding the cause is the exercise.
-    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed)
-        || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
+    // In an incident, finding the cause is the exercise.
+    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed);
     let note = props.note.as_ref().filter(|_| health.level == Level::Healthy);
     let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
     let why = Callback::from(move |_: MouseEvent| {

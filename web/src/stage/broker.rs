@@ -121,7 +121,7 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     if holds == 0 {
         return AttrValue::default();
     }
-    format!("leads {leads} of {}", model::health::count(holds, "partition")).into()
+    format!("leads {leads} of {holds}").into()
 }
 
 /// What happened to the brokers that are not well, from the events: "killed 12.431, fenced 20.904".
