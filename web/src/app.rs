@@ -12,14 +12,14 @@ use yew::prelude::*;
 use crate::{
     bridge,
     console::DockBar,
-    context::{Handles, Marked},
+    context::{Handles, Marked, use_choose, use_lab},
     frame::Frame,
     home::Home,
     hooks::{use_animation_frame, use_is_phone, use_keys},
     inspector::{Inspector, WireRoom},
     keys,
     lab::{Lab, Said, Snapshot},
-    lesson::Lesson,
+    lesson::{Lesson, use_guide},
     library,
     memory::Memory,
     model,
@@ -28,7 +28,7 @@ use crate::{
     settings::Settings,
     shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
     site::{DocumentPage, DocumentProps},
-    stage::{Stage, WholeMirror},
+    stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
     timeline::Timeline,
     ui::{Choose, Layout, Selection, Ui, UiHandle},
 };
@@ -98,7 +98,7 @@ fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
 /// Cards for a cluster that fits on a screen, else the matrix.
 fn opening_layout(snapshot: &Snapshot) -> Layout {
     let ours = model::headlines(&snapshot.view).iter().filter(|h| !model::is_internal(&h.partition)).count();
-    let large = model::brokers(&snapshot.view).count() > 4 || ours > 8;
+    let large = model::brokers(&snapshot.view).count() > MAX_BROKER_CARDS || ours > 8;
     if large { Layout::Fleet } else { Layout::Brokers }
 }
 
@@ -115,31 +115,7 @@ struct ClusterProps {
 fn Cluster(props: &ClusterProps) -> Html {
     let (said, is_home) = (use_said(), Section::of(&props.address) == Section::Home);
     let (lab, snapshot) = use_cluster(&props.address, &said);
-    let first = opening_partition(&snapshot);
-    let ui = use_reducer(|| {
-        Ui::new(first.clone().unwrap_or_else(|| TopicPartition::new("orders", 0)), opening_layout(&snapshot))
-    });
-    {
-        // The partition that was looked at may not exist: in a cluster just connected to, or on another branch.
-        let gone = !model::headlines(&snapshot.view).iter().any(|h| h.partition.name == ui.partition);
-        let dispatch = ui.dispatcher();
-        use_effect_with((gone, first), move |(gone, first)| {
-            if let (true, Some(first)) = (gone, first) {
-                dispatch.dispatch(Choose::Large(first.clone()));
-            }
-        });
-    }
-    use_new_topics(&snapshot, &ui);
-    {
-        // What a step of a lesson speaks of is what one sees.
-        let about = snapshot.course.as_ref().and_then(|course| course.about.clone());
-        let dispatch = ui.dispatcher();
-        use_effect_with((snapshot.course.as_ref().map(|course| course.step), about), move |(_, about)| {
-            if let Some(about) = about {
-                dispatch.dispatch(Choose::Large(about.clone()));
-            }
-        });
-    }
+    let ui = use_ui(&snapshot);
     use_effect_with(ui.settings.clone(), |settings| {
         settings.apply();
         settings.store();
@@ -153,7 +129,7 @@ fn Cluster(props: &ClusterProps) -> Html {
         let (lab, ui, snapshot) = (lab.clone(), ui.clone(), (*snapshot).clone());
         use_keys(Callback::from(move |event| {
             if !is_home {
-                keys::handle(&event, &lab, &ui, &snapshot)
+                keys::handle(&event, &lab, &ui, &snapshot);
             }
         }));
     }
@@ -188,6 +164,37 @@ fn Cluster(props: &ClusterProps) -> Html {
         </ContextProvider<Marked>>
         </ContextProvider<Handles>>
     }
+}
+
+/// What is being looked at, which follows the cluster and the lesson.
+#[hook]
+fn use_ui(snapshot: &Snapshot) -> UiHandle {
+    let first = opening_partition(snapshot);
+    let ui = use_reducer(|| {
+        Ui::new(first.clone().unwrap_or_else(|| TopicPartition::new("orders", 0)), opening_layout(snapshot))
+    });
+    {
+        // The partition that was looked at may not exist: in a cluster just connected to, or on another branch.
+        let gone = !model::headlines(&snapshot.view).iter().any(|h| h.partition.name == ui.partition);
+        let dispatch = ui.dispatcher();
+        use_effect_with((gone, first), move |(gone, first)| {
+            if let (true, Some(first)) = (gone, first) {
+                dispatch.dispatch(Choose::Large(first.clone()));
+            }
+        });
+    }
+    use_new_topics(snapshot, &ui);
+    {
+        // What a step of a lesson speaks of is what one sees.
+        let about = snapshot.course.as_ref().and_then(|course| course.about.clone());
+        let dispatch = ui.dispatcher();
+        use_effect_with((snapshot.course.as_ref().map(|course| course.step), about), move |(_, about)| {
+            if let Some(about) = about {
+                dispatch.dispatch(Choose::Large(about.clone()));
+            }
+        });
+    }
+    ui
 }
 
 /// A topic that was just made is drawn large: whoever made it looks for it.
@@ -253,6 +260,34 @@ fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab
 
 /// The page on a screen that is wide enough.
 fn desk(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>) -> Html {
+    html! { <Desk snapshot={snapshot.clone()} ui={ui.clone()} /> }
+}
+
+#[derive(Properties, PartialEq)]
+struct DeskProps {
+    snapshot: Rc<Snapshot>,
+    ui: Rc<Ui>,
+}
+
+/// Restores the layout and the dock that this cluster was left with, and records later changes.
+#[hook]
+fn use_kept_panels(ui: &Ui) {
+    let (lab, choose) = (use_lab(), use_choose());
+    let kept = use_memo((), |()| lab.workspace().panels);
+    use_effect_with(*kept, move |kept| {
+        if let Some((layout, dock)) = *kept {
+            choose.dispatch(Choose::Layout(layout));
+            choose.dispatch(Choose::Dock(dock));
+        }
+    });
+    use_effect_with((ui.layout, ui.dock), move |panels| lab.workspace().panels = Some(*panels));
+}
+
+#[component]
+fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
+    use_kept_panels(ui);
+    let guide = use_guide(snapshot, &ui.settings);
+    let has_column = guide.as_ref().is_none_or(|(is_open, _)| *is_open);
     // A lesson brings the parts of the page in when it needs them.
     let mut hidden = snapshot.course.as_ref().map(|course| course.hidden.clone()).unwrap_or_default();
     if let Selection::Record(_) = ui.selection {
@@ -260,12 +295,15 @@ fn desk(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>) -> Html {
         hidden.retain(|class| class != "no-inspector");
     }
     html! {
-        <div class={classes!("app", hidden)}>
-            <TopBar snapshot={snapshot.clone()} theme={ui.settings.theme} />
-            <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} />
+        <div class={classes!("app", "sb-app", (!has_column).then_some("sb-no-guide"), hidden)}>
+            <TopBar snapshot={snapshot.clone()} {guide} />
+            if has_column { <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} /> }
             if ui.wide {
                 // The cluster stays in words while its picture makes room.
-                <main class="hide" id="cluster" tabindex="-1" aria-label="Cluster"><WholeMirror snapshot={snapshot.clone()} /></main>
+                <main class="hide" id="cluster" tabindex="-1" aria-label="Cluster">
+                    <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
+                    <WholeMirror snapshot={snapshot.clone()} />
+                </main>
                 <WireRoom snapshot={snapshot.clone()} ui={ui.clone()} />
             } else {
                 <Stage snapshot={snapshot.clone()} ui={ui.clone()} />

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use lab_core::id::{EventId, NodeId, TopicPartition};
+use lab_lessons::Scene;
 use yew::prelude::*;
 
 use crate::{model::RecordId, settings::Settings};
@@ -59,6 +60,11 @@ pub enum Dialog {
     Fidelity,
     /// On a phone, where there is no dock.
     Compare,
+    Reset,
+    /// Moves this broker's replica of the selected partition.
+    Move(NodeId),
+    /// Sets this consumer's processing time.
+    Slow(NodeId),
 }
 
 /// What the inspector is about.
@@ -73,6 +79,8 @@ pub enum Selection {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ui {
     pub layout: Layout,
+    /// Drawn on the stage instead of the layout.
+    pub scene: Option<Scene>,
     pub selection: Selection,
     /// The partition drawn large, also while something else is inspected.
     pub partition: TopicPartition,
@@ -102,6 +110,7 @@ pub enum Sheet {
 
 pub enum Choose {
     Layout(Layout),
+    Scene(Option<Scene>),
     Select(Selection),
     /// Draws a partition large without inspecting anything else.
     Large(TopicPartition),
@@ -127,6 +136,7 @@ impl Ui {
     pub fn new(partition: TopicPartition, layout: Layout) -> Self {
         Self {
             layout,
+            scene: None,
             selection: Selection::Partition(partition.clone()),
             partition,
             tab: Tab::State,
@@ -154,7 +164,8 @@ impl Reducible for Ui {
         );
         match action {
             Choose::Inspect(inspecting) => ui.inspecting = inspecting,
-            Choose::Layout(layout) => ui.layout = layout,
+            Choose::Layout(layout) => (ui.layout, ui.scene) = (layout, None),
+            Choose::Scene(scene) => ui.scene = scene,
             Choose::Select(selection) => {
                 if let Selection::Partition(partition) | Selection::Record(RecordId { partition, .. }) = &selection {
                     ui.partition = partition.clone();

@@ -94,8 +94,14 @@ pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
         ("key", html! { found.key.as_deref().unwrap_or("none") }),
         ("leader epoch", html! { found.epoch }),
         ("time", html! { record::clock(found.timestamp_ms) }),
-        ("value", html! { &found.value }),
+        ("value", html! { if found.tombstone { { "null (a tombstone)" } } else { { &found.value } } }),
+        ("headers", headers(found)),
         ("written by", html! { record::producer(view, found) }),
     ]);
     rows
+}
+
+fn headers(record: &lab_core::view::RecordView) -> Html {
+    let header = |(name, value): &(String, String)| html! { <div class="mono">{ format!("{name}={value}") }</div> };
+    html! { if record.headers.is_empty() { { "none" } } else { { for record.headers.iter().map(header) } } }
 }

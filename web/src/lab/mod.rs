@@ -9,6 +9,7 @@ mod interview;
 mod mystery;
 mod open;
 mod replay;
+mod sandbox;
 mod steps;
 mod time;
 
@@ -257,6 +258,7 @@ struct Inner {
     /// Set while a live message is handled, to publish once.
     pending: Cell<bool>,
     is_heard: Cell<bool>,
+    workspace: RefCell<sandbox::Workspace>,
 }
 
 #[derive(Clone)]
@@ -306,6 +308,7 @@ impl Lab {
             say: RefCell::default(),
             pending: Cell::new(false),
             is_heard: Cell::new(false),
+            workspace: RefCell::default(),
         }))
     }
 

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::{
     context::use_choose,
     icon::Glyph,
-    lab::Snapshot,
+    lab::{Place, Snapshot},
     model::health::{Health, Level},
     pace,
     ui::{Choose, Selection, Tab},
@@ -30,15 +30,20 @@ pub(crate) struct HealthLineProps {
 #[component]
 pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let (snapshot, choose) = (&props.snapshot, use_choose());
+    // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster.
+    if is_question_open(snapshot) || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
+        return html! {
+            <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
+        };
+    }
     let health = Health::of(&snapshot.view, Some(&props.focus));
     let (class, glyph) = match health.level {
         Level::Healthy => ("is-healthy", "check"),
         Level::Degraded => ("is-degraded", "info"),
         Level::Outage => ("is-outage", "alert"),
     };
-    // In an incident or a fault hunt, finding the cause is the exercise.
-    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed)
-        || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
+    // In an incident, finding the cause is the exercise.
+    let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed);
     let note = props.note.as_ref().filter(|_| health.level == Level::Healthy);
     let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
     let why = Callback::from(move |_: MouseEvent| {
@@ -61,4 +66,11 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             if props.has_why { <button onclick={why}>{ "Why?" }</button> }
         </div>
     }
+}
+
+/// Whether an interview question awaits its answer, which the cluster's state could give away.
+pub(crate) fn is_question_open(snapshot: &Snapshot) -> bool {
+    let is_open =
+        |place: &Place| matches!(place, Place::Asking { asked, .. } if !asked.locked && asked.question.is_ok());
+    snapshot.interview.as_ref().is_some_and(|interview| is_open(&interview.place))
 }

@@ -146,22 +146,7 @@ mod tests {
 
     use super::*;
 
-    static INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(&Vec::from_iter(LIST.iter().map(with_standard_title))));
-
-    /// Supplies the standard title and terms of a lesson that has no terms of its own.
-    fn with_standard_title(lesson: &Entry) -> Entry {
-        let (title, terms): (_, &[&str]) = match lesson.name {
-            _ if !lesson.terms.is_empty() => return *lesson,
-            "stop-the-world" => ("Eager and cooperative rebalancing", &[]),
-            "kill-the-controller" => {
-                ("KRaft controller failover", &["KRaft", "Raft", "active controller", "ZooKeeper"])
-            }
-            "last-value" => ("Log compaction", &[]),
-            "paid-twice" => ("Exactly-once semantics", &[]),
-            _ => return *lesson,
-        };
-        Entry { title, terms, ..*lesson }
-    }
+    static INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST));
 
     fn addresses(query: &str) -> Vec<&'static str> {
         INDEX.search(query).iter().map(|hit| hit.item.address.as_str()).collect()

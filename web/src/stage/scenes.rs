@@ -1,0 +1,32 @@
+//! The stage's choice of a scene, which draws any cluster the way that lessons do.
+
+use lab_lessons::Scene;
+use web_sys::HtmlSelectElement;
+use yew::prelude::*;
+
+#[derive(Properties, PartialEq)]
+pub(super) struct SceneChoiceProps {
+    pub scene: Option<Scene>,
+    pub onchange: Callback<Option<Scene>>,
+}
+
+#[component]
+pub(super) fn SceneChoice(props: &SceneChoiceProps) -> Html {
+    let select = use_node_ref();
+    // The `selected` attribute only sets the initial option.
+    use_effect_with((select.clone(), props.scene), |(select, scene)| {
+        select.cast::<HtmlSelectElement>().iter().for_each(|select| select.set_value(scene.map_or("", Scene::name)));
+    });
+    let onchange =
+        props.onchange.reform(|event: Event| Scene::named(&event.target_unchecked_into::<HtmlSelectElement>().value()));
+    let option = |scene: Scene| {
+        let (initial, rest) = scene.name().split_at(1);
+        html! { <option value={scene.name()}>{ format!("{}{rest}", initial.to_uppercase()) }</option> }
+    };
+    html! {
+        <select class="field" aria-label="Scene" ref={select} {onchange}>
+            <option value="">{ "No scene" }</option>
+            { for Scene::ALL.into_iter().map(option) }
+        </select>
+    }
+}
