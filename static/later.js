@@ -1,15 +1,36 @@
-
-// The rest of the program: what the first screen does not need (xtask/src/page/split.rs). It is fetched as soon as the page is
-// there; whoever needs some of it sooner waits for it.
+// The rest of the program: what the home page does not need (xtask/src/page/split.rs). The home page fetches it once it is drawn.
+// Every other address waits for it, so that the synchronous download in `bring_later` is rare.
 const LATER = new URL("lab-web_later.wasm", import.meta.url);
+const isHome = () => location.hash === "";
+// Where both files are needed, they are downloaded side by side.
+let compiled = isHome() ? null : compile_later();
+let instantiated = null;
 
-export async function rest() {
+async function compile_later() {
     const response = await fetch(LATER);
     // Streaming requires this media type, which some static hosts do not send.
     const streams = response.headers.get("content-type") === "application/wasm";
-    const program = await (streams ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer()));
-    await WebAssembly.instantiate(program, { first: wasm });
-    wasm.later_is_here.value = 1;
+    return streams ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer());
+}
+
+export function rest() {
+    instantiated ??= (compiled ??= compile_later()).then(async (program) => {
+        await WebAssembly.instantiate(program, { first: wasm });
+        wasm.later_is_here.value = 1;
+    });
+    return instantiated;
+}
+
+// Replaces wasm-bindgen's call of `main`.
+function start_page() {
+    if (!isHome()) return rest().then(() => wasm.__wbindgen_start(), failed);
+    // Added before the page's own listener, so it can hold back a link that is followed early.
+    addEventListener("hashchange", (event) => {
+        if (wasm.later_is_here.value) return;
+        event.stopImmediatePropagation();
+        rest().then(() => dispatchEvent(new HashChangeEvent("hashchange")), failed);
+    });
+    wasm.__wbindgen_start();
 }
 
 // `number`: of the function that is called, as in target/wasm-bindgen/later.txt.

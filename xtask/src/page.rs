@@ -149,9 +149,11 @@ fn program(sh: &Shell, bin: &str, profile: &str) -> Result<[Asset; 3]> {
 
     let script = std::fs::read_to_string(out.join(format!("{bin}.js")))?;
     let bring = std::fs::read_to_string(crate::root().join("static/later.js"))?;
-    let imports = "__proto__: null,";
-    ensure!(script.contains(imports), "wasm-bindgen gives its program what it imports in another way than before");
-    let script = script.replacen(imports, &format!("{imports} bring_later,"), 1)
+    let (imports, start) = ("__proto__: null,", "wasm.__wbindgen_start();");
+    for text in [imports, start] {
+        ensure!(script.contains(text), "wasm-bindgen's script no longer contains `{text}`; update xtask/src/page.rs");
+    }
+    let script = script.replacen(imports, &format!("{imports} bring_later,"), 1).replacen(start, "start_page();", 1)
         + &bring.replace(&format!("{bin}_later.wasm"), &later.0);
     Ok([(named(Path::new(&format!("{bin}.js")), script.as_bytes())?, script.into_bytes()), first, later])
 }
@@ -176,13 +178,17 @@ fn named(path: &Path, content: &[u8]) -> Result<String> {
 
 /// Leaves a twin of each large file, compressed with brotli, for the server to send.
 fn compress(folder: &Path, build: Build) -> Result<()> {
-    // The last tenth costs ten times the time.
-    let quality = if build == Build::Dist { 11 } else { 9 };
     for entry in std::fs::read_dir(folder)? {
         let path = entry?.path();
         if path.extension().is_some_and(|ending| ["wasm", "js", "css", "json"].iter().any(|known| ending == *known)) {
             let mut twin = path.clone().into_os_string();
             twin.push(".br");
+            // The last tenth costs ten times the time. A quick build needs a small size only for the first load.
+            let quality = match build {
+                Build::Dist => 11,
+                Build::Quick if path.file_name().is_some_and(|name| name.to_string_lossy().contains("_later-")) => 2,
+                Build::Quick => 9,
+            };
             let params = brotli::enc::BrotliEncoderParams { quality, lgwin: 24, ..Default::default() };
             let plain = std::fs::read(&path)?;
             brotli::BrotliCompress(&mut plain.as_slice(), &mut std::fs::File::create(twin)?, &params)?;

@@ -1,8 +1,8 @@
 //! The page's program in two files: what the first screen needs, and what comes a moment later.
 //!
-//! Both are one program with one memory. A function of the second file is called through the table of functions; as long as
-//! that file is not there, whoever calls waits for it (`static/later.js`). So [`LATER`] decides what is sent first and never
-//! what works.
+//! Both are one program with one memory. A function of the second file is called through the table of functions, and a call
+//! before that file has arrived downloads it synchronously (`static/later.js`). So [`LATER`] affects only speed, not behaviour.
+//! The first screen is the home page; every other address waits for both files.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,8 @@ use walrus::{
     ir::{Call, Value, Visitor, dfs_in_order},
 };
 
-/// What nobody needs to see a cluster and to let it play. What only these call goes with them.
+/// Parts of function names that the home page does not need to draw its cluster, play it and kill a broker. Functions that only
+/// these call move with them.
 const LATER: &[&str] = &[
     // Only where there is much to sort.
     "core::slice::sort::stable::quicksort",
@@ -52,7 +53,6 @@ const LATER: &[&str] = &[
     "lab_core::replica::delete_records",
     "lab_core::seam::_",
     "lab_core::security",
-    "lab_core::sim::act",
     "lab_core::sim::action",
     "lab_core::sim::compare",
     "lab_core::sim::outcome",
@@ -77,29 +77,47 @@ const LATER: &[&str] = &[
     "lab_lessons::output",
     "lab_lessons::quiz",
     "lab_lessons::raw",
+    "lab_web::app::Desk",
     "lab_web::backend::bench",
     "lab_web::backend::live",
     "lab_web::build",
-    "lab_web::console::compare",
-    "lab_web::console::events",
-    "lab_web::console::seeds",
-    "lab_web::console::vary",
-    "lab_web::inspector::why",
-    "lab_web::inspector::wire",
+    "lab_web::charts",
+    "lab_web::console",
+    "lab_web::frame",
+    "lab_web::inspector",
     "lab_web::lab::asked",
     "lab_web::lab::interview",
     "lab_web::lab::replay",
-    "lab_web::lesson::pane",
+    "lab_web::lesson::",
     "lab_web::memory::file",
     "lab_web::memory::recall",
+    "lab_web::model::journey",
+    "lab_web::model::strip",
+    "lab_web::phone",
     "lab_web::quiz",
+    "lab_web::scene::flow",
+    "lab_web::scene::group",
+    "lab_web::scene::log",
+    "lab_web::scene::pipeline",
+    "lab_web::scene::quorum",
+    "lab_web::scene::replication::draw",
     "lab_web::shell::progress",
-    "lab_web::stage::fleet",
-    "lab_web::stage::member",
-    "lab_web::stage::partitions",
+    "lab_web::shell::reset",
+    "lab_web::shell::topbar",
+    "lab_web::site::articles",
+    "lab_web::site::course",
+    "lab_web::site::handbook",
+    "lab_web::site::reference",
+    "lab_web::site::search::catalog",
+    "lab_web::site::search::index",
+    "lab_web::site::search::results",
+    "lab_web::site::search::text",
+    "lab_web::stage",
+    "lab_web::timeline",
     "lab_web::words",
     "lz4_flex",
     "miniz_oxide",
+    "plotters",
     "regex_lite",
     "rs_fsrs",
     "ruzstd",
@@ -109,9 +127,11 @@ const LATER: &[&str] = &[
     "toml",
     "zlib_rs",
 ];
-/// But for these.
-const FIRST_TOO: [&str; 19] = [
+/// Exceptions to [`LATER`].
+const FIRST_TOO: &[&str] = &[
     "lab_core::broker::transactions::<impl lab_core::broker::coordinators::Coordinator",
+    "lab_core::controller::reassignment::Reassignment::complete",
+    "lab_core::controller::reassignment::Reassignment::of",
     "lab_core::log::partition_log::Log>::cleaned_to",
     "lab_core::log::cleaner::swap::finish_or_undo",
     "lab_core::sim::action::escape",
