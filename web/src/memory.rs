@@ -100,6 +100,8 @@ pub struct Left {
     /// The cluster and all that was done to it, as in a link.
     pub session: String,
     pub step: usize,
+    /// The name of that step. Places stored by 0.2.0 have only its index.
+    pub step_name: Option<String>,
     pub stepped: i64,
     /// For each question answered: the answer, and whether it was right.
     pub answers: BTreeMap<String, (String, bool)>,

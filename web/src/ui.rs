@@ -153,6 +153,23 @@ impl Ui {
     }
 }
 
+impl Ui {
+    fn select(&mut self, selection: Selection) {
+        if let Selection::Partition(partition) | Selection::Record(RecordId { partition, .. }) = &selection {
+            self.partition = partition.clone();
+        }
+        if self.tab == Tab::Wire {
+            self.tab = Tab::State;
+        }
+        self.wide = false;
+        // On a phone, the first touch on a record shows only its card, and the second opens the inspector.
+        if !matches!(selection, Selection::Record(_)) || selection == self.selection {
+            self.sheet = Sheet::Inspect;
+        }
+        self.selection = selection;
+    }
+}
+
 impl Reducible for Ui {
     type Action = Choose;
 
@@ -166,20 +183,7 @@ impl Reducible for Ui {
             Choose::Inspect(inspecting) => ui.inspecting = inspecting,
             Choose::Layout(layout) => (ui.layout, ui.scene) = (layout, None),
             Choose::Scene(scene) => ui.scene = scene,
-            Choose::Select(selection) => {
-                if let Selection::Partition(partition) | Selection::Record(RecordId { partition, .. }) = &selection {
-                    ui.partition = partition.clone();
-                }
-                if ui.tab == Tab::Wire {
-                    ui.tab = Tab::State;
-                }
-                ui.wide = false;
-                // A record's card is read beside the lesson; who touches it again wants more.
-                if !matches!(selection, Selection::Record(_)) || selection == ui.selection {
-                    ui.sheet = Sheet::Inspect;
-                }
-                ui.selection = selection;
-            }
+            Choose::Select(selection) => ui.select(selection),
             Choose::Large(partition) => {
                 if matches!(ui.selection, Selection::Partition(_)) {
                     ui.selection = Selection::Partition(partition.clone());

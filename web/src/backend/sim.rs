@@ -80,8 +80,7 @@ impl Sim {
     /// The cluster of a lesson as `link` left it, and how it began; nothing if the lesson has become another since.
     pub fn left(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
-        let is_its_seed = lesson.boss || session.seed == lesson.seed;
-        if session.scenario != lesson.scenario || !is_its_seed || session.cursor < lesson.begins_at {
+        if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
             return None;
         }
         // What was done before time ran has the lesson's first instant too, and is no part of how it began.

@@ -28,7 +28,9 @@ pub(super) struct PaneProps {
 pub(super) fn Pane(props: &PaneProps) -> Html {
     let (lab, course, body) = (use_lab(), &props.course, use_node_ref());
     use_effect_with((course.step, body.clone()), |(_, body)| {
-        body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0))
+        body.cast::<Element>().iter().for_each(|body| body.set_scroll_top(0));
+        // On a phone the whole page scrolls, and the scene is at its top.
+        gloo::utils::document_element().set_scroll_top(0);
     });
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let is_summary = course.step + 1 == course.steps && (!course.boss || course.passed);

@@ -24,7 +24,7 @@ impl<'a> Prose<'a> {
             Inline::Plain(text) => explained(&text, &mut self.explained),
             Inline::Strong(text) => html! { <b>{ explained(&text, &mut self.explained) }</b> },
             Inline::Code(text) => html! { <code>{ text }</code> },
-            Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed),
+            Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed, &mut self.explained),
         };
         Some(inline(&text).into_iter().map(piece).collect())
     }
@@ -34,9 +34,10 @@ impl<'a> Prose<'a> {
     }
 }
 
-fn tie(text: &str, part: &Part, pointed: Option<&Part>) -> Html {
+fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'static str>) -> Html {
     let lit = pointed.is_some_and(|pointed| pointed.matches(part)).then_some("is-lit");
     let word = glossary::word(text).or_else(|| glossary::word(&part.kind.replace('-', " ")));
+    explained.extend(word.map(|word| word.name));
     let (class, mark) = if part.kind == "key" {
         let key = KeyStyle::of(part.name.as_deref());
         (classes!("is-key", key.class), html! { <i aria-hidden="true">{ key.letter }</i> })

@@ -99,14 +99,15 @@ impl CourseView {
 
 impl Course {
     pub fn new(lesson: Lesson, backend: &Backend) -> Self {
-        Self::resume(lesson, backend, backend.view(), Left::default())
+        let start = Left { step_name: lesson.steps.first().map(|step| step.name.clone()), ..Left::default() };
+        Self::resume(lesson, backend, backend.view(), start)
     }
 
     /// Goes on with a lesson where it was left. `backend` has its cluster at that instant, `begin` is how it began.
     pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: Left) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
-        course.progress.step = left.step.min(course.lesson.steps.len().saturating_sub(1));
+        course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
         course.stepper =
@@ -152,6 +153,7 @@ impl Course {
             lesson: self.lesson.name.clone(),
             session,
             step: self.progress.step,
+            step_name: self.lesson.steps.get(self.progress.step).map(|step| step.name.clone()),
             stepped: learner.stepped,
             answers: learner.answers.clone(),
             passed: self.progress.passed,

@@ -198,9 +198,12 @@ impl Lab {
 
     /// A button on a scene: performs the action and plays on, so that its effect is seen.
     pub(crate) fn act_on_scene(&self, action: &Action) {
-        match self.act(action) {
-            Ok(()) => self.change(State::resume),
-            Err(why) => self.say(why),
+        // Time plays first. An action on a paused cluster would complete its step at once, and nothing would stop time again.
+        let was_playing = self.0.state.borrow().playing;
+        self.change(State::resume);
+        if let Err(why) = self.act(action) {
+            self.change(|state| state.playing = was_playing);
+            self.say(why);
         }
     }
 

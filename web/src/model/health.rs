@@ -236,7 +236,11 @@ impl Cluster<'_> {
         let (first, others) = self.affected(|partition| missing(partition).is_some())?;
         let broker = missing(first)?;
         let symptom = format!("{} {} under-replicated", names(first, others), if others == 0 { "is" } else { "are" });
-        let state = if self.runs(broker) { "not in sync yet" } else { self.state(broker) };
+        let state = match self.view.node(broker).map(|node| node.process) {
+            Some(ProcessState::Stopping) => "shutting down",
+            _ if self.runs(broker) => "not in sync yet",
+            _ => self.state(broker),
+        };
         Some(Health::new(Level::Degraded, symptom, format!("broker {broker} is {state}")).about(first))
     }
 

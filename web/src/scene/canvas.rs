@@ -64,9 +64,10 @@ impl Canvas {
     pub(super) fn card(&mut self, cx: &Cx<'_>, card: Card, content: Html) {
         let Card { part, rect, class, name, node } = card;
         self.nodes.extend(node);
+        let style = if node.is_some() { rect.unstacked_style() } else { rect.style() };
         let (role, (label, description)) = (name.is_some().then_some("group"), name.unzip());
         self.cards.push(html! {
-            <div key={part.clone()} class={classes!("sc-placed", class, cx.lit(&part))} style={rect.style()} data-part={part.clone()}
+            <div key={part.clone()} class={classes!("sc-placed", class, cx.lit(&part))} {style} data-part={part.clone()}
                 {role} aria-label={label} aria-description={description.filter(|text| !text.is_empty())} data-node={node.map(|node| node.to_string())}>
                 { content }
             </div>

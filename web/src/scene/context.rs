@@ -84,6 +84,17 @@ impl<'a> Cx<'a> {
         of_leader.or_else(|| replicas.max_by_key(|replica| replica.log_end_offset))
     }
 
+    /// The records that are on their way to a log. A log scrolls when they leave, so that their slots are free when they land.
+    pub(super) fn incoming(&self, name: &TopicPartition) -> i64 {
+        let flights = self.flying(Hop::Produce).filter(|flight| !flight.is_past && flight.payload.name == *name);
+        flights.map(|flight| i64::from(flight.payload.count)).sum()
+    }
+
+    /// The offsets of a log, with those of its incoming records and `free` more.
+    pub(super) fn extent(&self, name: &TopicPartition, free: i64) -> (i64, i64) {
+        self.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset + self.incoming(name) + free))
+    }
+
     pub(super) fn record(&self, name: &TopicPartition, offset: i64) -> Option<&'a RecordView> {
         let tail = &self.log(name)?.tail;
         tail.binary_search_by_key(&offset, |record| record.offset).ok().map(|index| &tail[index])
@@ -125,14 +136,14 @@ impl<'a> Cx<'a> {
 
     /// Whether a record is still drawn on its way to a node that in fact has it.
     pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
-        let is_server = self.view.node(node).is_some();
+        let is_consumer = || self.view.consumers().any(|consumer| consumer.id == node);
         let carries = |flight: &Flight| match flight.hop {
             Hop::Produce if flight.frame.to == node => {
                 let first = self.destination(flight);
                 (first..first + i64::from(flight.payload.count)).contains(&offset)
             }
             Hop::Replicate => flight.frame.to == node && flight.offsets().contains(&offset),
-            Hop::Consume => !is_server && flight.offsets().contains(&offset),
+            Hop::Consume => flight.offsets().contains(&offset) && is_consumer(),
             _ => false,
         };
         self.has_motion

@@ -167,8 +167,8 @@ mod tests {
 
     #[test]
     fn a_record_is_produced_then_replicated_then_acknowledged() {
-        let mut sim = Sim::after("sandbox,quiet", &["produce orders key=ana value=warm-up"]);
-        sim.act(&crate::words::parse("produce orders key=ana value=tea", &sim.view()).unwrap()).unwrap();
+        let mut sim = Sim::after("sandbox,quiet", &["produce orders ana warm-up"]);
+        sim.act(&crate::words::parse("produce orders ana tea", &sim.view()).unwrap()).unwrap();
         let subject = Subject::new(Scene::Replication, TopicPartition::new("orders", 1));
         let mut seen: Vec<(Hop, Payload)> = Vec::new();
         for _ in 0..60 {
@@ -184,6 +184,9 @@ mod tests {
         assert_eq!(seen[0].1.records[0].value.as_deref(), Some("tea"));
         let other = Subject::new(Scene::Replication, TopicPartition::new("orders", 0));
         assert_eq!(flights(&other, &sim.view(), &sim.events_since(0), 1.0, true), []);
-        assert_eq!(flights(&subject, &sim.view(), &sim.events_since(0), 1.0, true).len(), 4 + 3);
+        // On a live cluster, the later hops wait for the earlier ones.
+        let live = flights(&subject, &sim.view(), &sim.events_since(0), 1.0, true);
+        let waiting = live.iter().filter(|flight| flight.payload.base_offset == 1 && flight.progress < 0.0);
+        assert_eq!(waiting.map(|flight| flight.hop).collect::<Vec<_>>(), [Hop::Ack, Hop::Replicate, Hop::Replicate]);
     }
 }

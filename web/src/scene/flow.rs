@@ -29,8 +29,8 @@ struct Lane {
     axis: Axis,
     /// Where its wire leaves the partitioner.
     port: Point,
-    /// The x coordinate at which that wire turns towards the partition, in a wide scene.
-    turn: f64,
+    /// Where that wire turns towards the partition, in a wide scene.
+    turn: Point,
 }
 
 struct Layout<'a> {
@@ -62,10 +62,6 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     layout.height
 }
 
-fn range(cx: &Cx<'_>, name: &TopicPartition) -> (i64, i64) {
-    cx.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset))
-}
-
 fn wide<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView>) -> Layout<'a> {
     let shown = &all[..all.len().min(6)];
     let height = cx.height.max(440.0).max(56.0 + 84.0 * shown.len() as f64);
@@ -85,10 +81,13 @@ fn wide<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView
             slot_height,
         );
         let port = (partitioner.right(), partitioner.y + partitioner.h * (index + 1) as f64 / (shown.len() + 1) as f64);
+        let y = card.y + if card.h >= 160.0 { f64::midpoint(36.0, slots.y - 8.0) } else { 8.0 };
+        // A port that is nearly level with its wire is moved there, which avoids a kink.
+        let port = if (port.1 - y).abs() < 24.0 { (port.0, y) } else { port };
         // Wires that go furthest turn first, so that none cross.
         let rank = if card.y < port.1 { index } else { shown.len() - 1 - index };
-        let turn = producer.right() + 12.0 + rank as f64 * (gap - 20.0) / shown.len() as f64;
-        Lane { name: name.clone(), card, axis: Axis::across(slots, 82.0, 7.0, range(cx, name)), port, turn }
+        let turn = (producer.right() + 12.0 + rank as f64 * (gap - 20.0) / shown.len() as f64, y);
+        Lane { name: name.clone(), card, axis: Axis::across(slots, 78.0, 6.0, cx.extent(name, 1)), port, turn }
     };
     let column = rect(cx.width - side + 28.0, 0.0, side - 28.0, height);
     let number = consumers.len();
@@ -98,13 +97,13 @@ fn wide<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView
 
 fn narrow<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView>) -> Layout<'a> {
     let shown = &all[..all.len().min((cx.width / 112.0) as usize).max(1)];
-    let height = cx.height.max(380.0);
+    let height = cx.height.max(404.0);
     let (producer, partitioner) = (rect(0.0, 0.0, cx.width, 98.0), rect(10.0, 48.0, cx.width - 20.0, 40.0));
-    let topic = rect(0.0, 142.0, cx.width, height - 142.0 - 100.0);
+    let topic = rect(0.0, 130.0, cx.width, height - 130.0 - 100.0);
     let lane = |(index, name): (usize, &TopicPartition)| {
         let card = topic.column(index, shown.len(), 6.0);
-        let axis = Axis::upwards(rect(26.0, 30.0, card.w - 32.0, card.h - 36.0), 30.0, 4.0, range(cx, name));
-        Lane { name: name.clone(), card, axis, port: (card.right() - 24.0, partitioner.bottom()), turn: 0.0 }
+        let axis = Axis::upwards(rect(26.0, 30.0, card.w - 32.0, card.h - 36.0), 30.0, 4.0, cx.extent(name, 0));
+        Lane { name: name.clone(), card, axis, port: (card.right() - 24.0, partitioner.bottom()), turn: (0.0, 0.0) }
     };
     let (row, number) = (rect(0.0, height - 78.0, cx.width, 78.0), consumers.len());
     let consumers = consumers.into_iter().enumerate().map(|(i, view)| (view, row.column(i, number, 6.0))).collect();
@@ -229,14 +228,8 @@ impl Lane {
         if cx.is_narrow() {
             return Wire::through(&[self.port, (self.port.0, slot.y - 2.0)]);
         }
-        let (x, y) = (slot.center().0, if self.card.h >= 160.0 { slot.y - 56.0 } else { self.card.y + 8.0 });
-        Wire::through(&[
-            (self.port.0 + 13.0, self.port.1),
-            (self.turn, self.port.1),
-            (self.turn, y),
-            (x, y),
-            (x, slot.y - 2.0),
-        ])
+        let (x, (turn, y)) = (slot.center().0, self.turn);
+        Wire::through(&[(self.port.0 + 13.0, self.port.1), (turn, self.port.1), (turn, y), (x, y), (x, slot.y - 2.0)])
     }
 
     fn wire_out(&self, cx: &Cx<'_>, consumer: Rect) -> Wire {
@@ -247,7 +240,8 @@ impl Lane {
                 (x.clamp(consumer.x + 20.0, consumer.right() - 20.0), consumer.y - 2.0),
             );
         }
-        let (y, x, to) = (self.slot(0).center().1, consumer.x - 26.0, consumer.center().1);
+        let (y, x) = (self.slot(0).center().1, consumer.x - 26.0);
+        let to = y.clamp(consumer.y + 40.0, consumer.bottom() - 40.0);
         Wire::through(&[(self.card.right(), y), (x, y), (x, to), (consumer.x - 2.0, to)])
     }
 }
@@ -260,7 +254,7 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, lane: &Lane)
     let trough = rect(first.x - 8.0, first.y - 8.0, lane.card.w - first.x - 6.0, first.h + 16.0);
     let name = match (cx.is_narrow(), is_tall) {
         (true, _) => rect(9.0, 6.0, lane.card.w - 40.0, 22.0),
-        (false, true) => rect(18.0, first.y - 38.0, 200.0, 24.0),
+        (false, true) => rect(18.0, 11.0, 200.0, 24.0),
         (false, false) => rect(12.0, first.y + first.h / 2.0 - 12.0, 84.0, 24.0),
     };
     let (shift, size) = cx.pick(
@@ -354,7 +348,7 @@ fn fly(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, flight: &Flight) {
             ));
         }
         Hop::Ack => {
-            let wire = lane.wire_in(cx, range(cx, &lane.name).1).reversed();
+            let wire = lane.wire_in(cx, cx.extent(&lane.name, 0).1).reversed();
             canvas.fly_bare(cx, flight, &wire, widgets::ack(flight));
         }
         _ => {

@@ -52,8 +52,18 @@ impl Rect {
 
     /// The position is a translation, so that a change can be animated without layout.
     pub(super) fn style(self) -> String {
-        let [x, y, w, h] = [self.x, self.y, self.w.max(0.0), self.h.max(0.0)].map(|length| length.round() as i32);
+        let [x, y, w, h] = self.pixels();
         format!("translate:{x}px {y}px;width:{w}px;height:{h}px")
+    }
+
+    /// Unlike a translation, this lets the buttons of a card stand above its neighbours, wires and marks.
+    pub(super) fn unstacked_style(self) -> String {
+        let [x, y, w, h] = self.pixels();
+        format!("left:{x}px;top:{y}px;width:{w}px;height:{h}px")
+    }
+
+    fn pixels(self) -> [i32; 4] {
+        [self.x, self.y, self.w.max(0.0), self.h.max(0.0)].map(|length| length.round() as i32)
     }
 }
 
@@ -179,18 +189,18 @@ pub(super) struct Axis {
 }
 
 impl Axis {
-    /// Slots of width `slot_width` from left to right in `area`, showing the end of `start..end` and one free slot.
+    /// Slots of width `slot_width` from left to right in `area`, showing the end of `start..end`.
     pub(super) fn across(area: Rect, slot_width: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.w + gap) / (slot_width + gap)) as i64).max(2);
         let origin = Rect { w: slot_width, ..area };
-        Self { first: start.max(end + 1 - slots), slots, origin, step: (slot_width + gap, 0.0) }
+        Self { first: start.max(end - slots), slots, origin, step: (slot_width + gap, 0.0) }
     }
 
     /// Slots of height `slot_height` from the bottom of `area` upwards.
     pub(super) fn upwards(area: Rect, slot_height: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.h + gap) / (slot_height + gap)) as i64).max(2);
         let origin = Rect { y: area.bottom() - slot_height, h: slot_height, ..area };
-        Self { first: start.max(end + 1 - slots), slots, origin, step: (0.0, -slot_height - gap) }
+        Self { first: start.max(end - slots), slots, origin, step: (0.0, -slot_height - gap) }
     }
 
     pub(super) fn offsets(&self) -> std::ops::Range<i64> {
@@ -213,8 +223,8 @@ mod tests {
     #[test]
     fn an_offset_keeps_its_slot_until_the_log_is_full() {
         let axis = |end| Axis::across(rect(0.0, 0.0, 100.0, 20.0), 20.0, 5.0, (0, end));
-        assert_eq!([1, 2, 3, 4].map(|end| axis(end).slot(1).x), [25.0, 25.0, 25.0, 0.0]);
-        assert_eq!(axis(4).offsets(), 1..5);
+        assert_eq!([2, 3, 4, 5].map(|end| axis(end).slot(1).x), [25.0, 25.0, 25.0, 0.0]);
+        assert_eq!(axis(5).offsets(), 1..5);
     }
 
     #[test]

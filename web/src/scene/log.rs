@@ -90,7 +90,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         cx.width - 2.0 * inset,
         cx.height - top - 2.0 * link - header - inset - readers,
     );
-    let sizes = [(82.0, 62.0), (60.0, 52.0), (38.0, 34.0), (28.0, 28.0)];
+    let sizes = [(82.0, 62.0), (60.0, 52.0), (38.0, 34.0), (26.0, 28.0)];
     let shelves = sizes.into_iter().map(|size| Shelf::new(log, area, size));
     let Some(shelf) = shelves.reduce(|larger, smaller| if larger.bottom <= area.bottom() { larger } else { smaller })
     else {
@@ -120,9 +120,14 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
             cargo(&cx.cargo(flight), flight.payload.count, (slot.w, slot.h)),
         );
     }
+    let row = rect(0.0, frame.bottom() + link, cx.width, readers);
+    consumers(cx, canvas, log, &shelf, frame, row);
+    row.bottom()
+}
+
+fn consumers(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, frame: Rect, row: Rect) {
     let mut consumers = widgets::consumers_of(cx, &log.name.topic);
     consumers.truncate(cx.pick(4, 3));
-    let row = rect(0.0, frame.bottom() + link, cx.width, readers);
     for (index, view) in consumers.iter().enumerate() {
         let card = row.column(index, consumers.len(), cx.pick(20.0, 5.0));
         consumer(cx, canvas, log, view, card);
@@ -142,7 +147,6 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
             );
         }
     }
-    row.bottom()
 }
 
 fn producer(cx: &Cx<'_>, canvas: &mut Canvas, card: Rect) {

@@ -90,12 +90,15 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let (is_live, mut is_flying, mut note) = (snapshot.live.is_some(), false, None);
     let picture = lab.story(|story| {
         let (view, events) = (&*snapshot.view, story.until(snapshot.now));
+        let mut flights = flight::flights(subject, view, events, snapshot.waiting_speed, is_live);
+        // A paused simulator shows what is true at this instant, so nothing that has already arrived is still on its way.
+        flights.retain(|flight| !flight.is_past || is_live || snapshot.playing);
         let cx = Cx {
             subject,
             view,
             events,
             headlines: model::headlines(view),
-            flights: flight::flights(subject, view, events, snapshot.waiting_speed, is_live),
+            flights,
             width: (size.0 / zoom - 2.0 * MARGIN).floor(),
             height: (size.1 / zoom - 2.0 * MARGIN).floor(),
             highlights: &props.highlights,

@@ -153,7 +153,7 @@ fn draw_voter(
     let leader_is_gone =
         voter.role != QuorumRole::Follower || !voter.leader.and_then(|id| cx.view.node(id)).is_some_and(runs);
     let left_ms = voter.election_at.filter(|_| runs(node)).map(|at| at.ms_since(cx.view.at));
-    let fitting = ((card.h - cx.pick(142.0, 116.0)) / cx.pick(34.0, 27.0)).max(1.0) as usize;
+    let fitting = ((card.h - cx.pick(132.0, 94.0)) / cx.pick(34.0, 27.0)).max(1.0) as usize;
     let entries = log
         .iter()
         .skip(log.len().saturating_sub(fitting))
@@ -240,7 +240,9 @@ impl Cards {
         // Neighbours are joined near their facing edges, so that longer arcs pass above them.
         let shift = span.signum() * if span.abs() < 1.5 * start.w { start.w / 4.0 } else { 0.0 };
         let (a, d) = ((start.center().0 + shift, start.y), (end.center().0 - shift, end.y - 2.0));
-        let top = start.y - cx.pick(1.0, 0.6) * if shift == 0.0 { 76.0 } else { 44.0 };
+        // Each direction has its own height, so that messages pass each other.
+        let rise = if shift == 0.0 { 68.0 } else { 24.0 } + if span > 0.0 { 36.0 } else { 0.0 };
+        let top = start.y - cx.pick(1.0, 0.6) * rise;
         Some(Wire::curve([a, (a.0, top), (d.0, top), d]))
     }
 }

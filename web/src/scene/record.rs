@@ -100,7 +100,9 @@ impl Chip {
         )
     }
 
-    fn content(&self, shape: Shape, key: &KeyStyle) -> Html {
+    /// With `is_named`, screen readers get the chip's words from its button instead.
+    fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
+        let hidden = is_named.then_some("true");
         let has_key =
             self.look != Look::Control && (self.key.is_some() || matches!(shape, Shape::Letter | Shape::Badge));
         let name = self.key.as_ref().filter(|_| matches!(shape, Shape::Tile | Shape::Row));
@@ -111,9 +113,9 @@ impl Chip {
         };
         html! {
             <>
-                if has_key { <span class="sc-key"><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
-                if let Some(value) = value { <b>{ value }</b> }
-                if let Some(tag) = self.tag { <em class={tag}>{ if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
+                if has_key { <span class="sc-key" aria-hidden={hidden}><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
+                if let Some(value) = value { <b aria-hidden={hidden}>{ value }</b> }
+                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
             </>
         }
     }
@@ -122,7 +124,7 @@ impl Chip {
     pub(super) fn inline(&self, shape: Shape) -> Html {
         let key = KeyStyle::of(self.key.as_deref());
         let part = self.key.as_ref().map(|key| format!("key:{key}"));
-        html! { <span class={self.classes(shape, &key)} data-part={part}>{ self.content(shape, &key) }</span> }
+        html! { <span class={self.classes(shape, &key)} data-part={part}>{ self.content(shape, &key, false) }</span> }
     }
 }
 
@@ -180,13 +182,13 @@ pub(super) fn Placed(props: &PlacedProps) -> Html {
     let (class, style) = (classes!(chip.classes(shape, &key), "sc-placed"), rect.style());
     let part = chip.key.as_ref().map(|key| format!("key:{key}"));
     let Some(id) = id.clone() else {
-        return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key) }</span> };
+        return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key, false) }</span> };
     };
     let label = format!("Offset {}: {}", id.offset, chip.words());
     let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Select(Selection::Record(id.clone()))));
     html! {
-        <button {class} {style} {onclick} data-part={part} aria-label={label.clone()} title={label} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
-            { chip.content(shape, &key) }
+        <button {class} {style} {onclick} data-part={part} title={label.clone()} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
+            <span class="hide">{ label }</span>{ chip.content(shape, &key, true) }
         </button>
     }
 }

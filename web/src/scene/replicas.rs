@@ -47,7 +47,7 @@ impl<'a> Replicas<'a> {
         let start = logs().map(|log| log.log_start_offset).min().unwrap_or_default();
         let end = logs().map(|log| log.log_end_offset).max().unwrap_or_default();
         let high_watermark = cx.log(&partition.name).map_or(0, |log| log.high_watermark);
-        let axis = Axis::across(slots, slot_width, cx.pick(7.0, 4.0), (start, end));
+        let axis = Axis::across(slots, slot_width, cx.pick(7.0, 4.0), (start, end + cx.incoming(&partition.name) + 1));
         Self { partition, rows, axis, high_watermark, end }
     }
 

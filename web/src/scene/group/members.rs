@@ -146,8 +146,8 @@ pub(super) fn draw(
             { controls::add_consumer(cx, add) }
         </div>
     });
-    // The group's heading stands for its coordinator.
-    let coordinator = (area.center().0, area.y + 20.0);
+    // The top of the group's box stands for its coordinator.
+    let coordinator = (area.center().0, area.y - 4.0);
     for flight in cx.flying(Hop::Membership) {
         let frame = &flight.frame;
         let Some(member) = members.iter().find(|member| [frame.from, frame.to].contains(&member.consumer.id)) else {

@@ -129,7 +129,7 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
         cx.pick((if card.w > 480.0 { 138.0 } else { 116.0 }, if card.h >= 80.0 { 29.0 } else { 24.0 }), (8.0, 20.0));
     let y = cx.pick((card.h - side) / 2.0, card.h - side - 5.0);
     let cells = rect(left, y, card.w - left - cx.pick(104.0, 40.0), side);
-    let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark - 1));
+    let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark));
     // Where the group reads stays in view, however far behind it is.
     axis.first =
         axis.first.min(next - 2).max(log.log_start_offset).max(log.tail.first().map_or(0, |record| record.offset));
@@ -199,14 +199,13 @@ fn wire(cx: &Cx<'_>, canvas: &mut Canvas, members: &[Member<'_>], name: &TopicPa
     let is_to_owner = |to: NodeId| {
         owner.is_some_and(|(member, _)| member.consumer.id == to) || cx.view.consumers().all(|it| it.id != to)
     };
+    // Records keep clear of the cards at both ends.
+    let route = wire.split(wire.length() - 14.0).0.split(cx.pick(30.0, 10.0)).1;
+    let size = cx.pick((29.0, 29.0), (22.0, 22.0));
     for flight in cx.flying(Hop::Consume).filter(|flight| flight.payload.name == *name && is_to_owner(flight.frame.to))
     {
-        canvas.fly_bare(
-            cx,
-            flight,
-            &wire,
-            cargo(&cx.cargo(flight), flight.payload.count, cx.pick((29.0, 29.0), (22.0, 22.0))),
-        );
+        let (chips, count) = (cx.cargo(flight), flight.payload.count);
+        canvas.fly_bare(cx, flight, &route, cargo(&chips[..1], count, size));
     }
 }
 

@@ -29,15 +29,16 @@ struct Round {
 
 fn latest_round(group: &str, events: &[Event]) -> Round {
     let (mut round, mut has_started, mut revoked_before) = (Round::default(), false, 0);
+    let mut has_left = false;
     for event in events.iter().rev() {
         match &event.kind {
             EventKind::PartitionsRevoked { group: id, partitions, .. } if id == group => {
                 *(if has_started { &mut revoked_before } else { &mut round.revoked }) += partitions.len();
             }
             EventKind::RebalanceStarted { group: id, .. } if id == group => has_started = true,
-            EventKind::MemberLeft { group: id, .. } if id == group && has_started => break,
+            EventKind::MemberLeft { group: id, .. } if id == group => has_left = true,
             EventKind::GenerationBegan { group: id, .. } if id == group && has_started => {
-                round.is_second = revoked_before > 0;
+                round.is_second = revoked_before > 0 && !has_left;
                 round.revoked += revoked_before;
                 break;
             }

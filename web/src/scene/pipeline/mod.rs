@@ -40,8 +40,8 @@ impl Topic {
         );
         let log = |(index, name): (usize, TopicPartition)| {
             let slots = area.row(index, number, 4.0);
-            let range = cx.log(&name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset));
-            (name, Axis::across(slots, if slots.h >= 48.0 { 70.0 } else { slots.h }, cx.pick(6.0, 3.0), range))
+            let range = cx.extent(&name, 0);
+            (name, Axis::across(slots, if slots.h >= 48.0 { 62.0 } else { slots.h }, cx.pick(5.0, 3.0), range))
         };
         Self { name: name.to_owned(), card, logs: partitions.into_iter().enumerate().map(log).collect() }
     }
