@@ -1,6 +1,7 @@
 //! What a lesson means: its files read, every name in them known, every expression understood. Or all that is wrong.
 
 mod demands;
+mod former;
 mod reader;
 mod scenes;
 mod template;
@@ -9,7 +10,7 @@ use std::collections::BTreeMap;
 
 use lab_core::{goal::Expr, seam::Time};
 
-use self::reader::Reader;
+use self::{former::Former, reader::Reader};
 use crate::{
     Folder, Kind, SceneStep, Words, line,
     output::Command,
@@ -49,6 +50,7 @@ pub struct Lesson {
     pub scripts: Vec<Script>,
     pub quizzes: Vec<Template>,
     pub words: Words,
+    former: Former,
     /// Where things stand, for the check: (file, line) of goals, scripts and quizzes by name.
     pub(crate) places: BTreeMap<String, (String, usize)>,
 }

@@ -24,6 +24,7 @@ pub(crate) struct RawLesson {
     #[serde(default)]
     pub terms: Vec<String>,
     pub start: RawStart,
+    pub former: Option<RawFormer>,
     /// Parts of the page that are there from the beginning.
     #[serde(default)]
     pub show: Vec<Text>,
@@ -52,6 +53,15 @@ pub(crate) struct RawStart {
     pub seed: u64,
     /// When the learner comes in; else when the scenario has something to show.
     pub at: Option<Text>,
+}
+
+/// The lesson as 0.2.0 had it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawFormer {
+    pub steps: Option<Vec<Text>>,
+    pub scenario: Option<Text>,
+    pub seed: Option<u64>,
 }
 
 #[derive(Deserialize)]

@@ -176,6 +176,7 @@ impl<'a> Reader<'a> {
         self.troubles.extend(loose_numbers(&self.english));
         self.enough(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
         scripts.extend(scenes::walk(&steps, &conditions).filter(|_| has_scenes && !raw.boss));
+        let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
             let cure = "add it there where it is taught";
             self.troubles.push(source.at_line(1, "lessons/course.toml does not have this lesson", cure));
@@ -203,6 +204,7 @@ impl<'a> Reader<'a> {
             scripts,
             quizzes: templates,
             words: std::mem::take(&mut self.words),
+            former,
             places,
         }
     }

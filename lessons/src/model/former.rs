@@ -1,0 +1,55 @@
+//! What a lesson was in release 0.2.0, so that a learner's stored place still opens after the lesson is rewritten.
+
+use lab_core::sim::Scenario;
+
+use super::{Lesson, Step, reader::Reader};
+use crate::raw::RawFormer;
+
+/// Each part is present only if it has changed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Former {
+    /// For each former step, the index of the step that continues it.
+    steps: Option<Vec<usize>>,
+    scenario: Option<String>,
+    seed: Option<u64>,
+}
+
+impl Reader<'_> {
+    pub(super) fn former(&mut self, raw: Option<&RawFormer>, steps: &[Step]) -> Former {
+        let (Some(raw), source) = (raw, self.lesson) else { return Former::default() };
+        let mut former = Former { seed: raw.seed, ..Former::default() };
+        for name in raw.steps.iter().flatten() {
+            match steps.iter().position(|step| step.name == *name.get_ref()) {
+                Some(index) => former.steps.get_or_insert_default().push(index),
+                None => {
+                    let problem = format!("no step is named `{}`", name.get_ref());
+                    self.report(source, name, problem, "name the step that continues this former step");
+                }
+            }
+        }
+        if let Some(text) = &raw.scenario {
+            match Scenario::read(text.get_ref()) {
+                Ok(scenario) => former.scenario = Some(scenario.name),
+                Err(mistake) => self.troubles.push(source.scenario(text.span().start, &mistake)),
+            }
+        }
+        former
+    }
+}
+
+impl Lesson {
+    /// Whether a stored session with this scenario and seed belongs to this lesson. An incident has a new seed each time.
+    pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
+        let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
+        [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
+    }
+
+    /// The step at which a stored place continues. A place without a step name was stored by 0.2.0.
+    pub fn resumed_step(&self, index: usize, name: Option<&str>) -> usize {
+        let found = match name {
+            Some(name) => self.steps.iter().position(|step| step.name == name),
+            None => self.former.steps.as_ref().and_then(|steps| steps.get(index).copied()),
+        };
+        found.unwrap_or(index).min(self.steps.len().saturating_sub(1))
+    }
+}
