@@ -2,7 +2,7 @@
 //! is noticed. That every lesson is whole it says itself.
 
 use lab_lessons::{
-    FOLDERS, Folder,
+    FOLDERS, Folder, Lesson,
     check::{self, Effort},
 };
 
@@ -14,13 +14,30 @@ fn folder(name: &str) -> Folder {
     *FOLDERS.iter().find(|folder| folder.name == name).expect("it is there")
 }
 
+/// A lesson as release 0.2.0 wrote it. These tests edit its text, so they use a copy that does not change with the course.
+const RELEASED: Folder = Folder {
+    name: "kill-the-leader",
+    lesson: include_str!("kill-the-leader-0.2.0/lesson.toml"),
+    words: include_str!("kill-the-leader-0.2.0/en.md"),
+    quiz: include_str!("kill-the-leader-0.2.0/quiz.toml"),
+};
+
 /// Without the questions whose answers take minutes of the cluster's time.
 fn kill_the_leader() -> Folder {
-    let folder = folder("kill-the-leader");
-    let is_slow = |piece: &str| ["returns", "skipped"].iter().any(|name| piece.contains(name));
-    let questions = folder.quiz.split("[[quiz]]").filter(|quiz| !is_slow(quiz.lines().nth(1).unwrap_or_default()));
+    without_questions(&["returns", "skipped"])
+}
+
+/// With only its first two questions, for tests that run the whole lesson several times.
+fn with_two_questions() -> Folder {
+    without_questions(&["acked", "changes", "why-kept", "returns", "skipped"])
+}
+
+fn without_questions(names: &[&str]) -> Folder {
+    let folder = RELEASED;
+    let is_dropped = |piece: &str| names.iter().any(|name| piece.contains(name));
+    let questions = folder.quiz.split("[[quiz]]").filter(|quiz| !is_dropped(quiz.lines().nth(1).unwrap_or_default()));
     let sections = folder.words.split("\n## ").filter(|section| {
-        !(section.starts_with("quiz.") && is_slow(section.split([':', ' ']).next().unwrap_or_default()))
+        !(section.starts_with("quiz.") && is_dropped(section.split([':', ' ']).next().unwrap_or_default()))
     });
     Folder {
         quiz: leak(questions.collect::<Vec<_>>().join("[[quiz]]")),
@@ -51,6 +68,13 @@ fn broken_in(mut folder: Folder, file: &str, from: &str, to: &str) -> Folder {
 
 fn line_of(text: &str, piece: &str) -> usize {
     1 + text[..text.find(piece).expect("it is there")].matches('\n').count()
+}
+
+#[test]
+fn a_lesson_in_the_format_of_0_2_0_still_loads() {
+    let lesson = Lesson::read(&RELEASED).expect("the lesson is valid");
+    assert!(!lesson.has_scenes());
+    assert_eq!(lesson.goals.len(), 4);
 }
 
 #[test]
@@ -168,7 +192,7 @@ fn a_lesson_that_promises_what_does_not_happen_is_broken() {
         ("quiz.toml", "text = \"Broker 2\"", "text = \"Broker 3\"", "where Apache Kafka says"),
     ];
     for (file, from, to, sentence) in cases {
-        let report = check::check(&broken(file, from, to), once(1));
+        let report = check::check(&broken_in(with_two_questions(), file, from, to), once(1));
         let all = report.troubles.join("\n");
         assert!(all.contains(sentence), "{to:?}: {all}");
     }
@@ -177,14 +201,14 @@ fn a_lesson_that_promises_what_does_not_happen_is_broken() {
 #[test]
 fn a_wrong_engine_is_noticed() {
     // A controller that believes in its brokers for five minutes elects nobody in time.
-    let patient = check::check_in(&kill_the_leader(), once(1), |scenario| {
+    let patient = check::check_in(&with_two_questions(), once(1), |scenario| {
         scenario.node_config.broker_session_timeout_ms = 300_000;
     });
     let all = patient.troubles.join("\n");
     assert!(all.contains("a right script misses") || all.contains("not within"), "{all}");
     // One copy of each record: the leader's death is the partition's.
-    let alone = check::check_in(&kill_the_leader(), once(1), |scenario| scenario.topics[0].replication_factor = 1);
-    assert!(!alone.troubles.is_empty());
+    let alone = check::check_in(&with_two_questions(), once(1), |scenario| scenario.topics[0].replication_factor = 1);
+    assert!(alone.troubles.iter().any(|trouble| trouble.contains("script")), "{:?}", alone.troubles);
 }
 
 /// The log holds nothing at the beginning and three records later: what is false then is found only by who asks then.
