@@ -32,8 +32,9 @@ const HELP: &str = "\
 cargo xtask lab [--check] [--http HOST:PORT]   set up what is missing, build, serve the lab
 cargo xtask up [ARGS]                          the same build, then `kafka-lab up ARGS`: a real cluster
 cargo xtask page                               build only the page, into target/page, and check its size
-cargo xtask test [STAGE]...                    set up what is missing, then run every check (or the named stages)
-cargo xtask pictures [--rewrite]               hold twelve screens of the page against their pictures, or take these anew
+cargo xtask test [STAGE]... [--full]           run every check (or the named stages); --full: all seeds and lessons, not a sample
+cargo xtask pictures [--rewrite]               compare screens of the page with their pictures, or replace the pictures
+cargo xtask animation                          record the home page into docs/home.png, the README's animation
 cargo xtask tools                              only set up
 cargo xtask tidy                               only the checks of files and of the architecture
 cargo xtask compat   [--record]                check that no released command, flag or Rust path is gone, or add the current ones
@@ -68,7 +69,8 @@ fn run() -> Result<()> {
         Some("page") => page::build(&tools::shell()?, lab::Build::Quick).and_then(|()| page::check_first_load()),
         Some("test") => test::test(rest),
         Some("pictures") => test::pictures(rest),
-        Some("tools") => tools::ensure_all().map(drop),
+        Some("animation") => test::animation(),
+        Some("tools") => tools::ensure_all().and_then(|_| tools::ensure_wasm_test_runner()),
         Some("tidy") => tidy::tidy().and_then(|()| invariants::check()),
         Some("compat") => compat::compat(rest),
         Some("schemas") => schemas::run(rest),

@@ -1,8 +1,13 @@
 //! `cargo xtask test`: every check there is, stage by stage, with the time of each.
 
-use std::time::{Duration, Instant};
+mod sample;
 
-use anyhow::{Result, bail};
+use std::{
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
@@ -43,18 +48,36 @@ const STAGES: &[Stage] = &[
     ("lab", lab_check),
 ];
 
-pub fn test(names: &[String]) -> Result<()> {
-    if let Some(unknown) = names.iter().find(|name| !STAGES.iter().any(|(stage, _)| stage == name)) {
+/// Set by `--full`: run every seed, lesson, size and theme instead of a sample. The browser tests read it too.
+const FULL: &str = "LAB_FULL";
+/// A sample runs this fraction of the fuzz seeds.
+const FUZZ_DIVISOR: u32 = 8;
+
+/// `args`: the stages to run, or none for all, and `--full`.
+pub fn test(args: &[String]) -> Result<()> {
+    let names: Vec<&String> = args.iter().filter(|arg| *arg != "--full").collect();
+    if let Some(unknown) = names.iter().find(|name| !STAGES.iter().any(|(stage, _)| stage == *name)) {
         let known: Vec<&str> = STAGES.iter().map(|(name, _)| *name).collect();
         bail!("no stage {unknown}; there are {}", known.join(", "));
     }
+    let is_wanted = |stage: &str| names.is_empty() || names.iter().any(|name| *name == stage);
     let started = Instant::now();
     let tools = tools::ensure_all()?;
     let sh = tools::shell()?;
+    if args.iter().any(|arg| arg == "--full") {
+        sh.set_var(FULL, "1");
+    }
+    // Installing the runner takes minutes. The first stages mostly use one core, so it runs beside them.
+    let needs_runner = |stage: &str| ["web", "wasm"].contains(&stage);
+    let is_needed = STAGES.iter().any(|(name, _)| is_wanted(name) && needs_runner(name)) && tools.node.is_some();
+    let mut runner = is_needed.then(|| std::thread::spawn(tools::ensure_wasm_test_runner));
     let mut times: Vec<(&str, Duration, &str)> = vec![("tools", started.elapsed(), "")];
-    for (name, run) in STAGES.iter().filter(|(name, _)| names.is_empty() || names.iter().any(|n| n == name)) {
+    for (name, run) in STAGES.iter().filter(|(name, _)| is_wanted(name)) {
         say(name);
         let begun = Instant::now();
+        if let Some(installing) = runner.take_if(|_| needs_runner(name)) {
+            installing.join().expect("installing a tool does not panic")?;
+        }
         let outcome = run(&sh, &tools);
         let note = match &outcome {
             Ok(Outcome::Passed) => "",
@@ -64,6 +87,8 @@ pub fn test(names: &[String]) -> Result<()> {
         times.push((name, begun.elapsed(), note));
         if outcome.is_err() {
             print_times(&times);
+            // An installation that is left running would outlive this command.
+            drop(runner.take().map(std::thread::JoinHandle::join));
         }
         outcome?;
     }
@@ -79,10 +104,21 @@ pub fn pictures(args: &[String]) -> Result<()> {
         [flag] if flag == "--rewrite" => "rewrite",
         _ => bail!("pictures takes --rewrite and nothing else"),
     };
+    take_pictures("screens_match", ("PICTURES", wish))
+}
+
+/// `cargo xtask animation`: records the home page for the README.
+pub fn animation() -> Result<()> {
+    take_pictures("animation::", ("ANIMATION", &crate::root().join("docs/home.png").to_string_lossy()))
+}
+
+/// Runs one function of `native/tests/pictures`. Its own debug binary serves `target/page`, so no release build is needed.
+fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_all()?;
-    let (sh, binary) = (tools::shell()?, lab::build(Build::Quick)?);
-    let args = ["--test", "pictures", "--", "--nocapture"].map(String::from);
-    Ok(test_host(&sh, &args).env("KAFKA_LAB", binary).env("PICTURES", wish).run()?)
+    let sh = tools::shell()?;
+    crate::page::build(&sh, Build::Quick)?;
+    let args = ["--test", "pictures", "--", "--nocapture", filter].map(String::from);
+    Ok(test_host(&sh, &args).env(variable, value).run()?)
 }
 
 fn print_times(times: &[(&str, Duration, &str)]) {
@@ -122,15 +158,24 @@ fn binary(sh: &Shell, _: &Tools) -> Result<Outcome> {
 /// Worlds of all kinds, with the assertions of core.
 fn fuzz(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let binary = crate::root().join("target/release/kafka-lab");
-    cmd!(sh, "{binary} fuzz --seeds 100").run()?;
-    cmd!(sh, "{binary} fuzz --scenario any --seeds 500 --start 100").run()?;
-    cmd!(sh, "{binary} fuzz --scenario built --seeds 1000").run()?;
+    let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
+    for (scenario, start, seeds) in [("all", "0", 100_u32), ("any", "100", 500), ("built", "0", 1000)] {
+        let seeds = seeds.div_ceil(divisor).to_string();
+        cmd!(sh, "{binary} fuzz --scenario {scenario} --start {start} --seeds {seeds}").run()?;
+    }
     Ok(Outcome::Passed)
 }
 
 fn lessons(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let binary = crate::root().join("target/release/kafka-lab");
-    cmd!(sh, "{binary} lesson check --seeds 2 --moments 4").run()?;
+    let effort = ["--seeds", "2", "--moments", "4"];
+    if sh.var_os(FULL).is_some() {
+        cmd!(sh, "{binary} lesson check {effort...}").run()?;
+        return Ok(Outcome::Passed);
+    }
+    for name in sample::lessons(sh)? {
+        cmd!(sh, "{binary} lesson check {name} {effort...}").quiet().run()?;
+    }
     Ok(Outcome::Passed)
 }
 
@@ -138,9 +183,19 @@ fn lessons(sh: &Shell, _: &Tools) -> Result<Outcome> {
 fn core(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let mut targets = vec!["--lib".to_owned(), "--bins".to_owned()];
     for package in ["core", "core/derive", "lessons"] {
-        targets.extend(test_files(package)?.into_iter().flat_map(|name| ["--test".to_owned(), name]));
+        let names = test_files(package)?.into_iter().filter(|name| name != "datadriven");
+        targets.extend(names.flat_map(|name| ["--test".to_owned(), name]));
     }
-    test_host(sh, &targets).run()?;
+    // `datadriven` is one long test on one core, so it runs beside the others.
+    let scripted = ["--test", "datadriven"].map(String::from);
+    test_host(sh, &targets).args(&scripted).arg("--no-run").run()?;
+    let mut scripted = Command::from(test_host(sh, &scripted));
+    let scripted = std::thread::spawn(move || scripted.output());
+    let others = test_host(sh, &targets).run();
+    let scripted = scripted.join().expect("waiting for a process does not panic")?;
+    print!("{}{}", String::from_utf8_lossy(&scripted.stderr), String::from_utf8_lossy(&scripted.stdout));
+    others?;
+    ensure!(scripted.status.success(), "core/tests/datadriven.rs failed");
     test_host(sh, &["--doc".to_owned()]).run()?;
     // Alone, as it was built to run: beside others its dependencies would have other features, and be compiled again.
     cmd!(sh, "cargo test --package xtask").quiet().run()?;
@@ -211,15 +266,10 @@ fn wasm(sh: &Shell, tools: &Tools) -> Result<Outcome> {
 /// Real processes on loopback. The tests use the release binary: it is what people run.
 fn native(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     let binary = crate::root().join("target/release/kafka-lab");
-    let names = test_files("native")?.into_iter().filter(|name| !needs_browser(name) && name != "pictures");
+    let names = test_files("native")?.into_iter().filter(|name| name != "browser" && name != "pictures");
     let targets: Vec<String> = names.flat_map(|name| ["--test".to_owned(), name]).collect();
     test_host(sh, &targets).env("KAFKA_LAB", binary).run()?;
     Ok(if tools.kcat.is_none() { Outcome::Skipped("kcat was absent: its tests were skipped") } else { Outcome::Passed })
-}
-
-/// Tests of the page need a browser, and say so in their name.
-fn needs_browser(test: &str) -> bool {
-    test == "browser" || test.ends_with("_page")
 }
 
 /// The page in real Chromium, found by role and name.
@@ -229,9 +279,7 @@ fn browser(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     }
     let binary = crate::root().join("target/release/kafka-lab");
     let axe = tools::ensure_axe(sh);
-    let names = test_files("native")?.into_iter().filter(|name| needs_browser(name));
-    let targets: Vec<String> = names.flat_map(|name| ["--test".to_owned(), name]).collect();
-    let run = test_host(sh, &targets).env("KAFKA_LAB", binary);
+    let run = test_host(sh, &["--test", "browser"].map(String::from)).env("KAFKA_LAB", binary);
     match &axe {
         Some(axe) => run.env("AXE", axe).run()?,
         None => run.run()?,

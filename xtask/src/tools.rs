@@ -34,9 +34,9 @@ pub fn ensure_wasm(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// What runs tests as WASM under Node.
-fn ensure_bindgen(sh: &Shell) -> Result<()> {
-    let bindgen = locked_version("wasm-bindgen")?;
+/// Installs wasm-bindgen-cli, whose runner runs tests as WASM under Node.
+pub fn ensure_wasm_test_runner() -> Result<()> {
+    let (sh, bindgen) = (&shell()?, locked_version("wasm-bindgen")?);
     if !version_is(sh, "wasm-bindgen", &bindgen) {
         say("installing wasm-bindgen-cli (usually 2 minutes, once)");
         cargo_install(sh, &["wasm-bindgen-cli", "--version", &bindgen])?;
@@ -44,11 +44,10 @@ fn ensure_bindgen(sh: &Shell) -> Result<()> {
     Ok(())
 }
 
-/// Everything, with the optional tools of the tests.
+/// The WASM target and the optional tools of the tests.
 pub fn ensure_all() -> Result<Tools> {
     let sh = shell()?;
     ensure_wasm(&sh)?;
-    ensure_bindgen(&sh)?;
     let names = ["chromium", "chromedriver", "kcat"];
     let missing: Vec<&str> = names.into_iter().filter(|name| which(name).is_none()).collect();
     if !missing.is_empty() {
@@ -113,7 +112,7 @@ fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     let built = crate::root().join("target/tools");
     // It runs for seconds and is compiled for minutes, so it is not optimized.
     let install = |args: &[&str]| {
-        cmd!(sh, "cargo install --root {home} --target-dir {built} {args...}")
+        cmd!(sh, "cargo install --quiet --root {home} --target-dir {built} {args...}")
             .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
             .env("CARGO_PROFILE_RELEASE_LTO", "off")
             .env("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16")

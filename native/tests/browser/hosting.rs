@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use super::{page::Page, server::Server};
+use crate::{page::Page, server::Server};
 
 const STORED: &str = "JSON.parse(localStorage['kafka-lab.learner'])";
 const ALERT: &str = "document.querySelector('.say')?.innerText ?? ''";
@@ -65,11 +65,17 @@ async fn store(page: &Page, key: &str, text: &str) {
 }
 
 #[tokio::test]
-async fn browser_works_below_a_path_on_plain_http_with_storage_blocked() {
+async fn works_below_a_path_on_plain_http_with_storage_blocked() {
     let Some(server) = Server::serve() else { return };
     let (port, outside) = below_a_path(&server);
     let home = format!("http://lab.test:{port}{PREFIX}/");
-    let page = Page::open_with(&home, 1440, 900, json!({ "profile.default_content_setting_values.cookies": 2 })).await;
+    let page = Page::open_with(
+        &format!("{home}#sandbox"),
+        1440,
+        900,
+        json!({ "profile.default_content_setting_values.cookies": 2 }),
+    )
+    .await;
     let blocked = "(() => { try { localStorage; } catch { return true; } })()";
     assert_eq!(page.eval(&format!("[isSecureContext, {blocked}]")).await, json!([false, true]));
 
@@ -97,11 +103,11 @@ async fn browser_works_below_a_path_on_plain_http_with_storage_blocked() {
     page.press_button("Try 50 seeds").await;
     page.until("the worker", "window.workerRuns", |runs| runs == true).await;
 
-    page.goto(&format!("{home}#lesson=keys")).await;
-    until_shown(&page, TITLE, "Keys decide the partition").await;
+    page.goto(&format!("{home}#lesson=no-key")).await;
+    until_shown(&page, TITLE, "The sticky partitioner").await;
     until_shown(&page, ALERT, "storage is blocked or full").await;
     page.screenshot("storage-blocked").await;
-    assert_eq!(saved_file(&page).await["lessons"], json!({ "keys": { "step": 0, "passed": false } }));
+    assert_eq!(saved_file(&page).await["lessons"], json!({ "no-key": { "step": 0, "passed": false } }));
 
     // A secure context has a service worker, which caches the page under its path.
     page.close().await;
@@ -113,9 +119,9 @@ async fn browser_works_below_a_path_on_plain_http_with_storage_blocked() {
 
 /// The fixtures are described in `web/testdata/README.md`.
 #[tokio::test]
-async fn browser_progress_of_releases_opens_whole() {
+async fn progress_of_releases_opens_whole() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     // Chromium does not read a file whose path contains `..`.
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/testdata").canonicalize().expect("it exists");
     let read = |name: &str| std::fs::read_to_string(fixtures.join(name)).expect(name);
@@ -145,9 +151,9 @@ async fn browser_progress_of_releases_opens_whole() {
 }
 
 #[tokio::test]
-async fn browser_unreadable_progress_erases_nothing() {
+async fn unreadable_progress_erases_nothing() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let answer = |at_ms: f64| {
         json!({ "at_ms": at_ms, "lesson": "keys", "quiz": "q", "concept": "keys", "level": "B",
                 "follow": false, "right": true, "sure": true })
@@ -160,10 +166,10 @@ async fn browser_unreadable_progress_erases_nothing() {
     });
     store(&page, "learner", &damaged.to_string()).await;
     store(&page, "settings", r#"{"theme": "sepia", "less_motion": true}"#).await;
-    page.goto(&server.url("/#lesson=keys")).await;
+    page.goto(&server.url("/#lesson=no-key")).await;
     until_shown(&page, ALERT, "could not be read (answers[1], lessons.partitions, sitting)").await;
     let stored = page.eval(STORED).await;
-    let passed = ["isr", "partitions", "keys"].map(|lesson| stored["lessons"][lesson]["passed"].clone());
+    let passed = ["isr", "partitions", "no-key"].map(|lesson| stored["lessons"][lesson]["passed"].clone());
     assert_eq!(passed, [true, true, false]);
     assert_eq!((stored["answers"].as_array().map(Vec::len), &stored["badges"]), (Some(1), &damaged["badges"]));
     assert_eq!(stored["unreadable"][2], json!({ "path": "sitting", "text": "{\"rounds\":7}" }));
@@ -195,9 +201,9 @@ async fn browser_unreadable_progress_erases_nothing() {
 }
 
 #[tokio::test]
-async fn browser_input_beyond_the_limits_is_rejected_with_a_reason() {
+async fn input_beyond_the_limits_is_rejected_with_a_reason() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let act = |line: String| format!("lab.act({}) ?? 'done'", json!(line));
     until_shown(&page, &act(format!("until 1{}", "+1".repeat(4000))), "more than 256 operations").await;
     until_shown(&page, &act(format!("until 1{} == 256", "+1".repeat(255))), "done").await;

@@ -21,6 +21,20 @@ pub use ports::free_ports;
 /// How long an element or a state may take to appear before a test fails. Only a test that fails waits so long.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
+/// [`PATIENCE`], or `PAGE_PATIENCE` seconds to see failures sooner.
+fn patience() -> Duration {
+    let seconds = std::env::var("PAGE_PATIENCE").ok();
+    seconds.map_or(PATIENCE, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
+}
+
+const ACTIVITY: &str = "(async () => { const seen = [], frame = requestAnimationFrame; \
+    for (const name of ['requestAnimationFrame', 'setTimeout']) { \
+        const request = window[name]; window[name] = (...args) => (seen.push(name), request(...args)); } \
+    new MutationObserver(() => seen.push('mutation')) \
+        .observe(document, { subtree: true, childList: true, attributes: true, characterData: true }); \
+    for (let i = 0; i < 30; i++) await new Promise(next => frame(next)); \
+    return seen.join(); })()";
+
 pub struct Page {
     client: Client,
     _driver: Driver,
@@ -185,7 +199,7 @@ impl Page {
             if let Some(element) = self.try_find(role, name).await {
                 return element;
             }
-            if begun.elapsed() > PATIENCE {
+            if begun.elapsed() > patience() {
                 let tree = self.names().await;
                 panic!("no {role} named {name:?}. The page holds:\n{tree}");
             }
@@ -228,7 +242,7 @@ impl Page {
             if ready(&value) {
                 return value;
             }
-            assert!(begun.elapsed() < PATIENCE, "waited in vain for {what}; last: {value}");
+            assert!(begun.elapsed() < patience(), "waited in vain for {what}; last: {value}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
@@ -302,11 +316,23 @@ impl Page {
             return Vec::new();
         };
         self.rest().await;
-        self.eval(&axe).await;
+        if self.eval("typeof axe").await == "undefined" {
+            self.eval(&axe).await;
+        }
         let run = "axe.run().then(r => r.violations.filter(v => ['serious', 'critical'].includes(v.impact)) \
             .map(v => v.id + ': ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 120)).join(' | ')))";
         let found = self.eval(run).await;
         found.as_array().into_iter().flatten().map(ToString::to_string).collect()
+    }
+
+    /// [`Self::serious`] in the dark and the light theme, without a reload. Leaves the light theme on.
+    pub async fn serious_in_both_themes(&self) -> Vec<String> {
+        let mut found = Vec::new();
+        for theme in ["dark", "light"] {
+            self.eval(&format!("document.documentElement.dataset.theme = '{theme}'")).await;
+            found.extend(self.serious().await.iter().map(|violation| format!("{theme}: {violation}")));
+        }
+        found
     }
 
     /// What does not fit on the page as it is: `fit.js` says what that means.
@@ -314,6 +340,12 @@ impl Page {
         self.rest().await;
         let found = self.eval(include_str!("fit.js")).await;
         found.as_array().into_iter().flatten().filter_map(|text| text.as_str().map(String::from)).collect()
+    }
+
+    /// The animation frames, timers and DOM changes that the page causes during thirty frames. Empty on an idle page.
+    pub async fn activity(&self) -> Value {
+        self.rest().await;
+        self.eval(ACTIVITY).await
     }
 
     /// How somebody looks at pages: values of media features, such as `forced-colors`.
@@ -345,8 +377,20 @@ impl Page {
         entries.iter().filter(|e| e["level"] == "SEVERE").map(|e| e["message"].to_string()).collect()
     }
 
-    pub async fn screenshot(&self, name: &str) -> std::path::PathBuf {
-        let picture = self.client.screenshot().await.expect("a screenshot");
+    /// Saves a screenshot for review if `SCREENSHOTS` is set. No test reads it.
+    pub async fn screenshot(&self, name: &str) {
+        if std::env::var_os("SCREENSHOTS").is_some() {
+            self.save_screenshot(name).await;
+        }
+    }
+
+    /// The window as a PNG.
+    pub async fn png(&self) -> Vec<u8> {
+        self.client.screenshot().await.expect("a screenshot")
+    }
+
+    pub async fn save_screenshot(&self, name: &str) -> std::path::PathBuf {
+        let picture = self.png().await;
         let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("screenshots");
         std::fs::create_dir_all(&folder).expect("a folder for screenshots");
         let file = folder.join(format!("{name}.png"));

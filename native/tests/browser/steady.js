@@ -24,7 +24,10 @@
     while ([...putOff.values()].some((ms) => ms <= withinMs));
   };
   const frame = () => new Promise(requestAnimationFrame);
-  const plays = () => document.querySelector(".timeline .btn.main, .trans .play")?.textContent.startsWith("Pause");
+  const plays = () => {
+    const button = document.querySelector(".timeline .btn.main, .trans .play, .ls-play, .hm-action .ui-icon");
+    return button?.textContent.startsWith("Pause") || button?.ariaLabel === "Pause";
+  };
   const moves = () => document.getAnimations().some((animation) => animation.playState === "running");
 
   window.steady = {

@@ -1,15 +1,7 @@
 //! Somebody builds a cluster: from a start, in fields, as text. What cannot serve is refused with what to change, and the
 //! address of what was built opens it again.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
-use server::Server;
+use crate::{page::Page, server::Server};
 
 const TEXT: &str = "document.querySelector('.build textarea')?.value ?? ''";
 const REFUSED: &str = "document.querySelector('.build [role=alert]')?.innerText ?? ''";
@@ -29,7 +21,7 @@ async fn says(page: &Page, line: &str) {
 }
 
 #[tokio::test]
-async fn browser_a_cluster_is_built_and_has_an_address() {
+async fn a_cluster_is_built_and_has_an_address() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
@@ -72,7 +64,7 @@ async fn browser_a_cluster_is_built_and_has_an_address() {
 
 /// What does a third rack buy me? What was done in one cluster is done in the other, and both are held against each other.
 #[tokio::test]
-async fn browser_two_built_clusters_are_compared() {
+async fn two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
@@ -94,7 +86,7 @@ async fn browser_two_built_clusters_are_compared() {
 }
 
 #[tokio::test]
-async fn browser_a_broken_text_names_line_and_cure() {
+async fn a_broken_text_names_line_and_cure() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 390, 844).await;
     page.press_button("Build").await;

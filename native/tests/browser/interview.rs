@@ -1,15 +1,8 @@
 //! An interview, by keyboard: its questions, how sure one is, what comes after an answer, and what is kept.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
 use lab_lessons::{AnsweredBy, Kind, interview, lessons};
-use page::Page;
-use server::Server;
+
+use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "[...document.querySelectorAll('form [role=status]')].map(e => e.innerText).join(' ')";
 const PLACE: &str = "document.querySelector('[aria-label=Lesson] .over')?.innerText ?? ''";
@@ -23,12 +16,12 @@ impl Candidate {
     /// From the navigation to the first question. Returns how many there will be.
     async fn begin(&self) -> usize {
         let page = &self.page;
-        page.find("navigation", "Lessons").await;
-        page.find("link", "interview").await.focus().await;
+        page.find("navigation", "Main").await;
+        page.find("link", "Interview").await.focus().await;
         page.press("Enter").await;
         page.find("form", "Interview").await;
         self.page.choose("radio", "Intermediate").await;
-        self.page.choose("checkbox", "The log").await;
+        self.page.choose("checkbox", "Topics and partitions").await;
         self.page.press_button("Begin").await;
         let is_first = |place: &serde_json::Value| place.as_str().is_some_and(|p| p.starts_with("Question 1 of"));
         let place = page.until("the first question", PLACE, is_first).await;
@@ -56,7 +49,7 @@ impl Candidate {
     async fn lock_in(&self, sure: &str) {
         self.page.choose("radio", sure).await;
         self.page.press_button("Lock in").await;
-        let judged = |text: &str| text.contains("Right.") || text.contains("Not this time.");
+        let judged = |text: &str| text.contains("Correct.") || text.contains("Not quite.");
         self.page.until("a verdict", VERDICT, |verdict| verdict.as_str().is_some_and(judged)).await;
         self.page.rest().await;
     }
@@ -72,10 +65,10 @@ impl Candidate {
             let why = match &lesson.quiz(last["quiz"].as_str().expect("a name")).expect("its question").answered_by {
                 AnsweredBy::Source(source) => {
                     let told = self.page.eval("document.querySelector('.result + details')?.textContent").await;
-                    assert_eq!(told, format!("Where it is written{source}"), "{last}");
-                    "No cluster computes this: it is looked up."
+                    assert_eq!(told, format!("Source{source}"), "{last}");
+                    "The answer comes from the source below."
                 }
-                AnsweredBy::Kafka(_) => "Nothing had to happen",
+                AnsweredBy::Kafka(_) => "The cluster's current state shows the answer.",
             };
             let says = self.page.text(".result").await;
             assert!(says.contains(why), "{last}: {says}");
@@ -85,7 +78,7 @@ impl Candidate {
 
 /// Level and topics are chosen, a question is answered with how sure one is, its follow-up comes, and all of it is kept.
 #[tokio::test]
-async fn browser_interview_by_keyboard() {
+async fn interview_by_keyboard() {
     let Some(server) = Server::serve() else { return };
     let candidate = Candidate { page: Page::open(&server.url("/"), 1440, 900).await };
     let page = &candidate.page;
@@ -130,7 +123,8 @@ async fn browser_interview_by_keyboard() {
     for lesson in lessons() {
         for quiz in &lesson.quizzes {
             let sort = (quiz.kind, matches!(quiz.answered_by, AnsweredBy::Source(_)));
-            if !met.contains(&sort) {
+            // A sample takes the first three: `questions.rs` answers every kind.
+            if !met.contains(&sort) && (met.len() < 3 || crate::is_full_run()) {
                 met.push(sort);
                 page.goto(&server.url(&format!("/#question={}/{}", lesson.name, quiz.name))).await;
                 candidate.answer().await;

@@ -1,79 +1,71 @@
-//! Every lesson in real Chromium, by keyboard alone: to a wrong answer, to the right one, and to its end.
+//! Lessons in the dense view, by keyboard alone: to a wrong answer, to the right one, and to its end.
 //!
 //! Nothing here knows a lesson. Each is walked as its own first right script says; what has a button is done with the
 //! button, found by role and name. The same goals are evaluated here, over what the page says of its cluster.
 //! A run walks a sample of them. `LESSON=NAME,NAME` walks those, on a phone too, and `LESSON=all` all.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use std::{
-    hash::{DefaultHasher, Hash, Hasher},
-    time::Instant,
-};
+use std::hash::{DefaultHasher, Hash, Hasher};
 
 use lab_core::{
     id::NodeId,
     trace::Event,
     view::{Action, ClusterView},
 };
-use lab_lessons::{FOLDERS, Lesson, Line, Progress, StepKind, glossary, lessons, read_line};
-use page::Page;
+use lab_lessons::{FOLDERS, Lesson, Line, Progress, StepKind, glossary, lesson, read_line};
 use serde_json::Value;
-use server::Server;
+
+use crate::{page::Page, server::Server};
+
+/// How many lessons a sample has. Walking all takes longer than all other tests of the page together.
+const SAMPLED: usize = 2;
 
 #[tokio::test]
-async fn browser_every_lesson_is_walked_by_keyboard() {
+async fn lessons_are_walked_by_keyboard() {
     let Some(server) = Server::serve() else { return };
-    let sample = sample();
-    walk_lessons(&server, 1440, 900, |name| sample.iter().any(|drawn| drawn == name)).await;
+    walk_lessons(&server, 1440, 900, &requested().unwrap_or_else(sample)).await;
 }
 
-/// So many lessons are walked in one run: all would take longer than all other tests of the page together.
-const WALKED: usize = 6;
+/// In the default lesson a broker is killed and a consumer joins. On a phone their buttons are in a sheet.
+#[tokio::test]
+async fn lessons_are_walked_on_a_phone() {
+    let Some(server) = Server::serve() else { return };
+    walk_lessons(&server, 390, 844, &requested().unwrap_or_else(|| vec!["kill-the-coordinator".into()])).await;
+}
 
-/// Which ones: others as soon as the text of any lesson changes. `LESSON=all`, or some names, walks those.
+/// The lessons that `LESSON` names, or all in a full run.
+fn requested() -> Option<Vec<String>> {
+    match std::env::var("LESSON") {
+        Ok(names) if names != "all" => Some(names.split(',').map(String::from).collect()),
+        Err(_) if !crate::is_full_run() => None,
+        _ => Some(without_scenes(FOLDERS.iter().map(|folder| folder.name)).collect()),
+    }
+}
+
+/// The sample changes whenever the text of any lesson does.
 fn sample() -> Vec<String> {
     let texts: Vec<&str> = FOLDERS.iter().flat_map(|folder| [folder.lesson, folder.words, folder.quiz]).collect();
     let mut names: Vec<&str> = FOLDERS.iter().map(|folder| folder.name).collect();
-    names.sort_by_key(|name| {
+    names.sort_by_cached_key(|name| {
         let mut hasher = DefaultHasher::new();
         (name, &texts).hash(&mut hasher);
         hasher.finish()
     });
-    if std::env::var_os("LESSON").is_none() {
-        names.truncate(WALKED);
-        println!("a sample of {} lessons: {}", FOLDERS.len(), names.join(", "));
-    }
-    names.into_iter().map(String::from).collect()
+    without_scenes(names.into_iter()).take(SAMPLED).collect()
 }
 
-/// The one whose clients come and go, and the one whose brokers do: what there is to press stands in a sheet.
-#[tokio::test]
-async fn browser_lessons_are_walked_on_a_phone() {
-    let Some(server) = Server::serve() else { return };
-    let some = ["groups-share-partitions", "kill-the-leader"];
-    walk_lessons(&server, 390, 844, |name| some.contains(&name) || std::env::var_os("LESSON").is_some()).await;
+fn without_scenes<'a>(names: impl Iterator<Item = &'a str>) -> impl Iterator<Item = String> {
+    names.filter(|name| !lesson(name).expect("a lesson").has_scenes()).map(String::from)
 }
 
-async fn walk_lessons(server: &Server, width: u32, height: u32, wanted: impl Fn(&str) -> bool) {
-    let page = Page::open(&server.url("/"), width, height).await;
-    let only = std::env::var("LESSON").ok();
-    let only = |lesson: &Lesson| {
-        only.as_ref().is_none_or(|names| names == "all" || names.split(',').any(|name| name == lesson.name))
-    };
-    for lesson in lessons().into_iter().filter(|lesson| only(lesson) && wanted(&lesson.name)) {
-        let began = Instant::now();
-        page.goto(&server.url("/#")).await;
-        page.goto(&server.url(&format!("/#lesson={}", lesson.name))).await;
-        let name = lesson.name.clone();
+async fn walk_lessons(server: &Server, width: u32, height: u32, names: &[String]) {
+    let page = Page::open(&server.url("/#course"), width, height).await;
+    for name in names {
+        println!("{name}, {width} pixels wide");
+        let lesson = lesson(name).expect("a lesson");
+        assert!(!lesson.has_scenes(), "{name} has scenes: scenes.rs walks those");
+        page.goto(&server.url(&format!("/#lesson={name}"))).await;
         Pupil::begin(&page, lesson, width < 900).await.walk().await;
         assert_eq!(page.console_errors().await, Vec::<String>::new(), "{name}");
-        println!("{name}, {width} pixels wide: {:.1} s", began.elapsed().as_secs_f64());
     }
     page.close().await;
 }
@@ -343,10 +335,10 @@ impl<'a> Pupil<'a> {
             let verdict =
                 self.page.until("a verdict", VERDICT, |v| v.as_str().is_some_and(|text| !text.is_empty())).await;
             self.page.rest().await;
-            assert_ne!(wanted(&verdict, "Right."), wanted(&verdict, "Not this time."), "{verdict}");
+            assert_ne!(wanted(&verdict, "Correct."), wanted(&verdict, "Not quite."), "{verdict}");
             let reasons = "[...document.querySelectorAll('form .because')].filter(e => e.innerText).length";
             assert_eq!(self.page.eval(reasons).await, count, "{}: every option says why", self.lesson.name);
-            if wanted(&verdict, "Right.") == right {
+            if wanted(&verdict, "Correct.") == right {
                 self.picture_of("verdict").await;
                 assert_eq!(self.page.serious().await, Vec::<String>::new(), "{}", self.lesson.name);
                 return text.as_str().unwrap_or_default().to_owned();
@@ -441,9 +433,9 @@ impl<'a> Pupil<'a> {
 
 /// Whoever loads the page again goes on at the step, the instant and the answers where it was.
 #[tokio::test]
-async fn browser_a_reload_goes_on_where_one_was() {
+async fn a_reload_goes_on_where_one_was() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=kill-the-leader"), 1440, 900).await;
+    let page = Page::open(&server.url("/#lesson=kill-the-coordinator"), 1440, 900).await;
     let press = async |name: &str| page.press_button(name).await;
     page.until("the lesson", PLACE, |place| is_step(place, 1)).await;
     // Its question comes back by itself, however few frames time ran.
@@ -454,9 +446,8 @@ async fn browser_a_reload_goes_on_where_one_was() {
     press("Skip step").await;
     page.until("the second step", PLACE, |place| is_step(place, 2)).await;
     // Done at the lesson's first instant, and it counts all the same.
-    let leader = page.until("a leader", LEADER, |leader| leader.as_i64() > Some(0)).await;
-    page.act(&format!("kill {leader}; wait 15s")).await;
-    page.until("another leader", LEADER, |now| now.as_i64() > Some(0) && *now != leader).await;
+    let coordinator = page.eval("lab.view().nodes.find(n => n.broker?.groups.length).id").await;
+    page.act(&format!("kill {coordinator}; wait 15s")).await;
     let here =
         format!("JSON.stringify([lab.view().at, lab.view().events, lab.view().nodes.map(n => n.process), {GOALS}])");
     let before = page.eval(&here).await;
@@ -472,7 +463,7 @@ async fn browser_a_reload_goes_on_where_one_was() {
 
 /// A second tab goes on where the first was, and the first where the second came to.
 #[tokio::test]
-async fn browser_two_tabs_share_their_place() {
+async fn two_tabs_share_their_place() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=read-again"), 1440, 900).await;
     for (address, skip) in [("/#lesson=read-again", "Skip step"), ("/#interview", "Skip question")] {
@@ -501,42 +492,15 @@ async fn browser_two_tabs_share_their_place() {
     page.close().await;
 }
 
-async fn view(page: &Page) -> ClusterView {
+pub async fn view(page: &Page) -> ClusterView {
     let text = page.until("a cluster", "JSON.stringify(window.lab?.view() ?? null)", |v| v != "null").await;
     serde_json::from_str(text.as_str().unwrap_or_default()).expect("a view")
-}
-
-/// Of `orders-0`, as the active controller has it.
-const LEADER: &str = "lab.view().nodes.map(n => n.controller?.active).filter(Boolean)\
-    .flatMap(a => a.partitions).find(p => p.topic === 'orders' && p.partition === 0)?.leader ?? -1";
-
-/// The same goals on real processes: the page starts the lesson's clients, and a real death meets the first of them.
-#[tokio::test]
-async fn browser_live_lesson_meets_its_goals_on_real_processes() {
-    let Some(cluster) = Server::up() else { return };
-    let page = Page::open(&cluster.url("/#live&lesson=kill-the-leader"), 1440, 900).await;
-    page.until("the lesson", PLACE, |place| is_step(place, 1)).await;
-    // Nothing was lost, and that is met as soon as the lesson's producers are acknowledged.
-    page.until("goals", GOALS, |goals| {
-        ["false,false,false,false", "false,true,false,false"].iter().any(|g| goals == g)
-    })
-    .await;
-    let press = async |name: &str| page.press_button(name).await;
-    // A real cluster has no copy in which a question could be answered.
-    press("Skip step").await;
-    let before = page.until("a leader", LEADER, |leader| leader.as_i64() > Some(0)).await.as_i64().unwrap_or_default();
-    press(&format!("Kill broker {before}")).await;
-    page.until("an election, and nothing lost", GOALS, |goals| goals == "true,true,false,false").await;
-    // Events come at once and the view less often: the new leader may be drawn a moment after its election was told.
-    page.until("the new leader", LEADER, |leader| leader.as_i64().is_some_and(|id| id > 0 && id != before)).await;
-    assert_eq!(page.console_errors().await, Vec::<String>::new());
-    page.close().await;
 }
 
 /// A lesson about groups on real processes: a question asked of a cluster that stands in, members that come and go for real,
 /// and the same goals.
 #[tokio::test]
-async fn browser_live_lesson_shares_partitions_among_real_members() {
+async fn live_lesson_shares_partitions_among_real_members() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live&lesson=groups-share-partitions"), 1440, 900).await;
     page.until("the lesson", PLACE, |place| is_step(place, 1)).await;

@@ -1,15 +1,7 @@
 //! The page fits: on a desk, on a small laptop, at 200 % and on a phone, with all that can be open beside the cluster, in each way
 //! that somebody may look at pages.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
-use server::Server;
+use crate::{page::Page, server::Server};
 
 /// The last is a small laptop at 200 %.
 const SIZES: [(u32, u32); 4] = [(1440, 900), (1024, 768), (390, 844), (720, 450)];
@@ -21,11 +13,13 @@ const LOOKS: [(&str, &[(&str, &str)]); 4] = [
 ];
 
 #[tokio::test]
-async fn browser_everything_fits_at_every_size() {
+async fn everything_fits_at_every_size() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
-    for (width, height) in SIZES {
-        for (look, features) in LOOKS {
+    for (index, (width, height)) in SIZES.into_iter().enumerate() {
+        // A sample gives each size one look.
+        let looks = if crate::is_full_run() { &LOOKS[..] } else { &LOOKS[index..=index] };
+        for &(look, features) in looks {
             page.look(width, height, features).await;
             let place = format!("{width}x{height}-{look}");
             // A leader is dead, another broker stops: every state of a card. The dead one's past is another branch.
@@ -34,7 +28,7 @@ async fn browser_everything_fits_at_every_size() {
             page.press("ArrowLeft").await;
             page.act("pause 3").await;
             check(&page, &format!("{place}-broken")).await;
-            if look != "light" {
+            if look != looks[0].0 {
                 continue;
             }
             if width > 900 {
@@ -56,7 +50,7 @@ async fn browser_everything_fits_at_every_size() {
 
 /// Anew, also where one is already.
 async fn open(page: &Page, server: &Server, address: &str) {
-    page.goto(&server.url("/#interview")).await;
+    page.goto(&server.url("/#course")).await;
     page.goto(&server.url(address)).await;
 }
 
@@ -75,7 +69,7 @@ const ACTS_IN_THE_WAY: &str = "[...document.querySelectorAll('.timeline text.b[y
     return box.right > (next?.left ?? innerWidth) || box.bottom > now.top; }).map(word => word.textContent)";
 
 #[tokio::test]
-async fn browser_what_is_crowded_fits() {
+async fn what_is_crowded_fits() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let fits = async |place: &str| {

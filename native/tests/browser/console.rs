@@ -1,14 +1,6 @@
 //! The page's console: Kafka's own tools with their own flags, answered by the simulated cluster.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
-use server::Server;
+use crate::{page::Page, server::Server};
 
 const OUTPUT: &str = "document.querySelector('[aria-label=Output]')?.innerText ?? ''";
 const LINE: &str = "document.querySelector('[aria-label=Command]').value";
@@ -25,7 +17,7 @@ async fn type_line(page: &Page, line: &str, answer: &str) -> String {
 }
 
 #[tokio::test]
-async fn browser_kafkas_own_tools_in_the_console() {
+async fn kafkas_own_tools_in_the_console() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press("/").await;
@@ -75,7 +67,7 @@ async fn browser_kafkas_own_tools_in_the_console() {
 
 /// The same lines, and a tool that says nothing until somebody types.
 #[tokio::test]
-async fn browser_kafkas_own_tools_on_real_processes() {
+async fn kafkas_own_tools_on_real_processes() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live"), 1440, 900).await;
     page.until("a cluster", "lab.view().nodes.filter(n => n.broker?.fenced === false).length", |brokers| brokers == 3)
@@ -99,7 +91,7 @@ async fn browser_kafkas_own_tools_on_real_processes() {
 
 /// On to the moment, as to a breakpoint, and not past it.
 #[tokio::test]
-async fn browser_time_runs_until_something_is_the_case() {
+async fn time_runs_until_something_is_the_case() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press("/").await;

@@ -1,20 +1,13 @@
-//! The page in real Chromium: found by role and name, driven by keyboard, compared with what the engine says.
-//!
-//! Without chromium or chromedriver these tests say so and pass; `cargo xtask test` installs both on Debian.
-
-#[path = "browser/hosting.rs"]
-mod hosting;
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-mod server;
+//! The names and behaviour that outside tools rely on, in the Sandbox and on a live cluster.
 
 use std::process::Command;
 
-use page::Page;
 use serde_json::Value;
-use server::{Server, binary};
+
+use crate::{
+    page::Page,
+    server::{Server, binary},
+};
 
 /// Leader of a partition of `orders`, as the page's own data says it.
 const LEADER: &str = "(() => { const v = window.lab && JSON.parse(JSON.stringify(window.lab.view())); if (!v) return null; \
@@ -25,7 +18,7 @@ const LEADER: &str = "(() => { const v = window.lab && JSON.parse(JSON.stringify
     const p = active.active.partitions.find(p => p.topic === 'orders' && p.partition === 0); return p ? p.leader : null; })()";
 
 #[tokio::test]
-async fn browser_kill_by_keyboard_elects_and_rewind_restores() {
+async fn kill_by_keyboard_elects_and_rewind_restores() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let before = page
@@ -67,7 +60,7 @@ async fn browser_kill_by_keyboard_elects_and_rewind_restores() {
 }
 
 #[tokio::test]
-async fn browser_landmarks_and_names_of_the_contract() {
+async fn landmarks_and_names_of_the_contract() {
     let Some(server) = Server::serve() else { return };
     for (width, height, name) in [(1440, 900, "wide"), (390, 844, "narrow")] {
         let page = Page::open(&server.url("/#sandbox"), width, height).await;
@@ -112,18 +105,18 @@ async fn browser_landmarks_and_names_of_the_contract() {
     }
 }
 
-/// Every state that looks different, wide and narrow, light and dark. Without `AXE` (see `cargo xtask test`) it says so.
+/// Every state that looks different, wide and narrow; in both themes in a full run. Without `AXE` (see `cargo xtask test`) it says so.
 #[tokio::test]
-async fn browser_axe_finds_nothing_serious() {
+async fn axe_finds_nothing_serious() {
     if std::env::var_os("AXE").is_none() {
         println!("skipped: AXE names no axe.min.js");
         return;
     }
     let Some(server) = Server::serve() else { return };
     let mut found = Vec::new();
-    for (width, height) in [(1440, 900), (390, 844)] {
+    for (width, height, sampled) in [(1440, 900, "dark"), (390, 844, "light")] {
         let page = Page::open(&server.url("/#sandbox"), width, height).await;
-        for scheme in ["light", "dark"] {
+        for scheme in ["light", "dark"].into_iter().filter(|scheme| *scheme == sampled || crate::is_full_run()) {
             page.prefer(scheme).await;
             page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
             let keys = if width > 900 { ["", "v", "v", "x", "m", "c", "?"].as_slice() } else { &[""] };
@@ -142,7 +135,7 @@ async fn browser_axe_finds_nothing_serious() {
 }
 
 #[tokio::test]
-async fn browser_another_past_is_another_branch_and_both_are_compared() {
+async fn another_past_is_another_branch_and_both_are_compared() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
@@ -168,7 +161,7 @@ async fn browser_another_past_is_another_branch_and_both_are_compared() {
 }
 
 #[tokio::test]
-async fn browser_wire_has_room_and_its_fields_are_reached_by_keyboard() {
+async fn wire_has_room_and_its_fields_are_reached_by_keyboard() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.until("a leader of orders-0", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
@@ -190,7 +183,7 @@ async fn browser_wire_has_room_and_its_fields_are_reached_by_keyboard() {
 }
 
 #[tokio::test]
-async fn browser_broken_link_says_what_is_wrong() {
+async fn broken_link_says_what_is_wrong() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#s=this-is-no-session"), 1440, 900).await;
     page.until("the sandbox", LEADER, |v| v.as_i64().is_some_and(|l| l > 0)).await;
@@ -205,7 +198,7 @@ async fn browser_broken_link_says_what_is_wrong() {
 }
 
 #[tokio::test]
-async fn browser_live_page_shows_and_makes_a_real_kill() {
+async fn live_page_shows_and_makes_a_real_kill() {
     let Some(cluster) = Server::up() else { return };
     let page = Page::open(&cluster.url("/#live"), 1440, 900).await;
     let process = |id: i32| {
@@ -235,7 +228,7 @@ async fn browser_live_page_shows_and_makes_a_real_kill() {
 
 /// A recording of a real broker has the same hash in the browser as natively, and a damaged one is refused.
 #[tokio::test]
-async fn browser_replays_what_a_real_node_did() {
+async fn replays_what_a_real_node_did() {
     let Some(cluster) = Server::up_with(&["--brokers", "1", "--controllers", "1", "--record"]) else { return };
     let page = Page::open(&cluster.url("/#live"), 1440, 900).await;
     let fenced = "(() => { const n = window.lab.view().nodes.find(n => n.id === 1); \

@@ -1,16 +1,9 @@
 //! Consumer groups on the page, in real Chromium and by keyboard: members come and go, the generation rises, every
 //! partition keeps one owner, and a member that is killed leaves a lag.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
 use serde_json::Value;
-use server::Server;
+
+use crate::{page::Page, server::Server};
 
 /// What the page draws of the group: its attributes, and for each member its name and partitions.
 const DRAWN: &str = "(() => { const g = document.querySelector('[role=group][aria-label=\"Group billing\"]'); \
@@ -42,7 +35,7 @@ fn settled(drawn: &Value, wanted: &[(&str, usize)]) -> bool {
 }
 
 #[tokio::test]
-async fn browser_members_come_and_go_by_keyboard() {
+async fn members_come_and_go_by_keyboard() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=groups"), 1440, 900).await;
     let two = [("Consumer A", 3), ("Consumer B", 3)];
@@ -107,7 +100,7 @@ async fn browser_members_come_and_go_by_keyboard() {
 }
 
 #[tokio::test]
-async fn browser_groups_on_a_phone_and_in_the_console() {
+async fn groups_on_a_phone_and_in_the_console() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=fan-out"), 390, 844).await;
     page.until("one member", DRAWN, |drawn| settled(drawn, &[("Consumer A", 4)])).await;

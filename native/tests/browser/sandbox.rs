@@ -1,16 +1,9 @@
 //! The Sandbox in real Chromium: editing a running cluster, reading an outage, and leaving without losing anything.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
 use lab_core::{id::NodeId, seam::Time, sim::Session, view::Action};
-use page::Page;
 use serde_json::json;
-use server::Server;
+
+use crate::{page::Page, server::Server};
 
 const TIME: &str = "window.lab?.view().at";
 const BROKERS: &str = "window.lab?.view().nodes.filter(n => n.kind === 'broker').length";
@@ -47,7 +40,7 @@ async fn assert_clean(page: &Page, place: &str) {
 }
 
 #[tokio::test]
-async fn browser_a_running_cluster_is_edited_on_the_stage() {
+async fn a_running_cluster_is_edited_on_the_stage() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.find("complementary", "Lesson").await;
@@ -78,7 +71,7 @@ async fn browser_a_running_cluster_is_edited_on_the_stage() {
 }
 
 #[tokio::test]
-async fn browser_a_rack_outage_is_named_with_its_cause() {
+async fn a_rack_outage_is_named_with_its_cause() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=two-racks"), 1440, 900).await;
     page.press_button("Add broker to rack a").await;
@@ -112,7 +105,7 @@ async fn browser_a_rack_outage_is_named_with_its_cause() {
 }
 
 #[tokio::test]
-async fn browser_a_shared_moment_survives_a_visit_to_a_lesson() {
+async fn a_shared_moment_survives_a_visit_to_a_lesson() {
     let Some(server) = Server::serve() else { return };
     let killed = (Time::from_ms(16_000), Action::Kill { node: NodeId(1) });
     let session = Session { actions: vec![killed], cursor: Time::from_ms(18_000), ..Session::new("sandbox", 7) };

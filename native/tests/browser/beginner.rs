@@ -1,14 +1,6 @@
 //! The first steps on the page: the tour, the first lesson and the sandbox.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
-use server::Server;
+use crate::{page::Page, server::Server};
 
 const DONE: &str = ".lesson .foot [role=status]";
 const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
@@ -34,12 +26,12 @@ async fn step(page: &Page, work: impl Future<Output = ()>) {
 }
 
 #[tokio::test]
-async fn browser_the_tour_ticks_what_was_done() {
+async fn the_tour_ticks_what_was_done() {
     let Some(server) = Server::serve() else { return };
     // Neither a cluster that is not there nor just any event has started one.
     let page = Page::open(&server.url("/#live"), 1440, 900).await;
     assert_eq!(page.text(DONE).await, "");
-    page.goto(&server.url("/#")).await;
+    page.goto(&server.url("/#sandbox")).await;
     page.act("slow 1 2 1; heal").await;
     step(&page, page.act("wait 1s")).await;
     step(&page, page.act("kill 1")).await;
@@ -58,7 +50,7 @@ async fn browser_the_tour_ticks_what_was_done() {
 }
 
 #[tokio::test]
-async fn browser_the_first_lesson_waits_for_its_reader() {
+async fn the_first_lesson_waits_for_its_reader() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=first-record"), 1440, 900).await;
     page.act("produce orders coffee").await;
@@ -113,26 +105,18 @@ async fn browser_the_first_lesson_waits_for_its_reader() {
         page.eval(&format!("{word}.dispatchEvent(new Event('{event}', {{ bubbles: true }})); steady.drawn()")).await;
         assert!(page.text("[role=tooltip]").await.starts_with("producer"), "{event}");
     }
-    page.press_button("Words").await;
-    let here = page.text(".dialog dl:first-of-type dt").await;
+    page.press_button("Glossary").await;
+    page.choose("checkbox", "Only terms on the stage").await;
+    let here = page.text(".dialog dt").await;
     assert!(here.contains("producer") && !here.contains("high watermark"), "{here}");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
 
-/// What the page asks for or changes during thirty frames.
-const STIRS: &str = "(async () => { const stirs = [], frame = requestAnimationFrame; \
-    for (const name of ['requestAnimationFrame', 'setTimeout']) { \
-        const ask = window[name]; window[name] = (...args) => (stirs.push(name), ask(...args)); } \
-    new MutationObserver(() => stirs.push('drawn')) \
-        .observe(document, { subtree: true, childList: true, attributes: true, characterData: true }); \
-    for (let i = 0; i < 30; i++) await new Promise(next => frame(next)); \
-    return stirs.join(); })()";
-
 #[tokio::test]
-async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
+async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     // A consumer that was killed is still there to be started.
     page.act("kill A; wait 1s").await;
     page.try_find_begins("button", "Start consumer").await.expect("its button").focus().await;
@@ -143,8 +127,7 @@ async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
     assert!(page.text(".replica.big .head").await.contains("UNDER MIN"));
     assert_eq!(page.text(".replica.big .head:has(.tick)").await, "");
     assert_eq!(page.text(".tb.under + text").await, "3, under min 2");
-    page.rest().await;
-    assert_eq!(page.eval(STIRS).await, "", "while time stands");
+    assert_eq!(page.activity().await, "", "while time stands");
 
     // Going back stops time. A reload and the back button find the same instant, and what came after it.
     page.press(" ").await;
@@ -168,9 +151,9 @@ async fn browser_the_sandbox_says_what_is_so_and_loses_nothing() {
 }
 
 #[tokio::test]
-async fn browser_lock_in_comes_into_view_on_a_phone() {
+async fn lock_in_comes_into_view_on_a_phone() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=kill-the-leader"), 390, 844).await;
+    let page = Page::open(&server.url("/#lesson=kill-the-coordinator"), 390, 844).await;
     page.find("button", "Lock in").await;
     page.rest().await;
     assert!(!page.sees(".question > .btn.main").await);
@@ -190,10 +173,10 @@ async fn browser_lock_in_comes_into_view_on_a_phone() {
 }
 
 #[tokio::test]
-async fn browser_what_a_step_speaks_of_is_seen() {
+async fn what_a_step_speaks_of_is_seen() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=keys"), 390, 844).await;
-    page.find("button", "Start consumer A").await;
+    let page = Page::open(&server.url("/#lesson=more-partitions"), 390, 844).await;
+    page.find("button", "Produce").await;
     page.rest().await;
     let above = "document.querySelector('.produce').getBoundingClientRect().bottom \
         <= document.querySelector('.scrub').getBoundingClientRect().top + 1";
@@ -218,7 +201,7 @@ async fn browser_what_a_step_speaks_of_is_seen() {
 }
 
 #[tokio::test]
-async fn browser_records_that_were_not_done_or_done_twice_stand_out() {
+async fn records_that_were_not_done_or_done_twice_stand_out() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=commit-first"), 1440, 900).await;
     // Offsets on broker 1 whose names end so, and how many marks are drawn there.
@@ -232,10 +215,8 @@ async fn browser_records_that_were_not_done_or_done_twice_stand_out() {
         [("commit-first", "has not done it", &[2, 3, 4][..]), ("commit-after", "did it twice", &[0, 1])]
     {
         page.goto(&server.url(&format!("/#lesson={lesson}"))).await;
-        page.until("its lesson", "document.querySelector('.course h1')?.innerText", |title| {
-            title.to_string().to_lowercase().contains(&lesson.replace('-', " "))
-        })
-        .await;
+        let entry = lab_lessons::LIST.iter().find(|entry| entry.name == lesson).expect("a lesson");
+        page.until("its lesson", "document.querySelector('.course h1')?.innerText", |title| title == entry.title).await;
         // Five orders came a second after the beginning, and two of them are done.
         page.act("wait 8s").await;
         assert_eq!(marked(end).await, serde_json::json!([[], 0]));
@@ -258,7 +239,7 @@ async fn browser_records_that_were_not_done_or_done_twice_stand_out() {
 }
 
 #[tokio::test]
-async fn browser_on_a_phone_a_record_is_read_beside_the_lesson() {
+async fn on_a_phone_a_record_is_read_beside_the_lesson() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=retention"), 390, 844).await;
     page.find("group", "Group billing").await;
@@ -271,9 +252,9 @@ async fn browser_on_a_phone_a_record_is_read_beside_the_lesson() {
 }
 
 #[tokio::test]
-async fn browser_the_first_fork_moves_no_control_and_folds_nothing_away() {
+async fn the_first_fork_moves_no_control_and_folds_nothing_away() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.find("button", "Fork here").await;
     page.rest().await;
     let places = "[...document.querySelectorAll('.timeline .bar, .timeline .lanes, .replica')]\
@@ -287,7 +268,7 @@ async fn browser_the_first_fork_moves_no_control_and_folds_nothing_away() {
 }
 
 #[tokio::test]
-async fn browser_an_incident_does_not_say_what_was_done_before_it() {
+async fn an_incident_does_not_say_what_was_done_before_it() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=incident-hanging"), 1440, 900).await;
     page.find("list", "Goals").await;

@@ -1,18 +1,11 @@
 //! The page without a network: what a browser keeps, what it never keeps, and that a newer page replaces it. And a learner's
 //! progress, which leaves the browser as a file and comes back.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
 use std::path::Path;
 
-use page::Page;
 use serde_json::json;
-use server::Server;
+
+use crate::{page::Page, server::Server};
 
 /// What the browser has kept, by path.
 const KEPT: &str =
@@ -27,7 +20,7 @@ async fn until_kept(page: &Page) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn browser_a_program_that_does_not_arrive_is_said() {
+async fn a_program_that_does_not_arrive_is_said() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     page.before_each_load("window.fetch = async () => new Response('')").await;
@@ -38,7 +31,7 @@ async fn browser_a_program_that_does_not_arrive_is_said() {
 }
 
 #[tokio::test]
-async fn browser_a_reload_without_a_network_works() {
+async fn a_reload_without_a_network_works() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     let kept = until_kept(&page).await;
@@ -52,7 +45,7 @@ async fn browser_a_reload_without_a_network_works() {
     // Never opened before, and here all the same.
     page.goto(&lesson).await;
     page.until("a lesson", "document.querySelector('[aria-label=Lesson] h1')?.innerText ?? ''", |h| {
-        h == "Keys decide the partition"
+        h == "Keys and partitioning"
     })
     .await;
     // Nobody answers for a running cluster.
@@ -66,30 +59,45 @@ async fn browser_a_reload_without_a_network_works() {
     page.close().await;
 }
 
-/// The program comes as two files. The first screen would stand still for as long as it waits for the second.
+/// The functions for which the page downloaded the second file synchronously, numbered as in `target/wasm-bindgen/later.txt`.
+const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
+/// Holds the second file back until `release()` is called.
+const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
+    WebAssembly.compileStreaming = response => (window.isHeld = true, released.then(() => compile(response))); }";
+
+/// The program comes as two files. A function that fails this test belongs in `FIRST_TOO` of `xtask/src/page/split.rs`.
 #[tokio::test]
-async fn browser_the_first_screen_needs_the_first_file_only() {
+async fn the_first_screen_needs_the_first_file_only() {
     let Some(server) = Server::serve() else { return };
-    let asked = "performance.getEntriesByType('resource').filter(e => e.name.includes('_later-')).length";
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    page.before_each_load(HOLD_BACK).await;
     for (width, height) in [(1440, 900), (390, 844)] {
-        let page = Page::open(&server.url("/"), width, height).await;
-        page.find("main", "Cluster").await;
-        page.until("the second file", asked, |asked| asked.as_i64() > Some(0)).await;
-        // Once more, and now it does not come by itself, however fast the network is.
-        page.before_each_load("WebAssembly.compileStreaming = () => new Promise(() => {})").await;
-        page.eval("sessionStorage.clear()").await;
+        page.look(width, height, &[]).await;
         page.reload().await;
-        page.rest().await;
-        // The numbers are those of target/wasm-bindgen/later.txt. What the first screen needs belongs to `FIRST_TOO` of xtask's split.rs.
-        let waited = page.eval("performance.getEntriesByName('waits').map(e => e.detail)").await;
-        assert_eq!(waited, json!([]), "functions that the first screen waits for, {width} pixels wide");
-        page.close().await;
+        page.until("the request for the second file", "window.isHeld", |is_held| is_held == true).await;
+        page.until("a record in flight", "!!document.querySelector('.sc-flying')", |flies| flies == true).await;
+        page.press_button("Kill the leader").await;
+        page.find("button", "Start broker 1").await;
+        assert_eq!(page.eval(WAITS).await, json!([]), "functions that the home page waits for, {width} pixels wide");
     }
+
+    // A link that is followed early, and an address that is opened directly, wait without blocking the page.
+    page.eval("location.hash = 'course'; steady.drawn()").await;
+    page.find("main", "Cluster").await;
+    page.eval("release()").await;
+    page.find("link", "Start").await;
+    assert_eq!(page.eval(WAITS).await, json!([]), "after an early link");
+    page.reload_document().await;
+    page.until("the request for the second file", "window.isHeld", |is_held| is_held == true).await;
+    page.eval("release()").await;
+    page.find("link", "Start").await;
+    assert_eq!(page.eval(WAITS).await, json!([]), "at another address");
+    page.close().await;
 }
 
 /// The page as files that any server sends: with `older` and then without, as when a new binary runs.
 #[tokio::test]
-async fn browser_a_new_page_replaces_the_one_that_is_kept() {
+async fn a_new_page_replaces_the_one_that_is_kept() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     until_kept(&page).await;
@@ -106,7 +114,7 @@ async fn browser_a_new_page_replaces_the_one_that_is_kept() {
 }
 
 #[tokio::test]
-async fn browser_the_page_can_be_installed() {
+async fn the_page_can_be_installed() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     let manifest = "fetch(document.querySelector('link[rel=manifest]').href).then(r => r.json())";
@@ -122,9 +130,9 @@ async fn browser_the_page_can_be_installed() {
 }
 
 #[tokio::test]
-async fn browser_progress_goes_out_and_in_as_a_file() {
+async fn progress_goes_out_and_in_as_a_file() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let memory = json!({ "lessons": { "keys": { "step": 3, "passed": true } } }).to_string();
     page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(memory))).await;
     page.reload().await;

@@ -1,16 +1,9 @@
 //! Every way to answer a question, by keyboard alone: each kind has a question in some lesson, which is answered here as it
 //! should be, and before that wrongly.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
 use lab_lessons::{Kind, interview::Round, interview::prepare, lesson, lessons, quiz};
-use page::Page;
-use server::Server;
+
+use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "document.querySelector('form[aria-label=Question] .result')?.innerText ?? ''";
 
@@ -23,7 +16,7 @@ struct Candidate<'a> {
 impl<'a> Candidate<'a> {
     /// Opens a question at its address, and computes it here as well.
     async fn ask(page: &'a Page, server: &Server, path: &str) -> Self {
-        page.goto(&server.url("/#")).await;
+        page.goto(&server.url("/#course")).await;
         page.goto(&server.url(&format!("/#question={path}"))).await;
         page.find("form", "Question").await;
         let (lesson_name, name) = path.split_once('/').expect("LESSON/NAME");
@@ -76,12 +69,12 @@ fn every_way_to_answer_has_a_question() {
 }
 
 #[tokio::test]
-async fn browser_every_way_to_answer_works_by_keyboard() {
+async fn every_way_to_answer_works_by_keyboard() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let page = Page::open(&server.url("/#course"), 1440, 900).await;
 
     // Several of many: all that are right, and one that is not.
-    for (too_many, wanted) in [(true, "Not this time."), (false, "Right.")] {
+    for (too_many, wanted) in [(true, "Not quite."), (false, "Correct.")] {
         let candidate = Candidate::ask(&page, &server, "kill-the-leader/changes").await;
         let wrong = if too_many { candidate.texts(false) } else { Vec::new() };
         for text in candidate.texts(true).into_iter().chain(wrong) {
@@ -91,7 +84,7 @@ async fn browser_every_way_to_answer_works_by_keyboard() {
     }
 
     // A number.
-    for (more, wanted) in [(3, "Not this time."), (0, "Right.")] {
+    for (more, wanted) in [(3, "Not quite."), (0, "Correct.")] {
         let candidate = Candidate::ask(&page, &server, "followers-pull/stands").await;
         let lab_lessons::Reply::Number(right) = candidate.question.right() else { panic!("no number") };
         candidate.write("Your number", &(right + more).to_string()).await;
@@ -116,7 +109,7 @@ async fn browser_every_way_to_answer_works_by_keyboard() {
             assert_eq!(focus, format!("Put earlier: {text}"), "the focus goes with it");
         }
     }
-    candidate.lock_in("Right.", "order").await;
+    candidate.lock_in("Correct.", "order").await;
 
     // A thing on the stage, by its own button there.
     let candidate = Candidate::ask(&page, &server, "followers-pull/sent-to").await;
@@ -125,7 +118,7 @@ async fn browser_every_way_to_answer_works_by_keyboard() {
     let chosen =
         "document.querySelector('form[aria-label=Question] .choices input:checked')?.closest('label').innerText";
     page.until("the card is the answer", chosen, |text| text.as_str() == Some(broker.as_str())).await;
-    candidate.lock_in("Right.", "stage").await;
+    candidate.lock_in("Correct.", "stage").await;
 
     // One's own words, and the points that were in them.
     let candidate = Candidate::ask(&page, &server, "kill-the-leader/why-kept").await;
@@ -134,14 +127,14 @@ async fn browser_every_way_to_answer_works_by_keyboard() {
     for text in candidate.texts(true) {
         candidate.page.choose("checkbox", &text).await;
     }
-    candidate.lock_in("Right.", "words").await;
+    candidate.lock_in("Correct.", "words").await;
 
     // What a tool of Kafka prints.
     let candidate = Candidate::ask(&page, &server, "min-insync/printed").await;
     let printed = page.eval("document.querySelector('.printed pre').innerText").await;
     assert!(printed.as_str().is_some_and(|text| text.contains("Topic: orders\tPartition: 0\tLeader: ")), "{printed}");
     candidate.page.choose("radio", &candidate.texts(true)[0]).await;
-    candidate.lock_in("Right.", "output").await;
+    candidate.lock_in("Correct.", "output").await;
     let large = "document.querySelector('#cluster').innerText.includes('orders-0')";
     assert_eq!(page.eval(large).await, true, "the stage shows what was asked about");
 

@@ -1,14 +1,6 @@
 //! The course page, search and the handbook in real Chromium, by keyboard.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
-use server::Server;
+use crate::{page::Page, server::Server};
 
 const LESSON_LINKS: &str = "document.querySelectorAll('nav[aria-label=Lessons] a').length";
 const FIRST_RESULT: &str = "document.querySelector('[aria-label=\"Search results\"] a')?.hash ?? ''";
@@ -22,17 +14,8 @@ async fn type_text(page: &Page, text: &str) {
     }
 }
 
-async fn assert_accessible(page: &Page) {
-    for scheme in ["dark", "light"] {
-        page.prefer(scheme).await;
-        let theme = format!("document.documentElement.dataset.theme = '{scheme}'");
-        page.eval(&theme).await;
-        assert_eq!(page.serious().await, Vec::<String>::new(), "{scheme}");
-    }
-}
-
 #[tokio::test]
-async fn browser_course_lists_lessons_with_their_states_and_paths() {
+async fn course_lists_lessons_with_their_states_and_paths() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 1440, 900).await;
     page.find("navigation", "Lessons").await;
@@ -49,7 +32,7 @@ async fn browser_course_lists_lessons_with_their_states_and_paths() {
         assert!(row.contains(state), "{row}");
     }
     assert_eq!(page.eval("localStorage['kafka-lab.learner']").await, PROGRESS);
-    assert_accessible(&page).await;
+    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
 
     let path = lab_lessons::course::paths()[0];
     page.goto(&server.url(&format!("/#course={}", path.name))).await;
@@ -60,7 +43,7 @@ async fn browser_course_lists_lessons_with_their_states_and_paths() {
 }
 
 #[tokio::test]
-async fn browser_search_leads_to_lessons_and_handbook_entries() {
+async fn search_leads_to_lessons_and_handbook_entries() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 1440, 900).await;
     page.find("searchbox", "Search").await;
@@ -69,7 +52,7 @@ async fn browser_search_leads_to_lessons_and_handbook_entries() {
     type_text(&page, "idempotant producer").await;
     page.find("list", "Search results").await;
     page.until("the lesson as the first result", FIRST_RESULT, |hash| hash == "#lesson=lost-answer").await;
-    assert_accessible(&page).await;
+    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
     page.press("ArrowDown").await;
     assert_eq!(page.eval(FOCUSED).await, "#lesson=lost-answer");
     page.press("Escape").await;
@@ -96,7 +79,7 @@ async fn browser_search_leads_to_lessons_and_handbook_entries() {
     type_text(&page, "isr").await;
     page.find("link", "In-sync replicas (ISR)").await;
     assert_eq!(page.text("dt b").await, "in-sync replicas");
-    assert_accessible(&page).await;
+    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -1,18 +1,10 @@
 //! What one points at on the stage: records tell what they are and where they have been, and nothing that one looks for is
 //! folded away for good.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
-use page::Page;
-use server::Server;
+use crate::{page::Page, server::Server};
 
 #[tokio::test]
-async fn browser_a_record_tells_what_it_is_and_its_journey() {
+async fn a_record_tells_what_it_is_and_its_journey() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=read-again"), 1440, 900).await;
     page.act("produce orders alice 1; wait 2s").await;
@@ -47,10 +39,10 @@ const DRAWN: &str = "[...document.querySelectorAll('[aria-label=\"Replicas on br
     .map(e => e.dataset.partition).join()";
 
 #[tokio::test]
-async fn browser_nothing_that_is_looked_for_stays_folded() {
+async fn nothing_that_is_looked_for_stays_folded() {
     let Some(server) = Server::serve() else { return };
     // A lesson speaks of its whole topic, however low the window.
-    let page = Page::open(&server.url("/#lesson=keys"), 1024, 640).await;
+    let page = Page::open(&server.url("/#lesson=more-partitions"), 1024, 640).await;
     page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
     // With room, records tell key and offset in whichever partition they land.
     page.look(1440, 900, &[]).await;
@@ -59,7 +51,7 @@ async fn browser_nothing_that_is_looked_for_stays_folded() {
     assert_eq!(page.text(".replica .key").await, "b0\na0\ne0");
 
     page.look(1024, 640, &[]).await;
-    page.goto(&server.url("/#")).await;
+    page.goto(&server.url("/#sandbox")).await;
     page.until("what there is room for", DRAWN, |drawn| drawn == "orders-1").await;
     page.press_button("Show 2 more partitions of broker 1").await;
     page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
@@ -75,7 +67,7 @@ async fn browser_nothing_that_is_looked_for_stays_folded() {
 }
 
 #[tokio::test]
-async fn browser_time_stops_where_nothing_happens_and_each_step_is_seen() {
+async fn time_stops_where_nothing_happens_and_each_step_is_seen() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#lesson=followers-pull"), 1440, 900).await;
     let clock = "lab.view().at / 1e6";

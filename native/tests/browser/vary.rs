@@ -1,15 +1,8 @@
 //! The same seed with another setting: both runs are seen, a wrong setting changes nothing, and the first run stays.
 
-#[path = "browser/page.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod page;
-#[path = "browser/server.rs"]
-#[allow(dead_code, reason = "other tests of the page use the rest")]
-mod server;
-
 use lab_core::{id::NodeId, seam::Time, sim::Session, view::Action};
-use page::Page;
-use server::Server;
+
+use crate::{page::Page, server::Server};
 
 const BRANCHES: &str = "[...document.querySelectorAll('[aria-label=Branches] [role=radio]')].map(e => e.innerText)";
 /// The branch that is shown, or why there is none.
@@ -31,7 +24,7 @@ async fn run_again_with(page: &Page, setting: &str) {
 }
 
 #[tokio::test]
-async fn browser_the_same_seed_runs_with_another_setting() {
+async fn the_same_seed_runs_with_another_setting() {
     let Some(server) = Server::serve() else { return };
     // Six seconds ago a leader was killed.
     let killed = (Time::from_ms(16_000), Action::Kill { node: NodeId(1) });
@@ -66,7 +59,7 @@ async fn browser_the_same_seed_runs_with_another_setting() {
 
 /// Nobody leads, since no unclean election is allowed: somebody said so.
 #[tokio::test]
-async fn browser_why_names_who_changed_the_setting() {
+async fn why_names_who_changed_the_setting() {
     let Some(server) = Server::serve() else { return };
     let line = "kafka-configs --alter --topic orders --add-config unclean.leader.election.enable=false";
     let mut actions = vec![(Time::from_ms(15_000), Action::Type { line: line.into() })];
@@ -86,7 +79,7 @@ async fn browser_why_names_who_changed_the_setting() {
 }
 
 #[tokio::test]
-async fn browser_a_setting_is_tried_on_many_seeds_while_the_page_plays() {
+async fn a_setting_is_tried_on_many_seeds_while_the_page_plays() {
     let Some(server) = Server::serve() else { return };
     let killed = (Time::from_ms(14_000), Action::Kill { node: NodeId(1) });
     let session = Session { actions: vec![killed], cursor: Time::from_ms(25_000), ..Session::new("sandbox", 7) };

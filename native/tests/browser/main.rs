@@ -1,0 +1,30 @@
+//! The page in real Chromium: found by role and name, driven by keyboard, and compared with what the engine reports.
+//!
+//! These tests are one binary, so the harness is compiled once and all cores stay busy. Run one file with its name as the filter,
+//! as in `--test browser scenes::`. Without chromium or chromedriver they print that they are skipped.
+
+mod page;
+mod server;
+
+mod beginner;
+mod build;
+mod console;
+mod contract;
+mod course;
+mod fit;
+mod groups;
+mod home;
+mod hosting;
+mod interview;
+mod kept;
+mod lessons;
+mod questions;
+mod records;
+mod sandbox;
+mod scenes;
+mod vary;
+
+/// Whether to run every lesson, size and theme instead of a sample. `cargo xtask test --full` sets the variable.
+fn is_full_run() -> bool {
+    std::env::var_os("LAB_FULL").is_some()
+}

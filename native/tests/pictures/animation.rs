@@ -1,0 +1,121 @@
+//! Records the home page as an animated PNG: records flow, the leader is killed, its session expires, and a follower is elected.
+
+use std::fs::File;
+
+use crate::{
+    page::Page,
+    palette::{Image, Palette, TRANSPARENT},
+    server::Server,
+};
+
+pub const CLOCK: &str = include_str!("clock.js");
+
+const FRAME_MS: u16 = 50;
+const MAX_BYTES: u64 = 1_500_000;
+const WIDTH: u32 = 1200;
+const LEADER: &str = "+document.querySelector('[aria-label=\"Partition orders-0\"]').dataset.leader";
+
+#[tokio::test]
+async fn record_the_home_page() {
+    let Ok(file) = std::env::var("ANIMATION") else { return println!("skipped: this is `cargo xtask animation`") };
+    let server = Server::serve().expect("the animation is recorded in Chromium");
+    let page = Page::open(&server.url("/#course"), WIDTH, 900).await;
+    page.before_each_load(CLOCK).await;
+    page.goto(&server.url("/")).await;
+    let height = crop_to_hero(&page).await;
+
+    let mut film = Film::default();
+    film.record(&page, 3500).await;
+    page.find("button", "Kill the leader").await.focus().await;
+    film.record(&page, 500).await;
+    page.press("Enter").await;
+    page.eval("document.activeElement.blur()").await;
+    film.record(&page, 1000).await;
+    // The rest of the session timeout plays at twice its speed.
+    while page.eval(LEADER).await == 1 {
+        assert!(film.frames.len() < 600, "no new leader was elected");
+        film.add(&page, 2 * FRAME_MS).await;
+    }
+    film.record(&page, 4000).await;
+    page.close().await;
+
+    film.write(File::create(&file).expect("the file is created"), height).expect("the animation is written");
+    let bytes = std::fs::metadata(&file).expect("the file exists").len();
+    println!("{file}: {:.1} s, {bytes} bytes", film.frames.len() as f64 * f64::from(FRAME_MS) / 1000.0);
+    assert!(bytes <= MAX_BYTES, "the animation may have {MAX_BYTES} bytes");
+}
+
+/// Hides the rest of the page, makes the window as high as the hero, and returns that height.
+async fn crop_to_hero(page: &Page) -> u32 {
+    let style = ".ui-header, .hm-page > .ui-page { display: none !important } html { overflow: hidden }";
+    page.eval(&format!("document.head.insertAdjacentHTML('beforeend', '<style>{style}</style>')")).await;
+    let height = page.eval("document.querySelector('main').offsetHeight").await.as_u64().expect("pixels") as u32;
+    page.look(WIDTH, height, &[("prefers-color-scheme", "light")]).await;
+    // The scene measures its space when it is first painted.
+    page.png().await;
+    height
+}
+
+/// The rows of a frame that differ from the previous one, as palette indexes.
+struct Frame {
+    top: usize,
+    indexes: Vec<u8>,
+}
+
+#[derive(Default)]
+struct Film {
+    palette: Palette,
+    frames: Vec<Frame>,
+    previous: Vec<u8>,
+}
+
+impl Film {
+    async fn record(&mut self, page: &Page, ms: u16) {
+        for _ in 0..ms / FRAME_MS {
+            self.add(page, FRAME_MS).await;
+        }
+    }
+
+    /// Advances the page's clock and adds a frame.
+    async fn add(&mut self, page: &Page, ms: u16) {
+        page.eval(&format!("clock.step({ms})")).await;
+        let Image { width, samples, bytes } = Image::decode(&page.png().await);
+        let (mut places, mut colours) = (Vec::new(), Vec::new());
+        // Comparing whole blocks first keeps this fast in a debug build.
+        const BLOCK: usize = 60;
+        for (index, block) in bytes.chunks(BLOCK * samples).enumerate() {
+            let old = self.previous.get(index * BLOCK * samples..).and_then(|rest| rest.get(..block.len()));
+            if old == Some(block) {
+                continue;
+            }
+            for (x, pixel) in block.chunks(samples).enumerate() {
+                if old.is_none_or(|old| old[x * samples..][..samples] != *pixel) {
+                    places.push(index * BLOCK + x);
+                    colours.push([pixel[0], pixel[1], pixel[2]]);
+                }
+            }
+        }
+        let [top, bottom] = [places.first(), places.last()].map(|place| place.map_or(0, |place| place / width));
+        let mut indexes = vec![TRANSPARENT; (bottom - top + 1) * width];
+        for (place, index) in places.into_iter().zip(self.palette.indexes(&colours)) {
+            indexes[place - top * width] = index;
+        }
+        self.frames.push(Frame { top, indexes });
+        self.previous = bytes;
+    }
+
+    fn write(&self, file: File, height: u32) -> Result<(), png::EncodingError> {
+        let mut encoder = self.palette.encoder(file, WIDTH, height);
+        encoder.set_animated(self.frames.len() as u32, 0)?;
+        encoder.set_frame_delay(FRAME_MS, 1000)?;
+        encoder.set_blend_op(png::BlendOp::Over)?;
+        let mut writer = encoder.write_header()?;
+        for Frame { top, indexes } in &self.frames {
+            writer.reset_frame_position()?;
+            writer.set_frame_dimension(WIDTH, indexes.len() as u32 / WIDTH)?;
+            writer.set_frame_position(0, *top as u32)?;
+            writer.write_image_data(indexes)?;
+        }
+        writer.finish()
+    }
+}

@@ -1,0 +1,116 @@
+//! Screens compared with the pictures in this directory, and the README's animation.
+//!
+//! `cargo xtask pictures [--rewrite]` and `cargo xtask animation` run these. They are not part of `cargo xtask test`, because
+//! text is drawn with the machine's fonts (`docs/page.md`).
+
+#[path = "../browser/page.rs"]
+#[allow(dead_code, reason = "the browser tests use the rest")]
+mod page;
+#[path = "../browser/server.rs"]
+#[allow(dead_code, reason = "the browser tests use the rest")]
+mod server;
+
+mod animation;
+mod palette;
+
+use std::{fs::File, path::Path};
+
+use page::Page;
+use palette::{Colour, Image, Palette, distance};
+use server::Server;
+
+/// A pixel is another when red, green or blue is further off than this, of 255.
+const SHADES: u8 = 16;
+/// A screen is another when more pixels than these are: a short word.
+const PIXELS: usize = 100;
+
+const DESK: (u32, u32) = (1440, 900);
+const LIGHT: (&str, &str) = ("prefers-color-scheme", "light");
+const DARK: (&str, &str) = ("prefers-color-scheme", "dark");
+
+/// Name, size, look, address, and what is done there: lines of the console, and keys.
+type Screen = (&'static str, (u32, u32), (&'static str, &'static str), &'static str, &'static [&'static str]);
+
+const SCREENS: &[Screen] = &[
+    ("home", DESK, LIGHT, "", &["wait 2s"]),
+    ("course", DESK, LIGHT, "course", &[]),
+    ("scene-flow", DESK, LIGHT, "lesson=keys", &["produce orders ana paid; produce orders bob paid; wait 1s"]),
+    ("scene-replication", DESK, LIGHT, "lesson=kill-the-leader", &["kill 1; wait 4s"]),
+    ("scene-group", DESK, DARK, "lesson=stop-the-world", &[]),
+    ("scene-quorum", DESK, LIGHT, "lesson=kill-the-controller", &[]),
+    ("scene-log", DESK, DARK, "lesson=last-value", &[]),
+    ("scene-pipeline", (390, 844), LIGHT, "lesson=paid-twice", &[]),
+    ("start", DESK, LIGHT, "sandbox", &[]),
+    ("why", DESK, DARK, "sandbox", &["kill 1; wait 12s", "w"]),
+    ("partitions", DESK, LIGHT, "sandbox", &["kill 2; wait 30s", "v"]),
+    ("fleet", DESK, LIGHT, "scenario=nine-brokers", &["kill 4; wait 11s"]),
+    ("wire", DESK, LIGHT, "sandbox", &["x"]),
+    ("compare", DESK, LIGHT, "sandbox", &["kill 1; wait 12s", "Home", "stop 1; wait 12s", "c"]),
+    ("under-min", DESK, LIGHT, "sandbox", &["wait 3s; stop 1; wait 3s; stop 2; wait 8s", "m"]),
+    ("groups", DESK, ("forced-colors", "active"), "scenario=groups", &["add-consumer C; wait 10s"]),
+    (
+        "lesson",
+        (1024, 768),
+        LIGHT,
+        "lesson=more-partitions",
+        &["produce orders ana paid; produce orders bob paid; add-consumer A; wait 3s"],
+    ),
+    ("question", DESK, LIGHT, "question=min-insync/printed", &[]),
+    ("phone", (390, 844), DARK, "sandbox", &["kill 1; wait 4s"]),
+    ("zoomed", (720, 450), LIGHT, "lesson=kill-the-leader", &[]),
+];
+
+#[tokio::test]
+async fn screens_match_their_pictures() {
+    let Ok(wish) = std::env::var("PICTURES") else { return println!("skipped: this is `cargo xtask pictures`") };
+    let server = Server::serve().expect("pictures are taken by Chromium");
+    let mut others = Vec::new();
+    for (name, (width, height), look, address, acts) in SCREENS.iter().copied() {
+        let page = Page::open(&server.url(&format!("/#{address}")), width, height).await;
+        page.look(width, height, &[look]).await;
+        if address.is_empty() {
+            // The home page plays by itself, so its clock is stopped before it starts.
+            page.before_each_load(animation::CLOCK).await;
+        }
+        page.reload().await;
+        if address.is_empty() {
+            page.press_button("Pause").await;
+            page.eval("clock.release()").await;
+        }
+        for act in acts {
+            if act.contains(' ') { page.act(act).await } else { page.press(act).await }
+        }
+        if width < 600 {
+            // A phone's scroll bars fade by the clock on the wall.
+            page.eval("document.styleSheets[0].insertRule('* { scrollbar-width: none }')").await;
+        }
+        page.rest().await;
+        let taken = page.save_screenshot(&format!("picture-{name}")).await;
+        page.close().await;
+        let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/pictures/{name}.png"));
+        let now = read(&taken);
+        let differing = || {
+            let before = read(&kept);
+            before.iter().zip(&now).filter(|(a, b)| distance(**a, **b) > SHADES).count()
+                + before.len().abs_diff(now.len())
+        };
+        if wish == "rewrite" && (!kept.exists() || differing() > 0) {
+            write(&kept, width, height, &now);
+        }
+        let pixels = differing();
+        println!("{name:<12} {pixels:>7} pixels differ, {PIXELS} may");
+        others.extend((pixels > PIXELS).then_some(taken));
+    }
+    assert!(others.is_empty(), "these are not as in native/tests/pictures: {others:#?}");
+}
+
+fn read(file: &Path) -> Vec<Colour> {
+    Image::decode(&std::fs::read(file).expect("a picture")).pixels().collect()
+}
+
+fn write(file: &Path, width: u32, height: u32, pixels: &[Colour]) {
+    let mut palette = Palette::default();
+    let indexes = palette.indexes(pixels);
+    let encoder = palette.encoder(File::create(file).expect("the picture is created"), width, height);
+    encoder.write_header().and_then(|mut writer| writer.write_image_data(&indexes)).expect("the picture is written");
+}

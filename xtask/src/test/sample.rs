@@ -1,0 +1,54 @@
+//! The lessons that `cargo xtask test` checks without `--full`.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use anyhow::Result;
+use xshell::{Shell, cmd};
+
+/// So many of the most recently edited lessons are checked, and so many others.
+const RECENT: usize = 6;
+const OTHERS: usize = 6;
+
+/// The most recently edited lessons, and others that depend on the commit, so that successive commits cover the course.
+pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
+    let directories = sh.read_dir("lessons")?.into_iter().filter(|path| path.join("lesson.toml").is_file());
+    let names: Vec<String> = directories.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();
+    let uncommitted = cmd!(sh, "git ls-files --modified --others --exclude-standard lessons").quiet().read()?;
+    let committed = cmd!(sh, "git log -20 --name-only --format= -- lessons").quiet().read()?;
+    let commit = cmd!(sh, "git rev-parse HEAD").quiet().read()?;
+    let total = names.len();
+    let sample = choose(names, &format!("{uncommitted}\n{committed}"), &commit);
+    println!("checking {} of {total} lessons; --full checks all", sample.len());
+    Ok(sample)
+}
+
+/// `edited` lists paths, the newest first.
+fn choose(mut names: Vec<String>, edited: &str, commit: &str) -> Vec<String> {
+    let age = |name: &String| edited.find(&format!("lessons/{name}/")).unwrap_or(usize::MAX);
+    names.sort_by_key(age);
+    let mut others = names.split_off(RECENT.min(names.len()));
+    others.sort_by_cached_key(|name| {
+        let mut hasher = DefaultHasher::new();
+        (name, commit).hash(&mut hasher);
+        hasher.finish()
+    });
+    names.extend(others.into_iter().take(OTHERS));
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn edited_lessons_come_first_and_commits_cover_the_rest() {
+        let names: Vec<String> = (0..30).map(|number| format!("l{number}")).collect();
+        let sample =
+            |commit: u32| choose(names.clone(), "lessons/l29/en.md\nlessons/l17/quiz.toml", &commit.to_string());
+        assert_eq!(sample(0)[..2], ["l29", "l17"]);
+        assert_eq!(sample(0).len(), RECENT + OTHERS);
+        assert_eq!((0..100).flat_map(sample).collect::<BTreeSet<_>>().len(), names.len());
+    }
+}
