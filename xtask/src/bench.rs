@@ -11,6 +11,7 @@ mod groups;
 mod page;
 mod partitions;
 mod request;
+mod scenes;
 mod simulator;
 mod size;
 mod startup;
@@ -27,9 +28,10 @@ use crate::lab::{self, Build};
 type Bench = fn(&Path) -> Result<()>;
 
 /// By name, in the order in which they run.
-const ALL: [(&str, Bench); 11] = [
+const ALL: [(&str, Bench); 12] = [
     ("size", |_| size::size()),
     ("sim", simulator::simulator),
+    ("scenes", scenes::scenes),
     ("chromium", page::chromium),
     ("startup", startup::startup),
     ("one", |binary| throughput::throughput(binary, 1)),
@@ -50,11 +52,13 @@ pub fn bench(names: &[String]) -> Result<()> {
     if let Some(unknown) = names.iter().find(|name| ALL.iter().all(|(known, _)| known != name)) {
         bail!("no benchmark {unknown}; there are {}", ALL.map(|(name, _)| name).join(", "));
     }
-    let wanted = || ALL.iter().filter(|(name, _)| names.is_empty() || names.iter().any(|wanted| wanted == name));
-    // Only two look at the page.
+    // `scenes` is the quick part of `chromium`.
+    let is_named = |name: &str| names.iter().any(|wanted| wanted == name || (wanted == "chromium" && name == "scenes"));
+    let wanted = || ALL.iter().filter(|(name, _)| names.is_empty() || is_named(name));
+    // Only these look at the page.
     let binary = if let Some(binary) = binary {
         binary.into()
-    } else if wanted().any(|(name, _)| ["size", "chromium"].contains(name)) {
+    } else if wanted().any(|(name, _)| ["size", "scenes", "chromium"].contains(name)) {
         lab::build(Build::Dist)?
     } else {
         lab::build_for_clients(Build::Dist)?

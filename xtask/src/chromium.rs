@@ -26,6 +26,11 @@ pub struct Chromium {
 
 impl Chromium {
     pub fn open(chromedriver: &Path, url: &str) -> Result<Self> {
+        Self::open_with(chromedriver, url, "")
+    }
+
+    /// Runs `script` in each document before the page's own scripts.
+    pub fn open_with(chromedriver: &Path, url: &str, script: &str) -> Result<Self> {
         let port = peer::free_port()?;
         let address = format!("127.0.0.1:{port}");
         let driver = Command::new(chromedriver)
@@ -52,6 +57,7 @@ impl Chromium {
             .context("chromedriver does not listen")?;
         let session = chromium.post("/session", &wanted)?;
         chromium.session = session["sessionId"].as_str().context("a session has an id")?.to_owned();
+        chromium.cdp_with("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": script }))?;
         chromium.settle();
         chromium.post(&format!("/session/{}/url", chromium.session), &json!({ "url": url }))?;
         Ok(chromium)
@@ -89,7 +95,11 @@ impl Chromium {
     }
 
     fn cdp(&self, command: &str) -> Result<Value> {
-        self.post(&format!("/session/{}/goog/cdp/execute", self.session), &json!({ "cmd": command, "params": {} }))
+        self.cdp_with(command, &json!({}))
+    }
+
+    fn cdp_with(&self, command: &str, params: &Value) -> Result<Value> {
+        self.post(&format!("/session/{}/goog/cdp/execute", self.session), &json!({ "cmd": command, "params": params }))
     }
 
     /// Waits, for ten seconds at most, until the browser leaves the cores idle: it goes on starting for a while after it answers.

@@ -18,7 +18,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
         return Ok(());
     };
     let (server, address) = lab::serve(binary)?;
-    let page = Chromium::open(&chromedriver, &format!("http://{address}/"))?;
+    let page = Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?;
     for linger in [5, 100] {
         let run = format!(
             "for (let i = 0; i < 400 && !window.lab; i++) await new Promise(r => setTimeout(r, 50)); \
@@ -46,7 +46,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
         out["work"][0], out["work"][1], out["between"][0], out["between"][1]
     );
     drop(page);
-    let page = Chromium::open(&chromedriver, &format!("http://{address}/"))?;
+    let page = Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?;
     let out = page.eval(MANY_SEEDS)?;
     println!(
         "page, a minute of the sandbox with another setting on 50 seeds: {} s, while the page plays with {} ms from frame to frame \
@@ -54,14 +54,9 @@ pub fn chromium(binary: &Path) -> Result<()> {
         out["seconds"], out["between"][0], out["between"][1]
     );
     drop(page);
-    let first = |_| Chromium::open(&chromedriver, &format!("http://{address}/"))?.eval(FIRST_SCREEN);
-    let mut times: Vec<u64> =
-        (0..5).map(first).map(|ms| Ok(ms?.as_u64().unwrap_or(u64::MAX))).collect::<Result<_>>()?;
-    times.sort_unstable();
-    println!("page, the first screen in five new browsers that have come to rest: {times:?} ms at most (aim 1000)");
     // A tab's size differs by some MiB from one look to the next.
     for _ in 0..3 {
-        an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/"))?)?;
+        an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?)?;
     }
     drop(server);
     Ok(())

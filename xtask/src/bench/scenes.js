@@ -1,0 +1,78 @@
+// The browser's side of scenes.rs. It runs before the page's own scripts.
+(() => {
+  const request = requestAnimationFrame;
+  let requested = 0;
+  window.requestAnimationFrame = (callback) => (requested++, request(callback));
+  const frame = () => new Promise((next) => request(next));
+  const sleep = (ms) => new Promise((next) => setTimeout(next, ms));
+  const find = (selector) => document.querySelector(selector);
+
+  // Resolves after the first frame that shows the selector has been painted.
+  async function painted(selector) {
+    const limit = performance.now() + 30000;
+    do {
+      if (performance.now() > limit) throw new Error(`${location.hash}: ${selector} did not appear`);
+      await frame();
+    } while (!find(selector));
+    await sleep(0);
+  }
+
+  const firstScreen = painted(".sc-scene").then(() => {
+    const loaded = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")];
+    const bytes = loaded.filter((entry) => !entry.name.includes("_later-")).reduce((sum, entry) => sum + entry.encodedBodySize, 0);
+    return { ms: Math.round(performance.now()), bytes };
+  });
+
+  // Milliseconds from following a link on the course page until the lesson or question is painted.
+  async function open(address) {
+    location.hash = "course";
+    await painted("nav[aria-label=Lessons] a[href='#lesson=acks']");
+    while (find("#cluster")) await frame();
+    await sleep(100);
+    const start = performance.now();
+    location.hash = address;
+    await painted(address.startsWith("question=") ? "form[aria-label=Question]" : "[aria-label=Lesson] h1");
+    return Math.round(performance.now() - start);
+  }
+
+  // Keeps the scene playing. In a lesson it takes the steps, so that there is something to draw.
+  function keepPlaying() {
+    const primary = find(".ls-action > .is-primary");
+    if (!primary) return;
+    if (find(".ls-summary")) return find(".ls-play[aria-label=Play]")?.click();
+    if (primary.textContent.startsWith("Pause")) return;
+    if (primary.ariaDisabled !== "true") return primary.click();
+    (find("form[aria-label=Question] input") ?? find(".ls-help button"))?.click();
+  }
+
+  // Measures six seconds of playing, and then one second of pause.
+  async function play() {
+    const [gaps, limit] = [[], performance.now() + 60000];
+    let [total, flying] = [0, 0];
+    for (let last = await frame(); total < 6000 && last < limit; ) {
+      const isPlaying = find("button[aria-label=Pause]");
+      if (!isPlaying) keepPlaying();
+      const now = await frame();
+      if (isPlaying) {
+        gaps.push(now - last);
+        total += now - last;
+        flying += find(".sc-flying") ? 1 : 0;
+      }
+      last = now;
+    }
+    if (!gaps.length) throw new Error(`${location.hash}: the scene did not play`);
+    find("button[aria-label=Pause]")?.click();
+    await sleep(500);
+    const before = requested;
+    await sleep(1000);
+    gaps.sort((a, b) => a - b);
+    return {
+      rate: +((1000 * gaps.length) / total).toFixed(1),
+      p95: +gaps[Math.floor(gaps.length * 0.95)].toFixed(1),
+      flying: Math.round((100 * flying) / gaps.length),
+      paused: requested - before,
+    };
+  }
+
+  window.bench = { firstScreen, open, play, sleep };
+})();

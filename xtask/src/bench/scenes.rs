@@ -1,0 +1,83 @@
+//! What a learner notices first: the first screen, the frame rate of each scene, and how long a lesson takes to open.
+
+use std::path::Path;
+
+use anyhow::Result;
+use serde_json::json;
+
+use crate::{
+    chromium::Chromium,
+    lab,
+    tools::{self, say},
+};
+
+/// Each scene, with a lesson that shows it.
+const SCENES: [(&str, &str); 6] = [
+    ("flow", "keys"),
+    ("replication", "kill-the-leader"),
+    ("group", "stop-the-world"),
+    ("quorum", "kill-the-controller"),
+    ("log", "last-value"),
+    ("pipeline", "paid-twice"),
+];
+const QUESTIONS: [&str; 4] =
+    ["kill-the-leader/next-leader", "kill-the-leader/returns", "followers-pull/steps", "min-insync/printed"];
+const TARGET_OPEN_MS: u64 = 300;
+
+pub fn scenes(binary: &Path) -> Result<()> {
+    let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
+        say("no chromium or chromedriver: the scenes are skipped");
+        return Ok(());
+    };
+    let (_server, address) = lab::serve(binary)?;
+    let open = || Chromium::open_with(&chromedriver, &format!("http://{address}/"), include_str!("scenes.js"));
+    let (mut times, mut bytes) = (Vec::new(), 0);
+    for _ in 0..5 {
+        let first = open()?.eval("return bench.firstScreen")?;
+        times.extend(first["ms"].as_u64());
+        bytes = first["bytes"].as_u64().unwrap_or_default();
+    }
+    times.sort_unstable();
+    println!("page, first screen in five new browsers: {times:?} ms (target 1000), {bytes} bytes (target 1500000)");
+
+    let page = open()?;
+    page.eval("await bench.firstScreen; await bench.sleep(3000)")?;
+    frame_rate(&page, "home")?;
+    opening_times(&page)?;
+    for (scene, lesson) in SCENES {
+        page.eval(&format!("await bench.open('lesson={lesson}')"))?;
+        frame_rate(&page, scene)?;
+    }
+    Ok(())
+}
+
+fn frame_rate(page: &Chromium, scene: &str) -> Result<()> {
+    let out = page.eval("return bench.play()")?;
+    println!(
+        "page, {scene}: {} frames a second (target 60; p95 {} ms between frames; a flight in {}% of them), \
+         {} frames in a second of pause (target 0)",
+        out["rate"], out["p95"], out["flying"], out["paused"]
+    );
+    Ok(())
+}
+
+fn opening_times(page: &Chromium) -> Result<()> {
+    let lessons = page.eval("return Object.keys(JSON.parse(document.getElementById('lessons').textContent))")?;
+    let lessons: Vec<String> = serde_json::from_value(lessons)?;
+    for (kind, names) in [("lesson", lessons), ("question", QUESTIONS.map(String::from).to_vec())] {
+        let mut times = Vec::new();
+        for name in names {
+            let ms = page.eval(&format!("return bench.open({})", json!(format!("{kind}={name}"))))?;
+            times.push((ms.as_u64().unwrap_or(u64::MAX), name));
+        }
+        times.sort_unstable();
+        let (median, (slowest, name)) = (times[times.len() / 2].0, &times[times.len() - 1]);
+        let late = times.iter().filter(|(ms, _)| *ms > TARGET_OPEN_MS).count();
+        println!(
+            "page, opening a {kind}: median {median} ms, slowest {slowest} ms ({name}); {late} of {} over the target of \
+             {TARGET_OPEN_MS} ms",
+            times.len()
+        );
+    }
+    Ok(())
+}
