@@ -202,7 +202,7 @@ async fn lessons_are_walked_on_a_phone() {
 /// Notes each drawing of a record in flight until the log has one: its key, its value and its position.
 const WATCH_FLIGHTS: &str = "window.flights = []; new MutationObserver(() => { \
         const chip = document.querySelector('.sc-flying .sc-record'), box = chip?.getBoundingClientRect(); \
-        if (chip && !document.querySelector('[aria-label^=\"Offset 0:\"]')) \
+        if (chip && !document.querySelector('[title^=\"Offset 0:\"]')) \
             flights.push([chip.dataset.part, chip.querySelector('b').textContent, `${box.x} ${box.y}`]); \
     }).observe(document.querySelector('#cluster'), { subtree: true, childList: true, attributes: true })";
 

@@ -4,7 +4,7 @@ use std::fs::File;
 
 use crate::{
     page::Page,
-    palette::{Image, Palette, TRANSPARENT},
+    palette::{Colour, Image, Palette, TRANSPARENT},
     server::Server,
 };
 
@@ -56,16 +56,12 @@ async fn crop_to_hero(page: &Page) -> u32 {
     height
 }
 
-/// The rows of a frame that differ from the previous one, as palette indexes.
-struct Frame {
-    top: usize,
-    indexes: Vec<u8>,
-}
-
 #[derive(Default)]
 struct Film {
-    palette: Palette,
-    frames: Vec<Frame>,
+    /// For each frame, the positions of the pixels that differ from the previous frame.
+    frames: Vec<Vec<usize>>,
+    /// The colours of those pixels, frame after frame.
+    colours: Vec<Colour>,
     previous: Vec<u8>,
 }
 
@@ -79,8 +75,8 @@ impl Film {
     /// Advances the page's clock and adds a frame.
     async fn add(&mut self, page: &Page, ms: u16) {
         page.eval(&format!("clock.step({ms})")).await;
-        let Image { width, samples, bytes } = Image::decode(&page.png().await);
-        let (mut places, mut colours) = (Vec::new(), Vec::new());
+        let Image { samples, bytes } = Image::decode(&page.png().await);
+        let mut places = Vec::new();
         // Comparing whole blocks first keeps this fast in a debug build.
         const BLOCK: usize = 60;
         for (index, block) in bytes.chunks(BLOCK * samples).enumerate() {
@@ -91,30 +87,33 @@ impl Film {
             for (x, pixel) in block.chunks(samples).enumerate() {
                 if old.is_none_or(|old| old[x * samples..][..samples] != *pixel) {
                     places.push(index * BLOCK + x);
-                    colours.push([pixel[0], pixel[1], pixel[2]]);
+                    self.colours.push([pixel[0], pixel[1], pixel[2]]);
                 }
             }
         }
-        let [top, bottom] = [places.first(), places.last()].map(|place| place.map_or(0, |place| place / width));
-        let mut indexes = vec![TRANSPARENT; (bottom - top + 1) * width];
-        for (place, index) in places.into_iter().zip(self.palette.indexes(&colours)) {
-            indexes[place - top * width] = index;
-        }
-        self.frames.push(Frame { top, indexes });
+        self.frames.push(places);
         self.previous = bytes;
     }
 
     fn write(&self, file: File, height: u32) -> Result<(), png::EncodingError> {
-        let mut encoder = self.palette.encoder(file, WIDTH, height);
+        // The palette is chosen from all frames, because the colours of the outage appear late.
+        let (mut palette, width) = (Palette::default(), WIDTH as usize);
+        let mut changes = palette.indexes(&self.colours).into_iter();
+        let mut encoder = palette.encoder(file, WIDTH, height);
         encoder.set_animated(self.frames.len() as u32, 0)?;
         encoder.set_frame_delay(FRAME_MS, 1000)?;
         encoder.set_blend_op(png::BlendOp::Over)?;
         let mut writer = encoder.write_header()?;
-        for Frame { top, indexes } in &self.frames {
+        for places in &self.frames {
+            let [top, bottom] = [places.first(), places.last()].map(|place| place.map_or(0, |place| place / width));
+            let mut indexes = vec![TRANSPARENT; (bottom - top + 1) * width];
+            for (place, index) in places.iter().zip(&mut changes) {
+                indexes[place - top * width] = index;
+            }
             writer.reset_frame_position()?;
             writer.set_frame_dimension(WIDTH, indexes.len() as u32 / WIDTH)?;
-            writer.set_frame_position(0, *top as u32)?;
-            writer.write_image_data(indexes)?;
+            writer.set_frame_position(0, top as u32)?;
+            writer.write_image_data(&indexes)?;
         }
         writer.finish()
     }

@@ -20,7 +20,6 @@ pub fn distance(a: Colour, b: Colour) -> u8 {
 }
 
 pub struct Image {
-    pub width: usize,
     /// Bytes per pixel.
     pub samples: usize,
     pub bytes: Vec<u8>,
@@ -33,7 +32,7 @@ impl Image {
         let mut reader = decoder.read_info().expect("a PNG");
         let mut bytes = vec![0; reader.output_buffer_size().expect("a size")];
         let frame = reader.next_frame(&mut bytes).expect("its pixels");
-        Self { width: frame.width as usize, samples: frame.color_type.samples(), bytes }
+        Self { samples: frame.color_type.samples(), bytes }
     }
 
     pub fn pixels(&self) -> impl Iterator<Item = Colour> {
