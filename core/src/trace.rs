@@ -3,6 +3,7 @@
 
 mod leaders;
 mod names;
+mod payload;
 mod rule;
 mod settings;
 mod sort;
@@ -10,6 +11,7 @@ mod text;
 
 pub use leaders::{Leading, leaders};
 pub use names::Names;
+pub use payload::{Payload, RecordPreview};
 
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
@@ -19,7 +21,6 @@ pub use crate::deprecated::node_name;
 use crate::{
     id::{EventId, NodeId, TopicPartition},
     time::Time,
-    view::Payload,
 };
 
 /// One thing that happened, as the world recorded it.

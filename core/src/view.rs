@@ -15,10 +15,11 @@ pub use self::{
         ApplicationPhase, ApplicationView, ClientView, ConnectedClient, ConsumerView, ProducerView, TransactionPhase,
         Who,
     },
-    records::{Payload, PendingBatch, RecordPreview},
+    records::PendingBatch,
     reduce::Headline,
     typed::Typed,
 };
+pub use crate::trace::{Payload, RecordPreview};
 
 use std::collections::BTreeMap;
 

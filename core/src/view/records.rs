@@ -1,38 +1,8 @@
-//! Records that are not in a log yet, or are on their way out of one: batches in a producer's buffer and in frames.
+//! Records that are not in a log yet: the batches in a producer's buffer.
 
-use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::{id::TopicPartition, time::Time, wire::batch::Batch};
-
-/// The start of a record's key and value, enough to recognize it on screen.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RecordPreview {
-    pub key: Option<String>,
-    /// `None` for a tombstone.
-    pub value: Option<String>,
-}
-
-impl RecordPreview {
-    /// Records previewed per batch.
-    pub const PER_BATCH: usize = 6;
-    /// Bytes kept of a key or a value.
-    const MAX_BYTES: usize = 32;
-
-    pub(crate) fn new(key: Option<&Bytes>, value: Option<&Bytes>) -> Self {
-        let text = |bytes: &Bytes| String::from_utf8_lossy(&bytes[..bytes.len().min(Self::MAX_BYTES)]).into_owned();
-        Self { key: key.map(text), value: value.map(text) }
-    }
-
-    /// Previews the first records of a batch. A compressed batch has no preview, because it would have to be decompressed whole.
-    pub(crate) fn of(batch: &Batch) -> Vec<Self> {
-        if batch.header.is_compressed() || batch.header.is_control() {
-            return Vec::new();
-        }
-        let records = batch.records().map_while(Result::ok).take(Self::PER_BATCH);
-        records.map(|record| Self::new(record.key.as_ref(), record.value.as_ref())).collect()
-    }
-}
+use crate::{id::TopicPartition, time::Time, trace::RecordPreview};
 
 /// A batch in a producer's buffer that has not been acknowledged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -53,19 +23,4 @@ pub struct PendingBatch {
 impl PendingBatch {
     /// Batches listed per producer, oldest first.
     pub const LISTED: usize = 12;
-}
-
-/// What a Produce request, its response or a Fetch response carries for one partition.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Payload {
-    #[serde(flatten)]
-    pub name: TopicPartition,
-    /// The offset of the first record, or -1 in a Produce request, where the leader has yet to assign it.
-    pub base_offset: i64,
-    /// The number of records, or 0 in a Produce response.
-    pub count: u32,
-    /// Kafka's error code, in a Produce response.
-    pub error: i16,
-    /// The first records of a Produce request. Fetched records can be looked up in the leader's log.
-    pub records: Vec<RecordPreview>,
 }
