@@ -2,13 +2,14 @@
 //! the wrong ones fail at the goal they name, each question is true whenever it can be asked, each sentence is said at
 //! some time, and each word is introduced before it is used.
 //!
-//! Read `introduced` (words), `scripts` (what is done), `moments` (when somebody may ask), `questions`, `sentences` and `what_if`.
+//! Read `introduced` and `terms` (words), `scripts` (what is done), `moments` (when somebody may ask), `questions`, `sentences` and `what_if`.
 
 mod introduced;
 mod moments;
 mod questions;
 mod scripts;
 mod sentences;
+mod terms;
 mod what_if;
 
 use std::{
@@ -71,6 +72,7 @@ pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario))
     (report.goals, report.scripts, report.questions) = (lesson.goals.len(), lesson.scripts.len(), lesson.quizzes.len());
     let mut check = Check::new(&lesson, moments);
     check.words_are_introduced();
+    check.terms_are_used();
     match Scenario::parse(&lesson.scenario) {
         Ok(mut scenario) => {
             tamper(&mut scenario);

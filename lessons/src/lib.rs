@@ -36,7 +36,7 @@ pub use line::{Line, read as read_line};
 pub use model::{AnsweredBy, Goal, Lesson, REGIONS, Script, Step, StepKind, Template};
 pub use progress::{GoalState, Progress};
 pub use reply::{Kind, Reply};
-pub use scene::{Part, SCENE_VERBS, Scene, SceneStep};
+pub use scene::{Part, SCENE_VERBS, Scene, SceneStep, Snippet};
 pub use stand_in::{StandIn, stand_in};
 pub use trouble::Trouble;
 pub use words::{Inline, Words, inline};

@@ -34,6 +34,9 @@ pub(crate) struct RawLesson {
     /// Names for values at the moment of reading.
     #[serde(default)]
     pub live: BTreeMap<String, Text>,
+    /// Java snippets by name.
+    #[serde(default)]
+    pub code: BTreeMap<String, Text>,
     #[serde(rename = "step")]
     pub steps: Vec<RawStep>,
     #[serde(rename = "goal")]
@@ -88,6 +91,9 @@ pub(crate) struct RawStep {
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
+    /// The name of a Java snippet to show, and text from the line of it to light.
+    pub code: Option<Text>,
+    pub line: Option<Text>,
 }
 
 #[derive(Deserialize)]

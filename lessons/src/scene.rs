@@ -42,9 +42,33 @@ impl Scene {
     pub(crate) fn parts(self) -> &'static [&'static str] {
         match self {
             Self::Flow => &["producer", "buffer", "partitioner", "topic", "partition", "key", "consumer"],
-            Self::Replication => &["producer", "controller", "session-timer", "isr", "broker", "high-watermark", "key"],
-            Self::Group => &["phases", "partition", "committed-offset", "position", "lag", "group", "consumer", "key"],
-            Self::Quorum => &["quorum", "controller", "election-timer", "votes", "epoch", "metadata-log", "broker"],
+            Self::Replication => &[
+                "producer",
+                "controller",
+                "session-timer",
+                "isr",
+                "elr",
+                "broker",
+                "link",
+                "lag-timer",
+                "high-watermark",
+                "key",
+                "consumer",
+            ],
+            Self::Group => &[
+                "phases",
+                "partition",
+                "committed-offset",
+                "position",
+                "lag",
+                "group",
+                "coordinator",
+                "consumer",
+                "key",
+            ],
+            Self::Quorum => {
+                &["quorum", "controller", "election-timer", "votes", "epoch", "metadata-log", "broker", "link"]
+            }
             Self::Log => &[
                 "producer",
                 "policy",
@@ -53,10 +77,13 @@ impl Scene {
                 "log-start",
                 "high-watermark",
                 "last-stable-offset",
+                "committed-offset",
                 "key",
                 "consumer",
             ],
-            Self::Pipeline => &["topic", "application", "code", "external", "consumer", "key"],
+            Self::Pipeline => {
+                &["producer", "topic", "last-stable-offset", "application", "code", "external", "consumer", "key"]
+            }
         }
     }
 }
@@ -102,6 +129,16 @@ pub struct SceneStep {
     pub lines: Vec<String>,
     /// How many times faster than real time waiting is played.
     pub speed: u32,
+    pub code: Option<Snippet>,
+}
+
+/// Java code beside a step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Snippet {
+    pub name: String,
+    pub text: String,
+    /// The index of the line that the step is about.
+    pub current: usize,
 }
 
 impl SceneStep {

@@ -81,7 +81,12 @@ impl Words {
 
     /// The text of the item `- label: text`.
     pub fn label(&self, key: &str, label: &str) -> Option<&str> {
-        self.items(key).iter().find_map(|item| item.strip_prefix(label)?.strip_prefix(": "))
+        self.labels(key, label).next()
+    }
+
+    /// The texts of all items with this label.
+    pub fn labels<'a>(&'a self, key: &str, label: &str) -> impl Iterator<Item = &'a str> {
+        self.items(key).iter().filter_map(move |item| item.strip_prefix(label)?.strip_prefix(": "))
     }
 
     pub(crate) fn line(&self, key: &str) -> usize {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{fill::holes, interview::follow_key, quiz::when_key, raw::Text, trouble::Source};
 
-/// The notes that every lesson but an incident has.
+/// Notes below the summary. Every lesson but an incident has the first.
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
@@ -69,7 +69,7 @@ impl Reader<'_> {
             }
         }
         // The other sections were reported beside the settings that need them.
-        for key in NOTES.iter().filter(|_| !boss).chain(sections.first()) {
+        for key in NOTES[..1].iter().filter(|_| !boss).chain(sections.first()) {
             if !self.words.has(key) {
                 self.troubles.push(self.english.at_line(
                     1,

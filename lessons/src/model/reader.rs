@@ -54,7 +54,7 @@ impl<'a> Reader<'a> {
         let mut steps = Vec::new();
         let conditions: Vec<Option<String>> =
             raw.steps.iter().map(|step| step.done.clone().map(Spanned::into_inner)).collect();
-        let scene_steps = self.scene_steps(&raw.steps, &names);
+        let scene_steps = self.scene_steps(&raw, &names);
         for (step, scene) in raw.steps.into_iter().zip(scene_steps) {
             let key = format!("step.{}", step.name.get_ref());
             place(key.clone(), &source, &step.name);

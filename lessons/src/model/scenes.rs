@@ -1,26 +1,46 @@
 //! Reads what the scene view adds to a lesson: each step's scene and action, the takeaway, and the what-if comparison.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lab_core::sim::Scenario;
 use toml::Spanned;
 
 use super::{Script, Step, StepKind, reader::Reader};
 use crate::{
-    Inline, Part, SCENE_VERBS, Scene, SceneStep, inline, line,
-    raw::{RawFigure, RawRun, RawStep, RawWhatIf, Text},
+    Inline, Part, SCENE_VERBS, Scene, SceneStep, Snippet, inline, line,
+    raw::{RawFigure, RawLesson, RawRun, RawStep, RawWhatIf, Text},
     what_if::{Better, Figure, Run, WhatIf},
 };
 
 /// The labels that a scene step can have, as `- label: text` under its words.
-const LABELS: [&str; 5] = ["instruction", "button", "result", "hint", "aside"];
+const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
+const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
 /// How long a walk through the steps pauses after each, as the page does to let records land.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
     /// The scene of each step, or nothing if the lesson names no scene. A step without one keeps the previous step's.
-    pub(super) fn scene_steps(&mut self, steps: &[RawStep], names: &[String]) -> Vec<Option<SceneStep>> {
+    pub(super) fn scene_steps(&mut self, lesson: &RawLesson, names: &[String]) -> Vec<Option<SceneStep>> {
+        let steps = &lesson.steps;
+        for (name, text) in &lesson.code {
+            if !SNIPPET_LINES.contains(&text.get_ref().lines().count()) {
+                self.report(
+                    self.lesson,
+                    text,
+                    format!("snippet {name:?} is too short or too long"),
+                    "write 5 to 15 lines",
+                );
+            }
+            if steps.iter().all(|step| step.code.as_ref().is_none_or(|code| code.get_ref() != name)) {
+                self.report(
+                    self.lesson,
+                    text,
+                    format!("no step shows snippet {name:?}"),
+                    format!("write code = {name:?} in one"),
+                );
+            }
+        }
         let uses_scenes = |step: &&RawStep| {
             step.scene.is_some() || !step.highlight.is_empty() || !step.lines.is_empty() || step.speed.is_some()
         };
@@ -34,7 +54,8 @@ impl Reader<'_> {
         let mut scene = Scene::Flow;
         let read = |step: &RawStep| {
             scene = step.scene.as_ref().and_then(|name| self.scene(name)).unwrap_or(scene);
-            Some(self.scene_step(step, scene, names))
+            let code = self.snippet(step, &lesson.code);
+            Some(SceneStep { code, ..self.scene_step(step, scene, names, lesson.boss) })
         };
         steps.iter().map(read).collect()
     }
@@ -53,7 +74,33 @@ impl Reader<'_> {
         scene
     }
 
-    fn scene_step(&mut self, step: &RawStep, scene: Scene, names: &[String]) -> SceneStep {
+    fn snippet(&mut self, step: &RawStep, snippets: &BTreeMap<String, Text>) -> Option<Snippet> {
+        let name = step.code.as_ref().or(step.line.as_ref())?;
+        let Some((text, line)) =
+            step.code.as_ref().and_then(|name| snippets.get(name.get_ref())).zip(step.line.as_ref())
+        else {
+            self.report(
+                self.lesson,
+                name,
+                "the snippet or its line is missing",
+                "write code = \"NAME\" from [code], and line = \"TEXT\"",
+            );
+            return None;
+        };
+        let lines = text.get_ref().lines().enumerate().filter(|(_, text)| text.contains(line.get_ref().as_str()));
+        let [(current, _)] = lines.collect::<Vec<_>>()[..] else {
+            self.report(
+                self.lesson,
+                line,
+                "this text is not on exactly one line of the snippet",
+                "quote more of the line to light",
+            );
+            return None;
+        };
+        Some(Snippet { name: name.get_ref().clone(), text: text.get_ref().clone(), current })
+    }
+
+    fn scene_step(&mut self, step: &RawStep, scene: Scene, names: &[String], is_incident: bool) -> SceneStep {
         let (source, kind) = (self.lesson, step.kind.get_ref().as_str());
         for part in &step.highlight {
             self.holes_are_known(source, part, names);
@@ -66,24 +113,34 @@ impl Reader<'_> {
             let verb = text.get_ref().split_whitespace().next().unwrap_or_default();
             if text.get_ref().contains("; ") || ["step", "mark"].contains(&verb) {
                 self.report(source, text, "a step cannot run this line", "write one action, wait or until per line");
-            } else if kind == "act" && line::is_act(text.get_ref()) && !SCENE_VERBS.contains(&verb) {
-                let cure = format!("write kind = \"observe\", or use one of {}", SCENE_VERBS.join(", "));
+            } else if kind == "act"
+                && line::is_act(text.get_ref())
+                && !SCENE_VERBS.contains(&verb)
+                && step.offer.is_empty()
+            {
+                let cure = format!("write kind = \"observe\", add offers, or use one of {}", SCENE_VERBS.join(", "));
                 self.report(source, text, format!("scenes have no button for {verb:?}"), cure);
             }
         }
+        let labels = self.words.labels(&format!("step.{}", step.name.get_ref()), "offer").count();
         let mut require = |holds: bool, problem: &str, cure: &str| {
             if !holds {
                 self.report(source, &step.name, problem, cure);
             }
         };
         let (is_run, speed) = (["act", "observe"].contains(&kind), step.speed.unwrap_or(1));
-        require(step.offer.is_empty(), "a scene step has one action and no offers", "move the lines to do = [...]");
+        require(kind == "act" || step.offer.is_empty(), "only an act step has offers", "move the lines to do = [...]");
+        require(labels == step.offer.len(), "each offer needs a label", "write one \"- offer: ...\" line for each");
         require(is_run || step.lines.is_empty(), "this kind of step runs no lines", "write kind = \"observe\"");
-        require(kind != "act" || !step.lines.is_empty(), "the expected action is missing", "write do = [\"kill 1\"]");
+        require(
+            kind != "act" || is_incident || !step.lines.is_empty(),
+            "the expected action is missing",
+            "write do = [\"kill 1\"]",
+        );
         require((1..=MAX_SPEED).contains(&speed), "the speed is out of range", &format!("write 1 to {MAX_SPEED}"));
         self.step_words(step, scene);
         let texts = |texts: &[Text]| texts.iter().map(|text| text.get_ref().clone()).collect();
-        SceneStep { scene, highlight: texts(&step.highlight), lines: texts(&step.lines), speed }
+        SceneStep { scene, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
     /// Checks the labels of a step, and that its words link only to parts of its scene.
