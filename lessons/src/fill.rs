@@ -39,7 +39,7 @@ impl Variables {
     }
 
     /// Whether every value is known that a text wants.
-    pub(crate) fn knows(&self, text: &str) -> bool {
+    pub fn knows(&self, text: &str) -> bool {
         holes(text).iter().all(|name| self.0.get(*name).is_some_and(|value| !value.is_none()))
     }
 

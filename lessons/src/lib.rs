@@ -19,6 +19,7 @@ pub mod interview;
 mod library;
 mod line;
 mod model;
+mod moment;
 mod output;
 mod progress;
 pub mod quiz;

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use lab_core::{goal::Expr, seam::Time};
 
+pub(crate) use self::scenes::step_lines;
 use self::{former::Former, reader::Reader};
 use crate::{
     Folder, Kind, SceneStep, Words, line,

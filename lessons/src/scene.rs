@@ -130,6 +130,8 @@ pub struct SceneStep {
     /// How many times faster than real time waiting is played.
     pub speed: u32,
     pub code: Option<Snippet>,
+    /// The text of the step's `done` condition.
+    pub(crate) until: Option<String>,
 }
 
 /// Java code beside a step.

@@ -26,7 +26,7 @@ struct File {
 pub fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
-    let name = about.unwrap_or_default().split('/').next().unwrap_or_default();
+    let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
     let mut names = BTreeSet::from([name.to_owned()]);
     if address == "interview" {
         // It goes on where it was left.

@@ -52,8 +52,6 @@ impl<'a> Reader<'a> {
         let quiz_names: BTreeSet<String> = quizzes.quizzes.iter().map(|q| q.name.get_ref().clone()).collect();
         let goal_names: BTreeSet<String> = raw.goals.iter().map(|g| g.name.get_ref().clone()).collect();
         let mut steps = Vec::new();
-        let conditions: Vec<Option<String>> =
-            raw.steps.iter().map(|step| step.done.clone().map(Spanned::into_inner)).collect();
         let scene_steps = self.scene_steps(&raw, &names);
         for (step, scene) in raw.steps.into_iter().zip(scene_steps) {
             let key = format!("step.{}", step.name.get_ref());
@@ -175,7 +173,7 @@ impl<'a> Reader<'a> {
         self.words_are_used(&steps, &goals, &templates, &sections, raw.boss);
         self.troubles.extend(loose_numbers(&self.english));
         self.enough(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
-        scripts.extend(scenes::walk(&steps, &conditions).filter(|_| has_scenes && !raw.boss));
+        scripts.extend((has_scenes && !raw.boss).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
             let cure = "add it there where it is taught";

@@ -140,7 +140,8 @@ impl Reader<'_> {
         require((1..=MAX_SPEED).contains(&speed), "the speed is out of range", &format!("write 1 to {MAX_SPEED}"));
         self.step_words(step, scene);
         let texts = |texts: &[Text]| texts.iter().map(|text| text.get_ref().clone()).collect();
-        SceneStep { scene, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
+        let until = step.done.as_ref().map(|done| done.get_ref().clone());
+        SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
     /// Checks the labels of a step, and that its words link only to parts of its scene.
@@ -242,16 +243,22 @@ fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
 }
 
-/// The script of a learner who follows the steps, so that the check runs what the page's buttons run. `done` has the text of each
-/// step's condition.
-pub(super) fn walk(steps: &[Step], done: &[Option<String>]) -> Option<Script> {
+/// The lines of a learner who performs a step and waits for it to be done.
+pub(crate) fn step_lines(step: &Step) -> Vec<String> {
+    let wait = |scene: &SceneStep| {
+        scene.until.clone().into_iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()])
+    };
+    step.scene.iter().flat_map(|scene| scene.lines.iter().cloned().chain(wait(scene))).collect()
+}
+
+/// The script of a learner who follows the steps, so that the check runs what the page's buttons run.
+pub(super) fn walk(steps: &[Step]) -> Script {
     let mut lines = Vec::new();
-    for (step, done) in steps.iter().zip(done) {
+    for step in steps {
         if let StepKind::Predict(quiz) = &step.kind {
             lines.push(format!("answer {quiz} right"));
         }
-        lines.extend(step.scene.as_ref()?.lines.iter().cloned());
-        lines.extend(done.iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()]));
+        lines.extend(step_lines(step));
     }
-    Some(Script { name: "the steps in order".into(), fails: None, lines })
+    Script { name: "the steps in order".into(), fails: None, lines }
 }

@@ -69,7 +69,7 @@ impl Primary {
             }
             (StepKind::Act, StepPhase::Ready) if !course.boss => Self::Wait("Your move"),
             _ if is_live => Self::Wait("Waiting for the cluster"),
-            _ => Self::Run("Continue".into()),
+            _ => Self::Run(if course.boss { "Run the cluster" } else { "Continue" }.into()),
         }
     }
 

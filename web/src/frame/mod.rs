@@ -3,8 +3,10 @@
 mod action;
 mod inspect;
 mod pane;
+mod picker;
 mod playback;
 mod prose;
+mod snippet;
 mod summary;
 mod what_if;
 
@@ -15,7 +17,7 @@ use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-use self::{inspect::Inspect, pane::Pane, playback::Playback};
+use self::{inspect::Inspect, pane::Pane, picker::Picker, playback::Playback};
 use crate::{
     lab::Snapshot,
     route::Section,
@@ -33,7 +35,7 @@ pub(crate) struct FrameProps {
 #[component]
 pub(crate) fn Frame(props: &FrameProps) -> Html {
     let FrameProps { snapshot, ui } = props;
-    let pointed = use_state_eq(|| None::<Part>);
+    let (pointed, group) = (use_state_eq(|| None::<Part>), use_state_eq(|| None::<String>));
     let Some((course, step)) = snapshot.course.as_ref().and_then(|course| Some((course, course.scene.as_ref()?)))
     else {
         return Html::default();
@@ -46,17 +48,27 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
         let pointed = pointed.setter();
         move |event: FocusEvent| pointed.set(part_at(&event))
     });
-    let place = format!("Step {} of {}", course.step + 1, course.steps);
+    let place = pane::place(course);
     let title = html! { <><b class="ls-title">{ &course.title }</b><small>{ place }</small></> };
-    let subject = Subject::new(step.scene, course.about.clone().unwrap_or_else(|| ui.partition.clone()));
-    let is_watching = snapshot.watching.is_some();
+    // In an incident, the learner chooses what to look at.
+    let subject = match course.about.clone() {
+        _ if course.boss => Subject::new(ui.scene.unwrap_or(step.scene), ui.partition.clone()),
+        about => Subject::new(step.scene, about.unwrap_or_else(|| ui.partition.clone())),
+    };
+    let chosen = group.iter().map(|name| Part { kind: "group".into(), name: Some(name.clone()) });
+    let highlights: Vec<Part> = chosen.chain(step.highlights.clone()).filter(|_| snapshot.watching.is_none()).collect();
+    let ongroup = Callback::from({
+        let group = group.setter();
+        move |name| group.set(name)
+    });
     html! {
         <div class="ui-site ls-frame" {onpointerover} {onfocusin}>
             <SiteHeader section={Section::Course} title={title} />
             <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
-                <SceneView snapshot={snapshot.clone()} {subject} pointed={(*pointed).clone()} verbs={step.verbs.clone()}
-                    highlights={if is_watching { Vec::new() } else { step.highlights.clone() }} />
+                if course.boss { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
+                <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
+                    verbs={step.verbs.clone()} targets={step.targets.clone()} />
                 <Playback snapshot={snapshot.clone()} is_covered={ui.inspecting} />
             </main>
             if ui.inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }

@@ -6,11 +6,11 @@ use lab_lessons::{Lesson, Part, StepKind};
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::{action::ActionBar, prose::Prose, summary::Summary};
+use super::{action::ActionBar, prose::Prose, snippet::snippet, summary::Summary};
 use crate::{
     context::use_lab,
     icon::Glyph,
-    lab::{CourseView, StepPhase},
+    lab::{CourseView, Lab, StepPhase},
     lesson::filled,
     quiz::QuestionForm,
 };
@@ -43,7 +43,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     html! {
         <aside class="ls-pane" aria-label="Lesson">
             <div class="ls-place">
-                <nav aria-label="Lessons"><a class="ui-quiet" href="#course"><Glyph name="left" />{ &course.module }</a><span>{ format!("Step {} of {}", course.step + 1, course.steps) }</span></nav>
+                <nav aria-label="Lessons"><a class="ui-quiet" href="#course"><Glyph name="left" />{ &course.module }</a><span>{ place(course) }</span></nav>
                 <h1>{ &course.title }</h1>
                 <div class="ui-steps" aria-hidden="true">{ for (0..course.steps).map(|index| html! { <i class={segment(index)}></i> }) }</div>
             </div>
@@ -52,12 +52,18 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                     <Summary course={course.clone()} watching={props.watching} />
                 } else {
                     { step(&lesson, course, props.pointed.as_ref()) }
+                    { offers(&lab, course) }
                 }
                 { goals(&lesson, course, course.boss && !is_summary || is_summary && !course.passed) }
             </div>
             <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
         </aside>
     }
+}
+
+/// Where the learner is in the lesson.
+pub(super) fn place(course: &CourseView) -> String {
+    if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }
 
 fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
@@ -71,6 +77,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
         <>
             <h2 aria-live="polite">{ filled(&course.variables.fill(words.heading(&key))) }</h2>
             { text }
+            { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
             if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
             else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
             if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.tell(text) }</p></div> }
@@ -78,12 +85,28 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     }
 }
 
+/// Buttons for the actions that the scene has no button for.
+fn offers(lab: &Lab, course: &CourseView) -> Html {
+    let offers = course.scene.as_ref().map_or(&[][..], |scene| &scene.offers);
+    let button = |(label, lines): &(String, String)| {
+        let (lab, lines) = (lab.clone(), lines.clone());
+        html! { <button key={label.as_str()} class="ui-button" onclick={move |_| lab.take_offer(&lines)}><span>{ filled(label) }</span></button> }
+    };
+    html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
+}
+
 /// The lesson's goals. The steps lead through them, so they are shown only in an incident and when one was missed.
 fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let label = filled(&course.variables.fill(lesson.words.heading(&format!("goal.{}", goal.name))));
         let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
-        html! { <li key={goal.name.clone()} data-met={goal.met.to_string()}><Glyph name={glyph} /><span>{ label }<span class="hide">{ state }</span></span></li> }
+        let is_missed = goal.broken && !goal.met;
+        html! {
+            <li key={goal.name.clone()} data-met={goal.met.to_string()} class={is_missed.then_some("is-missed")}>
+                <Glyph name={if is_missed { "alert" } else { glyph }} />
+                <span>{ label }if is_missed { <b>{ " Missed in this run. Replay the step to try again." }</b> } else { <span class="hide">{ state }</span> }</span>
+            </li>
+        }
     };
     html! { <ul class={if is_shown { "ls-goals" } else { "hide" }} aria-label="Goals">{ for course.goals.iter().map(goal) }</ul> }
 }

@@ -40,6 +40,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
         <div class="ls-summary">
             <h2 aria-live="polite"><Glyph name="done" />{ if course.boss { "Incident solved" } else { words.heading(&key) } }</h2>
             if !course.boss { { prose.paragraphs(words.paragraphs(&key)) } }
+            else if let Some((moves, _)) = course.acts { <p>{ credit(&lesson, moves) }</p> }
             <section class="ls-takeaway" aria-labelledby="takeaway">
                 <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ words.heading("takeaway") }</h3>
                 { for takeaway.map(|text| html! { <p>{ text }</p> }) }
@@ -54,5 +55,15 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             { notes }
             <details><summary>{ "Sources" }</summary><ul>{ for lesson.sources.iter().map(|source| html! { <li>{ source }</li> }) }</ul></details>
         </div>
+    }
+}
+
+/// Whether an incident was solved in few enough moves to test out of its module.
+fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
+    let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.most_acts());
+    match moves {
+        _ if moves > most => format!("{solved}. Solve it in {most} or fewer to test out of {}.", lesson.module),
+        _ if moves <= lesson.par() => format!("{solved}, the minimum. You have tested out of {}.", lesson.module),
+        _ => format!("{solved}. You have tested out of {}.", lesson.module),
     }
 }

@@ -34,6 +34,9 @@ impl Lab {
         }
         let (backend, trouble) = match fragment.split_once('=') {
             Some(("s" | "scenario", _)) => return Self::open_sandbox(fragment),
+            Some(("lesson", name)) if let Some((name, step)) = name.split_once("&step=") => {
+                return Self::lesson_at(name, step);
+            }
             Some(("lesson", name)) => {
                 let name: String = name.chars().take(40).collect();
                 if let Some(lab) = Self::resume(&name) {
@@ -101,6 +104,29 @@ impl Lab {
         let lab = Self::new(backend);
         lab.0.state.borrow_mut().course = Some(course);
         Some(lab)
+    }
+
+    /// A lesson at one of its steps, with the earlier steps performed. If that fails, the lesson opens as usual.
+    fn lesson_at(name: &str, step: &str) -> (Self, Option<String>) {
+        let (address, step): (_, String) = (format!("#lesson={name}"), step.chars().take(40).collect());
+        // A reload then continues where the learner is, and does not return to this step.
+        let _ = gloo::utils::history().replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
+        let Ok(lesson) = lab_lessons::lesson(name) else { return Self::open(&address) };
+        let open = || {
+            let (session, begin) = (lesson.session_before(&step)?, Sim::lesson(&lesson)?.view());
+            Ok::<_, String>((Backend::Sim(Box::new(Sim::session(&session)?)), begin))
+        };
+        match open() {
+            // An incident has one step, and a new seed each time.
+            _ if lesson.boss => Self::open(&address),
+            Err(why) => (Self::open(&address).0, Some(format!("This step cannot be opened: {why}."))),
+            Ok((backend, begin)) => {
+                let course = Course::resume(lesson, &backend, begin, Left { step_name: Some(step), ..Left::default() });
+                let lab = Self::new(backend);
+                lab.0.state.borrow_mut().course = Some(course);
+                (lab, None)
+            }
+        }
     }
 
     /// Begins a lesson.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lab_core::{seam::Time, view::Action};
+use lab_core::{id::NodeId, seam::Time, view::Action};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 
 use super::{Lab, State, course::Course};
@@ -58,6 +58,10 @@ pub(crate) struct StepView {
     pub highlights: Vec<Part>,
     /// The verbs that have buttons on the scene.
     pub verbs: Vec<&'static str>,
+    /// The nodes that the expected action is about. Only nodes of their kinds have buttons.
+    pub targets: Vec<NodeId>,
+    /// The label and lines of each button in the pane.
+    pub offers: Vec<(String, String)>,
     pub phase: StepPhase,
     pub can_replay: bool,
 }
@@ -88,20 +92,33 @@ impl Course {
             () if stepper.has_started || may_have_acted => StepPhase::Started,
             () => StepPhase::Ready,
         };
-        let verbs = match self.kind() {
-            _ if self.lesson.boss => SCENE_VERBS.to_vec(),
-            Some(StepKind::Act) if phase != StepPhase::Done && self.back_to.is_none() => scene.verbs(),
-            _ => Vec::new(),
+        let is_learners = self.kind() == Some(&StepKind::Act) && phase != StepPhase::Done && self.back_to.is_none();
+        let (verbs, offers) = match () {
+            () if self.lesson.boss => (SCENE_VERBS.to_vec(), self.offers(variables)),
+            () if is_learners => (scene.verbs(), self.offers(variables)),
+            () => Default::default(),
         };
+        let target = |line: &String| variables.fill(line).split_whitespace().nth(1)?.parse().ok().map(NodeId);
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
         Some(StepView {
             scene: scene.scene,
             highlights: self.progress.highlights(&self.lesson, variables),
             verbs,
+            targets: scene.lines.iter().filter_map(target).collect(),
+            offers,
             phase,
             can_replay,
         })
+    }
+
+    /// The present step's offers whose values are known.
+    fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
+        let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
+        let key = format!("step.{}", step.name);
+        let offers = self.lesson.words.labels(&key, "offer").zip(&step.offer);
+        let known = offers.filter(|(label, lines)| variables.knows(label) && variables.knows(lines));
+        known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
     /// Completes the present step once its goal is met and, while time plays, what is on the wires has landed. Whether it just did.
@@ -194,6 +211,12 @@ impl Lab {
             state.run_due_actions()
         });
         result.unwrap_or_else(|why| self.say(why));
+    }
+
+    /// Performs the lines of an offer, which are separated by semicolons, and plays on.
+    pub(crate) fn take_offer(&self, lines: &str) {
+        self.course(|course, _| course.stepper.queue.extend(lines.split("; ").map(str::to_owned)));
+        self.start_step(|_| false);
     }
 
     /// A button on a scene: performs the action and plays on, so that its effect is seen.

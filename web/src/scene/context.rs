@@ -32,6 +32,8 @@ pub(super) struct Cx<'a> {
     pub pointed: Option<&'a Part>,
     /// The verbs that have buttons.
     pub verbs: &'a [&'static str],
+    /// The nodes that the step's action is about.
+    pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
     pub has_motion: bool,
     pub lab: &'a Lab,
@@ -54,6 +56,11 @@ impl<'a> Cx<'a> {
     pub(super) fn is_lit(&self, part: &str) -> bool {
         let part = Part::parse(part);
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
+    }
+
+    /// The first highlight of this kind. Unlike pointing, highlighting may change what a scene contains.
+    pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
+        self.highlights.iter().find(|part| part.kind == kind)
     }
 
     /// The class of a part that is lit.

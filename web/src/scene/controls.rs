@@ -37,7 +37,8 @@ pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState
             && !(verb == "stop" && name.starts_with("consumer") && cx.verbs.contains(&"remove-consumer"))
     };
     let shown: Vec<_> = buttons.into_iter().filter(|(verb, _, _, applies, _)| *applies && is_allowed(verb)).collect();
-    if shown.is_empty() {
+    let kind = |id| (cx.view.node(id).map(|node| node.kind), cx.view.consumers().any(|consumer| consumer.id == id));
+    if shown.is_empty() || !cx.targets.is_empty() && cx.targets.iter().all(|target| kind(*target) != kind(node)) {
         return Html::default();
     }
     let is_single = shown.len() == 1;
@@ -48,9 +49,8 @@ pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState
 }
 
 /// The button that starts one more member of a group.
-pub(super) fn add_consumer(cx: &Cx<'_>, action: Option<Action>) -> Html {
-    let action = action.filter(|_| cx.verbs.contains(&"add-consumer"));
-    html! { if let Some(action) = action { <div class="sc-add">{ button(cx, action, "Add consumer".into(), "plus", Some(cx.pick("Add consumer", "Add"))) }</div> } }
+pub(super) fn add_consumer(cx: &Cx<'_>, action: Option<Action>, label: String) -> Html {
+    html! { if let Some(action) = action { <div class="sc-add">{ button(cx, action, label, "plus", Some(cx.pick("Add consumer", "Add"))) }</div> } }
 }
 
 fn button(cx: &Cx<'_>, action: Action, label: String, glyph: &'static str, text: Option<&'static str>) -> Html {

@@ -14,6 +14,7 @@ use super::{
     controls,
     flight::{Flight, Hop},
     geometry::{Axis, Point, Rect, Wire, rect},
+    links, producers,
     record::{Chip, Shape},
     widgets,
 };
@@ -21,6 +22,9 @@ use crate::{
     icon::Glyph,
     model::health::{count, runs},
 };
+
+/// How far back a consumer's list looks for an earlier delivery of the same record.
+const REPEATS_WITHIN: usize = 200;
 
 /// One partition and its wires.
 struct Lane {
@@ -36,7 +40,8 @@ struct Lane {
 struct Layout<'a> {
     height: f64,
     producer: Rect,
-    partitioner: Rect,
+    /// Absent for a topic with one partition, where there is nothing to choose.
+    partitioner: Option<Rect>,
     topic: Rect,
     lanes: Vec<Lane>,
     consumers: Vec<(&'a ConsumerView, Rect)>,
@@ -53,7 +58,9 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     if !cx.is_narrow() {
         let hidden = (all.len() > layout.lanes.len())
             .then(|| format!("First {} of {} partitions", layout.lanes.len(), all.len()));
-        let heading = html! { <div class="sc-heading"><Glyph name="log" />{ "Topic " }<b>{ topic }</b><small>{ hidden }</small></div> };
+        let brokers: Vec<NodeId> = crate::model::brokers(cx.view).map(|(node, _)| node.id).collect();
+        let aside = hidden.or_else(|| if let [only] = brokers[..] { Some(format!("On broker {only}")) } else { None });
+        let heading = html! { <div class="sc-heading"><Glyph name="log" />{ "Topic " }<b>{ topic }</b><small>{ aside }</small></div> };
         canvas.card(cx, Card::new(format!("topic:{topic}"), layout.topic, "sc-set"), heading);
     }
     layout.lanes.iter().for_each(|lane| partition(cx, canvas, &layout, lane));
@@ -66,9 +73,11 @@ fn wide<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView
     let shown = &all[..all.len().min(6)];
     let height = cx.height.max(440.0).max(56.0 + 84.0 * shown.len() as f64);
     let (side, gap) = if cx.width < 900.0 { (180.0, 40.0) } else { (212.0, 56.0) };
-    let producer = rect(0.0, 0.0, side, 420.0);
+    let has_choice = all.len() > 1;
+    let producer = rect(0.0, 0.0, side, if has_choice { 420.0 } else { 278.0 });
     let partitioner = rect(14.0, 212.0, side - 38.0, 192.0);
-    let topic = rect(side + gap, 0.0, cx.width - 2.0 * (side + gap) + 36.0, height);
+    let topic =
+        rect(side + gap, 0.0, cx.width - 2.0 * (side + gap) + 36.0, height.min(58.0 + 220.0 * shown.len() as f64));
     let rows = rect(topic.x + 12.0, 46.0, topic.w - 24.0, (height - 58.0).min(220.0 * shown.len() as f64));
     let lane = |(index, name): (usize, &TopicPartition)| {
         let card = rows.row(index, shown.len(), 8.0);
@@ -84,6 +93,7 @@ fn wide<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView
         let y = card.y + if card.h >= 160.0 { f64::midpoint(36.0, slots.y - 8.0) } else { 8.0 };
         // A port that is nearly level with its wire is moved there, which avoids a kink.
         let port = if (port.1 - y).abs() < 24.0 { (port.0, y) } else { port };
+        let port = if has_choice { port } else { (producer.right() - 13.0, y) };
         // Wires that go furthest turn first, so that none cross.
         let rank = if card.y < port.1 { index } else { shown.len() - 1 - index };
         let turn = (producer.right() + 12.0 + rank as f64 * (gap - 20.0) / shown.len() as f64, y);
@@ -92,14 +102,16 @@ fn wide<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView
     let column = rect(cx.width - side + 28.0, 0.0, side - 28.0, height);
     let number = consumers.len();
     let consumers = consumers.into_iter().enumerate().map(|(i, view)| (view, column.row(i, number, 12.0))).collect();
+    let partitioner = (all.len() > 1).then_some(partitioner);
     Layout { height, producer, partitioner, topic, lanes: shown.iter().enumerate().map(lane).collect(), consumers }
 }
 
 fn narrow<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerView>) -> Layout<'a> {
     let shown = &all[..all.len().min((cx.width / 112.0) as usize).max(1)];
     let height = cx.height.max(404.0);
-    let (producer, partitioner) = (rect(0.0, 0.0, cx.width, 98.0), rect(10.0, 48.0, cx.width - 20.0, 40.0));
-    let topic = rect(0.0, 130.0, cx.width, height - 130.0 - 100.0);
+    let producer = rect(0.0, 0.0, cx.width, if all.len() > 1 { 98.0 } else { 48.0 });
+    let partitioner = rect(10.0, producer.h - 50.0, cx.width - 20.0, if all.len() > 1 { 40.0 } else { 50.0 });
+    let topic = rect(0.0, producer.h + 32.0, cx.width, height - producer.h - 132.0);
     let lane = |(index, name): (usize, &TopicPartition)| {
         let card = topic.column(index, shown.len(), 6.0);
         let axis = Axis::upwards(rect(26.0, 30.0, card.w - 32.0, card.h - 36.0), 30.0, 4.0, cx.extent(name, 0));
@@ -107,6 +119,7 @@ fn narrow<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerVi
     };
     let (row, number) = (rect(0.0, height - 78.0, cx.width, 78.0), consumers.len());
     let consumers = consumers.into_iter().enumerate().map(|(i, view)| (view, row.column(i, number, 6.0))).collect();
+    let partitioner = (all.len() > 1).then_some(partitioner);
     Layout { height, producer, partitioner, topic, lanes: shown.iter().enumerate().map(lane).collect(), consumers }
 }
 
@@ -142,6 +155,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
             <div class={classes!("sc-buffer", cx.lit("buffer"))} data-part="buffer">
                 <small>{ if waiting == 0 { "Buffer: empty".to_owned() } else { format!("Buffer: {}", count(waiting as usize, "record")) } }</small>
                 { for shown }
+                if waiting == 0 { { producers::trouble(&producers) } }
             </div>
         </>
     };
@@ -150,12 +164,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
         Card::new("producer", layout.producer, "sc-card sc-flow-producer").named("Producer", counts),
         content,
     );
-    let last = placements(cx).next();
-    canvas.card(
-        cx,
-        Card::new("partitioner", layout.partitioner, "sc-card sc-partitioner"),
-        partitioner(cx, last, partitions),
-    );
+    let (Some(place), last) = (layout.partitioner, placements(cx).next()) else { return };
+    canvas.card(cx, Card::new("partitioner", place, "sc-card sc-partitioner"), partitioner(cx, last, partitions));
     for lane in layout.lanes.iter().filter(|_| !cx.is_narrow()) {
         let class = if last.is_some_and(|(_, name)| *name == lane.name) { "sc-port is-chosen" } else { "sc-port" };
         canvas.mark(
@@ -176,9 +186,15 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
 fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, partitions: usize) -> Html {
     let title = widgets::title("split", "Partitioner", Html::default());
     let Some((key, name)) = last else { return html! { <>{ title }<small>{ "No record yet" }</small></> } };
-    let hash = key
-        .filter(|key| partition_for_key(key.as_bytes(), partitions) as i32 == name.partition)
-        .map(|key| murmur2(key.as_bytes()) & i32::MAX);
+    // A producer uses the former partition count until it learns that the topic has grown.
+    let former = cx.events.iter().rev().filter_map(|event| match &event.kind {
+        EventKind::TopicCreated { topic, partitions, .. } if *topic == name.topic => usize::try_from(*partitions).ok(),
+        _ => None,
+    });
+    let fits =
+        |count: &usize| key.is_some_and(|key| partition_for_key(key.as_bytes(), *count) as i32 == name.partition);
+    let used = [partitions].into_iter().chain(former).find(fits);
+    let (hash, partitions) = (used.and(key).map(|key| murmur2(key.as_bytes()) & i32::MAX), used.unwrap_or(partitions));
     let (first, value, second, short) = match (key, hash) {
         (Some(key), Some(hash)) => (
             format!("Hash of “{key}”"),
@@ -275,6 +291,11 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, lane: &Lane)
         classes!("sc-card", (!is_available).then_some("is-down")),
     );
     canvas.card(cx, card.named(format!("Log of {}", lane.name), ""), content);
+    let place = cx.pick(
+        rect(lane.card.x + 120.0, lane.card.y + 6.0, lane.card.w - 130.0, 26.0),
+        rect(lane.card.x + 2.0, lane.card.y - 44.0, lane.card.w - 4.0, 42.0),
+    );
+    links::label(cx, canvas, leader, place, |peer| cx.view.node(peer).is_none());
     let wire = lane.wire_in(cx, log.log_end_offset);
     if !is_available {
         canvas.broken(cx, &lane.name.to_string(), &wire, "x", cx.pick("No leader", ""));
@@ -288,10 +309,13 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, lane: &Lane)
 
 fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: Rect) {
     let limit = cx.pick((card.h - 84.0) / 68.0, (card.w - 12.0) / 112.0).max(1.0) as usize;
-    let records = cx.received(view, |name| name.topic == cx.subject.partition.topic, limit);
+    let history = cx.received(view, |name| name.topic == cx.subject.partition.topic, limit + REPEATS_WITHIN);
+    let first = history.len().saturating_sub(limit);
+    let records = &history[first..];
     let caption = match widgets::consumer_state(view) {
         Some(state) => state.to_owned(),
         None if view.foreign => "Latest fetched".to_owned(),
+        None if let [only] = &view.positions[..] => format!("Position {}", only.position.max(0)),
         None if view.read as usize > records.len() => format!("Latest {} of {}", records.len(), view.read),
         None => "In order of arrival".to_owned(),
     };
@@ -300,7 +324,7 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: 
         <>
             { widgets::title("consumer", name.clone(), Html::default()) }
             <small>{ caption }</small>
-            { widgets::received(cx, &records, cx.pick(Shape::Row, Shape::ShortRow), !cx.is_narrow()) }
+            { widgets::received_from(cx, &history, first, cx.pick(Shape::Row, Shape::ShortRow), !cx.is_narrow()) }
             { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) }
         </>
     };
@@ -324,7 +348,7 @@ fn fly(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, flight: &Flight) {
         Hop::Produce => {
             let offset = cx.destination(flight);
             let (slot, buffer) =
-                (lane.slot(offset), cx.pick((layout.partitioner.center().0, 100.0), (lane.port.0, 24.0)));
+                (lane.slot(offset), cx.pick((layout.producer.center().0 - 5.0, 100.0), (lane.port.0, 24.0)));
             canvas.target(cx, slot);
             // A record passes through the partitioner on its way from the buffer to the wire.
             let through = cx.pick(Some((buffer.0, lane.port.1)), None);

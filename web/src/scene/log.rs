@@ -242,6 +242,7 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, 
         content,
     );
     limits(cx, canvas, log, shelf, frame);
+    committed(cx, canvas, log, shelf, frame);
 }
 
 /// The last stable offset and the high watermark, where they are not at the end of the log.
@@ -262,6 +263,19 @@ fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, fr
         let pill = Rect::around((slot.x.clamp(100.0, frame.w - 100.0), y), (196.0, 24.0));
         canvas.mark(cx, part, pill, "sc-pill", html! { <><Glyph name="hw" />{ format!("{name} {offset}") }</> });
     }
+}
+
+/// The committed offset of the first group that has one, if the step highlights it.
+fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, frame: Rect) {
+    let groups = cx.highlight("committed-offset").map(|_| cx.view.groups()).unwrap_or_default();
+    let Some((_, offset)) = groups.iter().flat_map(|group| &group.committed).find(|(name, _)| *name == log.name) else {
+        return;
+    };
+    let Some(slot) = shelf.slot(*offset) else { return };
+    let (note, width) = if *offset < log.log_start_offset { (" (deleted)", 260.0) } else { ("", 190.0) };
+    let x = slot.center().0.clamp(width / 2.0, (frame.w - width / 2.0).max(width / 2.0));
+    let content = html! { <><Glyph name="mark" />{ format!("Committed offset {offset}{note}") }</> };
+    canvas.mark(cx, "committed-offset", Rect::around((x, slot.bottom() + 34.0), (width, 24.0)), "sc-pill", content);
 }
 
 /// A consumer with the table that it would build: the latest value that it has received for each key.

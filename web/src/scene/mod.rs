@@ -8,7 +8,9 @@ mod context;
 mod controls;
 mod flight;
 mod geometry;
+mod links;
 mod mirror;
+mod producers;
 mod record;
 mod widgets;
 
@@ -23,12 +25,12 @@ mod replication;
 
 use std::{cell::OnceCell, rc::Rc};
 
-use lab_core::id::TopicPartition;
+use lab_core::id::{NodeId, TopicPartition};
 use lab_lessons::{Part, Scene};
 use yew::prelude::*;
 
-pub(crate) use self::group::pauses;
 use self::{canvas::Canvas, context::Cx};
+pub(crate) use self::{group::pauses, pipeline::java};
 use crate::{
     context::{use_lab, use_marked},
     hooks::{use_animation_frame, use_size},
@@ -71,6 +73,9 @@ pub(crate) struct SceneViewProps {
     /// The verbs of [`lab_lessons::SCENE_VERBS`] that get buttons.
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
+    /// If there are any, only nodes of the same kinds get buttons.
+    #[prop_or_default]
+    pub targets: Vec<NodeId>,
     /// Whether the health line stands above the scene.
     #[prop_or(true)]
     pub has_status: bool,
@@ -104,6 +109,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             highlights: &props.highlights,
             pointed: props.pointed.as_ref(),
             verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },
+            targets: &props.targets,
             picked: marked.picked.as_ref(),
             has_motion: !less_motion(),
             lab: &lab,

@@ -16,7 +16,7 @@ use super::{
     controls,
     flight::{Flight, Hop},
     geometry::{Rect, Wire, rect},
-    mirror, widgets,
+    links, mirror, widgets,
 };
 use crate::{
     icon::Glyph,
@@ -175,6 +175,8 @@ fn draw_voter(
             { controls::process(cx, node.id, &format!("controller {}", node.id), node.process) }
         </>
     };
+    let is_voter = |peer| voter.voters.contains(&peer);
+    links::label(cx, canvas, node.id, rect(card.x + 4.0, card.bottom() - 48.0, card.w - 8.0, 44.0), is_voter);
     let class = classes!("sc-card", "sc-voter", widgets::process_class(node.process), is_leader.then_some("is-leader"));
     let description = format!("{}, {role}, epoch {}, {vote}", node.process.name(), voter.epoch).to_lowercase();
     canvas.card(
@@ -208,10 +210,11 @@ fn draw_broker(
                 if !cx.is_narrow() { <small>{ "Latest change applied" }</small> }
                 <ol>{ for applied.map(|(offset, entry)| record(cx, *offset, *entry, true)) }</ol>
             </div>
-            // A step about controllers offers no buttons on brokers.
-            if cx.verbs.len() > 1 { { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) } }
+            { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
         </>
     };
+    let is_controller = |peer| cx.view.node(peer).is_some_and(|peer| peer.controller.is_some());
+    links::label(cx, canvas, node.id, rect(card.x + 4.0, card.y - 58.0, card.w - 8.0, 44.0), is_controller);
     let (name, description) = mirror::broker(cx, node);
     let card = Card::new(
         format!("broker:{}", node.id),

@@ -12,7 +12,7 @@ use super::{
     controls,
     flight::Hop,
     geometry::{Axis, Rect, Wire, rect},
-    mirror,
+    links, mirror,
     record::Chip,
     widgets,
 };
@@ -22,7 +22,11 @@ use crate::{
         self, RecordId,
         health::{count, runs},
     },
+    pace,
 };
+
+/// A healthy follower catches up sooner than this: `replica.fetch.wait.max.ms` is 500.
+const NOTABLE_LAG_MS: u64 = 600;
 
 pub(super) struct Replicas<'a> {
     pub partition: &'a PartitionView,
@@ -69,6 +73,15 @@ impl<'a> Replicas<'a> {
         let mut rows = self.rows.clone();
         rows.sort_by_key(|(node, _)| node.id);
         rows.into_iter().for_each(|(node, card)| self.draw_row(cx, canvas, node, card));
+        for (node, card) in &self.rows {
+            let place = cx.pick(
+                rect(card.x + 212.0, card.y - 13.0, card.w - 330.0, 24.0),
+                rect(card.x + 40.0, card.bottom() - 14.0, card.w - 48.0, 20.0),
+            );
+            // A link between the leader and a follower is labelled once, at the follower.
+            let is_leader = node.id.0 == self.partition.leader;
+            links::label(cx, canvas, node.id, place, |peer| !is_leader || self.row(peer).is_none());
+        }
         if let Some((node, card)) = self.leader() {
             let place = cx.pick(
                 rect(card.x + 24.0, card.center().1 - 14.0, 28.0, 28.0),
@@ -116,7 +129,7 @@ impl<'a> Replicas<'a> {
             <>
                 <div class="sc-replica-name">
                     <Glyph name="broker" class={classes!(is_leader.then_some("is-covered"))} />
-                    <div><b>{ format!("Broker {}", node.id) }</b><small>{ self.role(cx, node, log) }</small></div>
+                    <div><b>{ format!("Broker {}", node.id) }</b><small>{ self.role(cx, node, log) }</small>{ self.detail(cx, node) }</div>
                 </div>
                 { records }
                 if let Some(behind) = behind { <small class="sc-placed sc-behind" style={Rect { w: 180.0, ..self.axis.origin }.style()}>{ format!("{} behind", count(behind as usize, "record")) }</small> }
@@ -135,6 +148,24 @@ impl<'a> Replicas<'a> {
             Card::new(format!("broker:{}", node.id), card, class).named(label, description).of_node(node.id),
             content,
         );
+    }
+
+    /// Whether the replica is an eligible leader replica (KIP-966), or for how long an in-sync follower has been behind.
+    fn detail(&self, cx: &Cx<'_>, node: &NodeView) -> Html {
+        let leader = self.leader().filter(|(leader, _)| runs(leader)).and(cx.log(&self.partition.name));
+        let behind_ms = leader.and_then(|log| {
+            let follower = log.followers.iter().find(|follower| follower.id == node.id)?;
+            let is_behind = follower.in_sync && follower.end_offset < log.log_end_offset;
+            (is_behind && follower.lag_ms >= NOTABLE_LAG_MS && !cx.subject.is_overview).then_some(follower.lag_ms)
+        });
+        let (part, class, text) = match behind_ms {
+            _ if self.partition.elr.contains(&node.id) => {
+                ("elr", "sc-good", cx.pick("Eligible (ELR)", "ELR").to_owned())
+            }
+            Some(ms) => ("lag-timer", "sc-warning", format!("Behind {}", pace::tenths(ms))),
+            None => return Html::default(),
+        };
+        html! { <small class={classes!("sc-detail", class, cx.lit(part))} data-part={part}>{ text }</small> }
     }
 
     fn role(&self, cx: &Cx<'_>, node: &NodeView, log: Option<&ReplicaView>) -> String {

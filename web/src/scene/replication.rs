@@ -2,7 +2,7 @@
 
 use lab_core::{
     id::NodeId,
-    view::{NodeView, PartitionView, ProcessState, ProducerView},
+    view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView},
 };
 use yew::prelude::*;
 
@@ -11,6 +11,7 @@ use super::{
     context::Cx,
     flight::Hop,
     geometry::{Rect, Wire, rect},
+    producers,
     record::Shape,
     replicas::Replicas,
     widgets,
@@ -57,7 +58,10 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         rect(0.0, top + link, cx.width, header + in_sync as f64 * (row_height + gap) - gap + inset),
     );
     producer(cx, canvas, &replicas, producer_card, top + link);
-    controller(cx, canvas, &replicas, controller_card, top + link);
+    match highlighted_consumer(cx).filter(|_| silent_broker(cx, &replicas).is_none()) {
+        Some(view) => consumer(cx, canvas, view, controller_card, top + link),
+        None => controller(cx, canvas, &replicas, controller_card, top + link),
+    }
     replicas.draw(cx, canvas);
     let bottom = first_y + number * (row_height + gap) - gap + inset + 6.0;
     offsets(cx, canvas, &replicas, rect(inset, bottom, cx.width - 2.0 * inset, axis), first_y);
@@ -88,7 +92,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
         (Shape::Letter, (card.w - cx.pick(150.0, 20.0)) / 34.0)
     };
     let text = match waiting {
-        0 if cx.is_narrow() => html! { { "Nothing waiting" } },
+        0 if cx.is_narrow() || producers.iter().any(|producer| producer.failed > 0) => html! { { "Nothing waiting" } },
         0 => html! { { "Every record has been acknowledged." } },
         _ if cx.is_narrow() => html! { <b>{ format!("{waiting} waiting") }</b> },
         _ => html! { <><b>{ count(waiting, "record") }</b>{ " not yet acknowledged" }</> },
@@ -96,7 +100,12 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
     let content = html! {
         <>
             { widgets::title("producer", widgets::producers_title(&producers), cx.pick(widgets::acks(&producers), Html::default())) }
-            <div class="sc-waiting"><small>{ text }</small><div>{ for chips.iter().take(fitting as usize).map(|chip| chip.inline(shape)) }</div></div>
+            if let Some(rows) = producers::rows(cx, &producers) { { rows } } else {
+                <div class="sc-waiting">
+                    <section><small>{ text }</small>{ producers::trouble(&producers) }</section>
+                    <div>{ for chips.iter().take(fitting as usize).map(|chip| chip.inline(shape)) }</div>
+                </div>
+            }
         </>
     };
     canvas.card(cx, Card::new("producer", card, "sc-card").named("Producer", format!("{waiting} waiting")), content);
@@ -110,7 +119,10 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
         Some(node) if node.process == ProcessState::Down => {
             canvas.broken(cx, "producer", &stub, "x", cx.pick("Connection refused", ""))
         }
-        Some(node) if !runs(node) || producers.iter().any(|producer| is_cut(cx.view, producer.id, node.id)) => {
+        Some(node)
+            if !runs(node)
+                || !producers.is_empty() && producers.iter().all(|producer| is_cut(cx.view, producer.id, node.id)) =>
+        {
             canvas.broken(cx, "producer", &stub, "x", cx.pick("No response", ""));
         }
         Some(_) if cx.flying(Hop::Produce).next().is_none() => canvas.wire(&stub, Line::Idle),
@@ -128,6 +140,32 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
         canvas.fly(cx, flight, &wire_to(slot).reversed(), widgets::ack(flight));
         canvas.note = Some("The leader responds to the producer.".into());
     }
+}
+
+/// A step that highlights a consumer shows it in the controller's place.
+fn highlighted_consumer<'a>(cx: &Cx<'a>) -> Option<&'a ConsumerView> {
+    let name = cx.highlight("consumer")?.name.as_ref();
+    widgets::consumers_of(cx, &cx.subject.partition.topic)
+        .into_iter()
+        .find(|it| name.is_none_or(|name| *name == it.name))
+}
+
+fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: Rect, isr_top: f64) {
+    let (shape, width) = if card.h >= 140.0 { (Shape::Tile, 88.0) } else { (Shape::Letter, 34.0) };
+    let records = cx.received(view, |name| *name == cx.subject.partition, ((card.w - 30.0) / width) as usize);
+    let state =
+        widgets::consumer_state(view).unwrap_or(if records.is_empty() { "Nothing read" } else { "Latest read" });
+    let name = format!("Consumer {}", view.name);
+    let title = widgets::title("consumer", name.clone(), html! { if !cx.is_narrow() { <small>{ state }</small> } });
+    let content = html! { <>{ title }{ widgets::received(cx, &records, shape, false) }</> };
+    let class = classes!("sc-card", "sc-tray", widgets::consumer_class(view));
+    canvas.card(
+        cx,
+        Card::new(format!("consumer:{}", view.name), card, class).named(name, state).of_node(view.id),
+        content,
+    );
+    let x = card.x + cx.pick(68.0, 24.0);
+    canvas.wire(&Wire::through(&[(x, isr_top), (x, card.bottom() + 2.0)]), Line::Idle);
 }
 
 /// The first broker of the partition that the controller no longer hears from, with the time until it is fenced.

@@ -177,6 +177,17 @@ pub(super) fn ack(flight: &Flight) -> Html {
 
 /// What a consumer has received, oldest first. With `has_origin`, each record says where it came from.
 pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: Shape, has_origin: bool) -> Html {
+    received_from(cx, records, 0, shape, has_origin)
+}
+
+/// As [`received`], but the records before `first` only serve to recognize repeats.
+pub(super) fn received_from(
+    cx: &Cx<'_>,
+    records: &[(&TopicPartition, i64)],
+    first: usize,
+    shape: Shape,
+    has_origin: bool,
+) -> Html {
     let item = |(index, (partition, offset)): (usize, &(&TopicPartition, i64))| {
         let chip = cx.chip_at(partition, *offset)?;
         let is_repeat = records[..index].contains(&(partition, *offset));
@@ -188,7 +199,7 @@ pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: S
             </li>
         })
     };
-    html! { <ol class="sc-list">{ for records.iter().enumerate().filter_map(item) }</ol> }
+    html! { <ol class="sc-list">{ for records.iter().enumerate().skip(first).filter_map(item) }</ol> }
 }
 
 /// What a consumer is doing, where that is not reading.

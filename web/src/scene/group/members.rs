@@ -2,14 +2,15 @@
 
 use lab_core::{
     id::TopicPartition,
-    view::{Action, ConsumerView, GroupState, GroupView, ProcessState},
+    view::{ConsumerView, GroupState, GroupView, ProcessState},
     wire::api::ApiKey,
 };
 use yew::prelude::*;
 
+use super::column::GroupBox;
 use crate::{
     icon::Glyph,
-    model::{group::Group, health::count},
+    model::health::count,
     pace,
     scene::{
         canvas::{Canvas, message},
@@ -32,7 +33,7 @@ pub(super) struct Member<'a> {
 const HEADER: f64 = 40.0;
 const STATUS: f64 = 30.0;
 
-pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>, area: Rect) -> Vec<Member<'a>> {
+pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>) -> Vec<Member<'a>> {
     let topic = &cx.subject.partition.topic;
     let member = |consumer: &'a ConsumerView| {
         let known =
@@ -43,20 +44,7 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>
         Some(Member { consumer, partitions, card: Rect::default() })
     };
     let in_group = cx.view.consumers().filter(|consumer| consumer.group_id.as_deref() == Some(id));
-    let mut members: Vec<Member<'a>> = in_group.filter_map(member).collect();
-    let (inset, top) = cx.pick((16.0, 42.0), (5.0, 30.0));
-    let has_add = cx.verbs.contains(&"add-consumer");
-    let rows = rect(
-        area.x + inset,
-        area.y + top,
-        area.w - 2.0 * inset,
-        area.h - top - inset - if has_add { 52.0 } else { 0.0 },
-    );
-    let number = members.len();
-    for (index, member) in members.iter_mut().enumerate() {
-        member.card = rows.row(index, number, cx.pick(12.0, 5.0));
-    }
-    members
+    in_group.filter_map(member).collect()
 }
 
 impl Member<'_> {
@@ -96,7 +84,9 @@ impl Member<'_> {
                 ("clock", text("Busy, has not rejoined", "Busy"), "sc-warning")
             }
             _ if is_joining => ("clock", text("Has not rejoined", "Not yet"), "sc-active"),
-            _ if self.consumer.working_on.is_some() => ("pulse", text("Processing a record", "Busy"), ""),
+            _ if let Some((_, offset)) = &self.consumer.working_on => {
+                ("pulse", text(&format!("Processing offset {offset}"), "Busy"), "")
+            }
             _ if self.partitions.is_empty() => ("pause", text("Idle, no partitions", "Idle"), ""),
             _ => ("play", text("Reading", "Reading"), ""),
         }
@@ -111,12 +101,14 @@ impl Member<'_> {
                 html! { <b key={partition.to_string()} class="sc-placed sc-assigned" style={line.style()}>{ partition.to_string() }</b> }
             })
         });
+        let mut members = group.into_iter().flat_map(|group| &group.members);
+        let is_static = members.any(|it| Some(&it.id) == consumer.member_id.as_ref() && it.instance_id.is_some());
         let card = Rect { x: self.card.x - origin.x, y: self.card.y - origin.y, ..self.card };
         let description = format!("{status}, {}", count(self.partitions.len(), "partition"));
         html! {
             <li key={consumer.id.0} class={classes!("sc-placed", "sc-card", "sc-member", widgets::process_class(consumer.process), cx.lit(&part))} style={card.style()}
                 data-part={part.clone()} data-node={consumer.id.to_string()} aria-label={name.clone()} aria-description={description}>
-                { widgets::title("consumer", cx.pick(name, consumer.name.clone()), Html::default()) }
+                { widgets::title("consumer", cx.pick(name, consumer.name.clone()), html! { if is_static && !cx.is_narrow() { <small>{ "static" }</small> } }) }
                 <div>{ for lines }</div>
                 <small class={classes!("sc-status", class)}>if !cx.is_narrow() { <Glyph name={glyph} /> }{ status }</small>
                 if !consumer.foreign { { controls::process(cx, consumer.id, &format!("consumer {}", consumer.name), consumer.process) } }
@@ -125,25 +117,19 @@ impl Member<'_> {
     }
 }
 
-pub(super) fn draw(
-    cx: &Cx<'_>,
-    canvas: &mut Canvas,
-    (summary, group): (&Group, Option<&GroupView>),
-    members: &[Member<'_>],
-    area: Rect,
-) {
-    let like = members
-        .iter()
-        .find(|member| !member.consumer.foreign)
-        .map(|member| Action::AnotherConsumer { like: member.consumer.id });
-    let add = summary.spare.map(|spare| Action::AddConsumer { consumer: Some(spare) }).or(like);
+/// With `has_others`, the group is one of several, so its heading has its lag and its button names it.
+pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_others: bool) {
+    let &GroupBox { summary, view: group, ref members, ref add, area } = group;
+    let part = format!("group:{}", summary.id);
+    let label = if has_others { format!("Add consumer to {}", summary.id) } else { "Add consumer".to_owned() };
+    let lag = summary.lag.filter(|_| has_others && !cx.is_narrow());
     canvas.custom(html! {
-        <div key="group" class={classes!("sc-placed", "sc-set", "sc-group", cx.lit("group"))} style={area.style()} data-part="group" role="group"
+        <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()} role="group"
             aria-label={format!("Group {}", summary.id)} aria-description={crate::stage::groups::description(summary)}
             data-state={summary.state.name()} data-generation={summary.generation.to_string()} data-lag={summary.lag.map(|lag| lag.to_string())}>
-            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />{ "Group " } }<b>{ &summary.id }</b></div>
+            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />{ "Group " } }<b>{ &summary.id }</b>if let Some(lag) = lag { <small>{ format!("lag {lag}") }</small> }</div>
             <ul>{ for members.iter().map(|member| member.draw(cx, group, area)) }</ul>
-            { controls::add_consumer(cx, add) }
+            { controls::add_consumer(cx, add.clone(), label) }
         </div>
     });
     // The top of the group's box stands for its coordinator.

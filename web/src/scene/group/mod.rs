@@ -1,5 +1,6 @@
 //! The group scene: a topic's partitions wired to the members of a group, under the phases of its latest rebalance.
 
+mod column;
 mod members;
 mod phases;
 
@@ -11,7 +12,7 @@ use lab_core::{
 use yew::prelude::*;
 
 pub(crate) use self::phases::pauses;
-use self::{members::Member, phases::Phases};
+use self::{column::GroupBox, members::Member, phases::Phases};
 use super::{
     canvas::{Canvas, Card, Line, cargo},
     context::Cx,
@@ -20,7 +21,7 @@ use super::{
     record::{Chip, Look},
     widgets,
 };
-use crate::{icon::Glyph, model, pace};
+use crate::{icon::Glyph, pace};
 
 const MAX_PARTITIONS: usize = 12;
 
@@ -46,49 +47,41 @@ impl Progress<'_> {
 }
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
-    let topic = &cx.subject.partition.topic;
-    let summaries = model::group::groups(cx.view, cx.events);
-    let reads = |group: &&model::group::Group| {
-        group
-            .members
-            .iter()
-            .flat_map(|member| &member.shares)
-            .chain(&group.unread)
-            .any(|share| share.partition.topic == *topic)
-    };
-    let Some(summary) = summaries.iter().find(reads).or(summaries.first()) else {
+    let (summaries, views) = (column::groups(cx), cx.view.groups());
+    if summaries.is_empty() {
         return super::empty(cx, canvas, "This scene needs a consumer group, and none is running.");
-    };
-    let groups = cx.view.groups();
-    let group = groups.iter().find(|group| group.id == summary.id);
-    let mut partitions = cx.partitions_of(topic);
+    }
+    let mut partitions = cx.partitions_of(&cx.subject.partition.topic);
     partitions.truncate(MAX_PARTITIONS);
     let (top, legend, gap, number) = cx.pick((62.0, 30.0, 6.0, partitions.len()), (32.0, 0.0, 4.0, partitions.len()));
-    let rows_height =
-        (cx.height - top - legend).clamp(number as f64 * cx.pick(60.0, 54.0), number as f64 * 110.0).max(300.0);
+    let mut boxes: Vec<GroupBox<'_>> = summaries.iter().map(|summary| GroupBox::new(cx, summary, &views)).collect();
+    let wanted = (cx.height - top - legend).clamp(number as f64 * cx.pick(60.0, 54.0), number as f64 * 110.0);
     let (group_width, wire_width) = cx.pick((236.0, (cx.width * 0.17).clamp(70.0, 170.0)), (92.0, 40.0));
-    let rows = rect(0.0, top, cx.width - group_width - wire_width, rows_height.min(number as f64 * 130.0));
-    let area = rect(cx.width - group_width, top, group_width, rows_height);
-    let members = members::members(cx, &summary.id, group, area);
+    let area = column::arrange(cx, &mut boxes, rect(cx.width - group_width, top, group_width, wanted.max(300.0)));
+    let height = area.h.min(number as f64 * 130.0);
+    let rows = rect(0.0, top + (area.h - height) / 2.0, cx.width - group_width - wire_width, height);
+    let focus = &boxes[column::focus(cx, &boxes)];
     let mut unowned = 0;
     for (index, name) in partitions.iter().enumerate() {
-        let Some(progress) = progress(cx, (&summary.id, group), &members, name) else { continue };
+        let Some(progress) = progress(cx, (&focus.summary.id, focus.view), &focus.members, name) else { continue };
         let card = rows.row(index, number, gap);
         unowned += usize::from(progress.position.is_none());
         partition(cx, canvas, &progress, card);
-        wire(cx, canvas, &members, name, card, area);
+        boxes.iter().for_each(|group| wire(cx, canvas, group, name, card, std::ptr::eq(group, focus)));
     }
-    members::draw(cx, canvas, (summary, group), &members, area);
-    if let Some(group) = group.filter(|group| !group.members.is_empty()) {
-        phase_line(
-            cx,
-            canvas,
-            &Phases::of(group, cx.events, unowned),
-            rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0)),
-        );
+    boxes.iter().for_each(|group| members::draw(cx, canvas, group, boxes.len() > 1));
+    column::coordinator(cx, canvas, focus, area);
+    if let Some(group) = focus.view.filter(|group| !group.members.is_empty()) {
+        let line = rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0));
+        phase_line(cx, canvas, &Phases::of(group, cx.events, unowned), line);
     }
     if !cx.is_narrow() {
-        let content = html! { <><i class="is-read"></i>{ "Read" }<i class="key-0"></i>{ "Unread (lag)" }<Glyph name="mark" />{ "Committed offset" }</> };
+        let content = html! {
+            <>
+                if boxes.len() > 1 { <b>{ format!("Progress of {}:", focus.summary.id) }</b> }
+                <i class="is-read"></i>{ "Read" }<i class="key-0"></i>{ "Unread (lag)" }<Glyph name="mark" />{ "Committed offset" }
+            </>
+        };
         canvas.card(cx, Card::new("legend", rect(2.0, area.bottom() + 8.0, cx.width, 22.0), "sc-legend"), content);
     }
     area.bottom() + legend
@@ -187,15 +180,23 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-fn wire(cx: &Cx<'_>, canvas: &mut Canvas, members: &[Member<'_>], name: &TopicPartition, card: Rect, group: Rect) {
+/// `is_focus` says that the partitions' cards show this group's progress.
+fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
+    let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);
     let owner = members.iter().find_map(|member| Some((member, member.socket(cx, name)?)));
-    let wire = Wire::across(from, owner.map_or((group.x, from.1), |(_, socket)| socket));
+    let wire = Wire::across(
+        from,
+        owner.map_or((area.x, from.1.clamp(area.y + 20.0, area.bottom() - 20.0)), |(_, socket)| socket),
+    );
     if !owner.is_some_and(|(member, _)| matches!(member.consumer.process, ProcessState::Alive | ProcessState::Stopping))
     {
-        return canvas.broken(cx, &name.to_string(), &wire, "pause", "");
+        if is_focus {
+            canvas.broken(cx, &name.to_string(), &wire, "pause", "");
+        }
+        return;
     }
-    canvas.wire(&wire, Line::Flowing);
+    canvas.wire(&wire, if is_focus { Line::Flowing } else { Line::Idle });
     let is_to_owner = |to: NodeId| {
         owner.is_some_and(|(member, _)| member.consumer.id == to) || cx.view.consumers().all(|it| it.id != to)
     };

@@ -39,7 +39,20 @@ const AT_LEAST_ONCE: &[Line] = &[
     ("}", None),
 ];
 
-const KEYWORDS: [&str; 4] = ["while", "true", "var", "for"];
+const KEYWORDS: [&str; 15] = [
+    "catch", "class", "else", "false", "finally", "for", "if", "new", "null", "public", "return", "true", "try", "var",
+    "while",
+];
+
+/// A line of Java with its keywords and its comment marked.
+pub(crate) fn java(line: &str) -> Html {
+    let (code, comment) = line.split_at(line.find("// ").unwrap_or(line.len()));
+    let word = |word: &str| {
+        let name = word.trim_end_matches([' ', '(', ')']);
+        html! { if KEYWORDS.contains(&name) { <em>{ name }</em>{ &word[name.len()..] } } else { { word } } }
+    };
+    html! { <>{ for code.split_inclusive([' ', '(', ')']).map(word) }if !comment.is_empty() { <span>{ comment }</span> }</> }
+}
 
 /// The listing, or as many lines around the current one as fit. `is_sending` says that a record of the application is in flight.
 pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
@@ -54,15 +67,7 @@ pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: 
     let class = if application.consumer.process == ProcessState::Alive { "is-current" } else { "is-current is-halted" };
     let line = |(index, (text, _)): (usize, &Line)| {
         let is_current = current == Some(index);
-        let words = text.split_inclusive([' ', '(', ')']).map(|word| {
-            let name = word.trim_end_matches([' ', '(', ')']);
-            if KEYWORDS.contains(&name) {
-                html! { <><em>{ name }</em>{ &word[name.len()..] }</> }
-            } else {
-                html! { { word } }
-            }
-        });
-        html! { <li key={index} class={is_current.then_some(class)} aria-current={is_current.then_some("step")}><i>{ index + 1 }</i><code>{ for words }</code></li> }
+        html! { <li key={index} class={is_current.then_some(class)} aria-current={is_current.then_some("step")}><i>{ index + 1 }</i><code>{ java(text) }</code></li> }
     };
     html! { <ol>{ for lines.iter().enumerate().skip(first).take(fitting).map(line) }</ol> }
 }

@@ -1,75 +1,29 @@
 //! The pipeline scene: topics above, applications below them, and at the bottom the external system and the code.
 
 mod code;
+mod direct;
+mod topic;
 
 use lab_core::{
-    id::{NodeId, TopicPartition},
+    id::TopicPartition,
     trace::EventKind,
     view::{ApplicationView, ConsumerView, ProcessState, TransactionPhase},
     wire::api::ApiKey,
 };
 use yew::prelude::*;
 
+pub(crate) use self::code::java;
+use self::topic::Topic;
 use super::{
     canvas::{Canvas, Card, Line, cargo, message},
     context::Cx,
     controls,
     flight::{Flight, Hop},
-    geometry::{Axis, Rect, Wire, rect},
+    geometry::{Rect, Wire, rect},
     record::{Chip, Shape},
     widgets,
 };
 use crate::model::health::count;
-
-/// Partitions drawn of each topic.
-const MAX_PARTITIONS: usize = 3;
-
-struct Topic {
-    name: String,
-    card: Rect,
-    logs: Vec<(TopicPartition, Axis)>,
-}
-
-impl Topic {
-    fn new(cx: &Cx<'_>, name: &str, card: Rect) -> Self {
-        let mut partitions = cx.partitions_of(name);
-        partitions.truncate(cx.pick(MAX_PARTITIONS, 1));
-        let (number, area) = (
-            partitions.len(),
-            cx.pick(rect(16.0, 56.0, card.w - 32.0, card.h - 86.0), rect(8.0, 36.0, card.w - 16.0, 30.0)),
-        );
-        let log = |(index, name): (usize, TopicPartition)| {
-            let slots = area.row(index, number, 4.0);
-            let range = cx.extent(&name, 0);
-            (name, Axis::across(slots, if slots.h >= 48.0 { 62.0 } else { slots.h }, cx.pick(5.0, 3.0), range))
-        };
-        Self { name: name.to_owned(), card, logs: partitions.into_iter().enumerate().map(log).collect() }
-    }
-
-    fn slot(&self, partition: &TopicPartition, offset: i64) -> Option<Rect> {
-        self.logs.iter().find(|(name, _)| name == partition).map(|(_, axis)| axis.slot(offset).within(self.card))
-    }
-
-    fn draw(&self, cx: &Cx<'_>, canvas: &mut Canvas) {
-        let log = |(name, axis): &(TopicPartition, Axis)| {
-            let log = cx.log(name)?;
-            Some(html! {
-                <div key={name.partition}>
-                    { widgets::log(cx, NodeId(log.leader), log, axis, |record, chip| chip.hollow(record.offset >= log.high_watermark)) }
-                    if self.logs.len() == 1 && !cx.is_narrow() { { widgets::offset_labels(axis, log.log_end_offset, (0.0, axis.origin.h + 6.0), (axis.origin.w, 18.0)) } }
-                </div>
-            })
-        };
-        let all = cx.partitions_of(&self.name).len();
-        let aside = html! { if all > self.logs.len() { <small>{ format!("{} of {all}", self.logs.len()) }</small> } };
-        let content = html! { <>{ widgets::title("log", self.name.clone(), aside) }<div>{ for self.logs.iter().filter_map(log) }</div></> };
-        canvas.card(
-            cx,
-            Card::new(format!("topic:{}", self.name), self.card, "sc-card").named(format!("Topic {}", self.name), ""),
-            content,
-        );
-    }
-}
 
 struct Layout {
     topics: Rect,
@@ -124,7 +78,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let applications: Vec<&ApplicationView> = cx.view.applications().take(cx.pick(3, 2)).collect();
     let Some(first) = applications.iter().find(|it| it.consumer.process != ProcessState::Down).or(applications.first())
     else {
-        return super::empty(cx, canvas, "This scene needs an application that reads one topic and writes another.");
+        return direct::draw(cx, canvas);
     };
     let layout = layout(cx);
     let mut names: Vec<String> = Vec::new();

@@ -1,0 +1,34 @@
+//! The cluster at the start of a step, for links into the middle of a lesson.
+
+use lab_core::sim::{Scenario, Session, World};
+
+use crate::{
+    Lesson, Progress,
+    fork::{self, Reveal},
+    model::step_lines,
+};
+
+impl Lesson {
+    /// The session of a learner who has followed the steps before the named one.
+    ///
+    /// # Errors
+    /// When there is no such step, or a line of an earlier one cannot be performed.
+    pub fn session_before(&self, step: &str) -> Result<Session, String> {
+        let index = self.steps.iter().position(|it| it.name == step);
+        let index = index.ok_or_else(|| format!("the lesson has no step {step:?}"))?;
+        let mut world = World::new(Scenario::parse(&self.scenario)?, self.seed);
+        world.set_checking(false);
+        world.run_until(self.begins_at);
+        let mut progress = Progress::begin(self, &world.view());
+        for line in self.steps[..index].iter().flat_map(step_lines) {
+            let variables = progress.variables(self);
+            fork::run(&[line], &variables, &mut world, &mut progress.evidence, &mut Reveal::default(), None)?;
+        }
+        Ok(Session {
+            scenario: self.scenario.clone(),
+            seed: self.seed,
+            actions: world.actions().to_vec(),
+            cursor: world.now(),
+        })
+    }
+}

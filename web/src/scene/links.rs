@@ -1,0 +1,42 @@
+//! The labels of cut and slow network links.
+
+use lab_core::{id::NodeId, trace::Names, view::LinkView};
+use yew::prelude::*;
+
+use super::{canvas::Canvas, context::Cx, geometry::Rect};
+use crate::{icon::Glyph, model};
+
+/// Labels the faulty links between `node` and the peers that `is_shown` accepts, at `place`.
+pub(super) fn label(cx: &Cx<'_>, canvas: &mut Canvas, node: NodeId, place: Rect, is_shown: impl Fn(NodeId) -> bool) {
+    let mut faults: Vec<(String, Vec<NodeId>)> = Vec::new();
+    for link in cx.view.links.iter().filter(|link| (link.cut || link.extra_ms > 0) && [link.a, link.b].contains(&node))
+    {
+        let (peer, fault) = (if link.a == node { link.b } else { link.a }, fault(link, node));
+        match faults.iter_mut().find(|(known, _)| *known == fault) {
+            _ if !is_shown(peer) => {}
+            Some((_, peers)) => peers.push(peer),
+            None => faults.push((fault, vec![peer])),
+        }
+    }
+    if !faults.is_empty() {
+        let texts: Vec<String> = faults.iter().map(|(fault, peers)| format!("{fault} {}", names(cx, peers))).collect();
+        let content = html! { <span><Glyph name="alert" />{ texts.join(". ") }</span> };
+        canvas.mark(cx, &format!("link:{node} {}", place.y as i32), place, "sc-link", content);
+    }
+}
+
+fn fault(link: &LinkView, node: NodeId) -> String {
+    match (link.cut, link.one_way) {
+        (true, false) => "Cut off from".to_owned(),
+        (true, true) if link.a == node => "Cannot send to".to_owned(),
+        (true, true) => "Receives nothing from".to_owned(),
+        (false, _) => format!("{} ms delay to", link.extra_ms),
+    }
+}
+
+fn names(cx: &Cx<'_>, peers: &[NodeId]) -> String {
+    let controllers: Vec<NodeId> = model::controllers(cx.view).map(|node| node.id).collect();
+    let has_all = controllers.len() > 1 && controllers.iter().all(|id| peers.contains(id));
+    let others = peers.iter().filter(|id| !has_all || !controllers.contains(id)).map(|id| cx.view.name(*id));
+    has_all.then(|| "the controllers".to_owned()).into_iter().chain(others).collect::<Vec<_>>().join(", ")
+}

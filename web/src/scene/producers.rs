@@ -1,0 +1,42 @@
+//! What scenes say about the outcome of producers' sends.
+
+use lab_core::view::ProducerView;
+use yew::prelude::*;
+
+use super::context::Cx;
+
+/// Producers that get a row of their own.
+const MAX_ROWS: usize = 3;
+
+/// The sends that have failed or are being retried, with the latest error.
+pub(super) fn trouble(producers: &[&ProducerView]) -> Html {
+    let failed: u64 = producers.iter().map(|producer| producer.failed).sum();
+    let is_retrying =
+        |producer: &&&ProducerView| producer.batches.iter().any(|it| it.attempts > u32::from(it.in_flight));
+    let (state, about) = match producers.iter().find(is_retrying) {
+        Some(producer) => ("Retrying".to_owned(), Some(producer)),
+        None => (format!("{failed} failed"), producers.iter().find(|producer| producer.failed > 0)),
+    };
+    let text =
+        about.map(|it| it.last_error.as_ref().map_or_else(|| state.clone(), |error| format!("{state}: {error}")));
+    html! { if let Some(text) = text { <small class="sc-warning sc-trouble" title={text.clone()}>{ text }</small> } }
+}
+
+/// A row of counts for each producer, if their `acks` settings differ.
+pub(super) fn rows(cx: &Cx<'_>, producers: &[&ProducerView]) -> Option<Html> {
+    let first = producers.first()?;
+    let row = |producer: &&ProducerView| {
+        let done = format!("{} {}", producer.acked, if producer.acks == "0" { "sent" } else { "acked" });
+        html! {
+            <li key={producer.id.0}>
+                if !cx.is_narrow() { <b>{ &producer.name }</b> }
+                <code>{ format!("acks={}", producer.acks) }</code>
+                if !cx.is_narrow() || producer.waiting == 0 { <small>{ done }</small> }
+                if producer.waiting > 0 { <small class="sc-warning">{ format!("{} waiting", producer.waiting) }</small> }
+                if producer.failed > 0 && !cx.is_narrow() { <small class="sc-warning">{ format!("{} failed", producer.failed) }</small> }
+            </li>
+        }
+    };
+    let differ = producers.iter().any(|producer| producer.acks != first.acks);
+    differ.then(|| html! { <ul class="sc-producers">{ for producers.iter().take(MAX_ROWS).map(row) }</ul> })
+}
