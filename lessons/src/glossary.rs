@@ -11,14 +11,22 @@ pub struct Word {
     pub means: &'static str,
     /// A message of the protocol: the stage draws it, and sentences mean something else by its name.
     pub is_message: bool,
+    /// Whether a lesson must introduce the term before any lesson uses it.
+    pub needs_introduction: bool,
 }
+
+/// The heading in `glossary.md` below which terms need no introduction.
+const FURTHER_TERMS: &str = "\n# Further terms\n";
 
 /// Forms that name a symbol on the stage and are not Kafka terms.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
-    let messages = read(include_str!("../messages.md"), true);
-    read(include_str!("../glossary.md"), false).chain(messages).collect()
+    let glossary = include_str!("../glossary.md");
+    let (basic, further) = glossary.split_once(FURTHER_TERMS).unwrap_or((glossary, ""));
+    let basic = read(basic).map(|word| Word { needs_introduction: true, ..word });
+    let messages = read(include_str!("../messages.md")).map(|word| Word { is_message: true, ..word });
+    basic.chain(read(further)).chain(messages).collect()
 });
 
 /// All of them, in the order in which one needs them.
@@ -32,11 +40,11 @@ pub fn word(form: &str) -> Option<&'static Word> {
 }
 
 impl Word {
-    /// Whether the lesson of this number or one before it explains it. A message explains itself when it is pointed at.
+    /// Whether the lesson of this number may use the term: it needs no introduction, or has had one by then.
     pub fn is_known_in(&self, lesson: u32) -> bool {
         let mut explained =
             crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
-        self.is_message || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
+        !self.needs_introduction || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
     }
 
     /// The synonyms and abbreviations worth printing: its forms without inflections and without the stage's symbols.
@@ -51,19 +59,20 @@ impl Word {
         aliases
     }
 
-    fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
+    /// Its other forms: inflections, synonyms and abbreviations.
+    pub fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.also.split(", ").filter(|form| !form.is_empty())
     }
 }
 
-fn read(text: &'static str, is_message: bool) -> impl Iterator<Item = Word> {
-    text.split("\n## ").skip(1).filter_map(move |section| {
+fn read(text: &'static str) -> impl Iterator<Item = Word> {
+    text.split("\n## ").skip(1).filter_map(|section| {
         let (name, rest) = section.split_once('\n')?;
         let (also, means) = match rest.strip_prefix("also: ") {
             Some(rest) => rest.split_once('\n')?,
             None => ("", rest),
         };
-        Some(Word { name, also, means: means.trim(), is_message })
+        Some(Word { name, also, means: means.trim(), is_message: false, needs_introduction: false })
     })
 }
 
@@ -125,6 +134,13 @@ mod tests {
             }
         }
         assert!(seen.len() > 50);
+    }
+
+    #[test]
+    fn further_terms_are_known_from_the_first_lesson() {
+        let known = |form| word(form).unwrap().is_known_in(1);
+        assert!(known("page cache") && known("DLQ") && known("Produce"));
+        assert!(!known("tombstone"));
     }
 
     #[test]

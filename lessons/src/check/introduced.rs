@@ -1,9 +1,8 @@
-//! Words of the glossary, each introduced before it is used: the first time in the path of lessons a word stands **so** in a
-//! step, where it is explained.
+//! Checks that each basic glossary term is introduced, in bold in a step, before any lesson uses it. The glossary's further terms
+//! are exempt.
 //!
-//! A lesson is read as somebody reads it: the first step, the goals beside it, the other steps, each with its question; at the
-//! end the hints, what was learned and the questions that are left. Notes that one opens (`simplified`, `for-real`) may name what
-//! comes later.
+//! A lesson is read in the learner's order: the first step, the goals beside it, the other steps with their questions, and finally
+//! the hints, the takeaway and the remaining questions. Optional notes (`simplified`, `for-real`) may mention later terms.
 
 use super::Check;
 use crate::{Inline, Lesson, StepKind, Variables, glossary, inline, lessons};
@@ -93,7 +92,9 @@ impl Reading {
         let told = self.early.iter().map(|(_, word, _)| *word);
         let mut known: Vec<&'static str> = self.introduced.iter().copied().chain(told).collect();
         for found in glossary::find(piece, &mut known) {
-            if let glossary::Piece::Word(_, word) = found {
+            if let glossary::Piece::Word(_, word) = found
+                && word.needs_introduction
+            {
                 self.early.push((key.to_owned(), word.name, text.to_owned()));
             }
         }

@@ -92,7 +92,8 @@ pub struct LaterProps {
 #[component]
 pub fn LaterWords(props: &LaterProps) -> Html {
     let later = glossary::words().iter().filter(|word| !word.is_known_in(props.lesson));
-    let later = later.map(|word| format!("[data-word='{}']", word.name)).collect::<Vec<_>>().join(",");
+    let later = later.flat_map(|word| word.forms().chain([word.name]));
+    let later = later.map(|form| format!("[data-word='{form}']")).collect::<Vec<_>>().join(",");
     let labels = format!(":is(#cluster,.timeline) :is({later}):not(.plain)");
     html! { <style>{ format!("{labels}{{visibility:hidden}}{labels}:is(tspan,.badge,.legend *){{display:none}}") }</style> }
 }

@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn terms_link_to_lessons_and_print_no_plurals() {
-        for name in ["producer", "batch", "leader", "fenced", "exactly%20once"] {
+        for name in ["producer", "batch", "leader", "fenced", "sequence%20number"] {
             assert_eq!(article(Chapter::Glossary, name).aliases, [""; 0], "{name}");
         }
         let isr = article(Chapter::Glossary, "isr");
