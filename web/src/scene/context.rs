@@ -3,6 +3,7 @@
 use std::{cell::OnceCell, collections::BTreeMap};
 
 use lab_core::{
+    goal::Mishap,
     id::{NodeId, TopicPartition},
     trace::{Event, EventKind},
     view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
@@ -35,6 +36,8 @@ pub(super) struct Cx<'a> {
     /// The nodes that the step's action is about.
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
+    /// Records that a group skipped or processed twice.
+    pub mishaps: &'a [Mishap],
     pub has_motion: bool,
     pub lab: &'a Lab,
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,

@@ -111,6 +111,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             verbs: if snapshot.no_faults.is_some() { &[] } else { &props.verbs },
             targets: &props.targets,
             picked: marked.picked.as_ref(),
+            mishaps: &marked.mishaps,
             has_motion: !less_motion(),
             lab: &lab,
             produced: OnceCell::new(),

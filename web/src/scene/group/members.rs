@@ -122,12 +122,16 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_o
     let &GroupBox { summary, view: group, ref members, ref add, area } = group;
     let part = format!("group:{}", summary.id);
     let label = if has_others { format!("Add consumer to {}", summary.id) } else { "Add consumer".to_owned() };
-    let lag = summary.lag.filter(|_| has_others && !cx.is_narrow());
+    let progress = match group.map(|group| &group.committed[..]) {
+        _ if !has_others || cx.is_narrow() => None,
+        Some([(_, offset)]) => Some(format!("at {offset}")),
+        _ => summary.lag.map(|lag| format!("lag {lag}")),
+    };
     canvas.custom(html! {
         <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()} role="group"
             aria-label={format!("Group {}", summary.id)} aria-description={crate::stage::groups::description(summary)}
             data-state={summary.state.name()} data-generation={summary.generation.to_string()} data-lag={summary.lag.map(|lag| lag.to_string())}>
-            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />{ "Group " } }<b>{ &summary.id }</b>if let Some(lag) = lag { <small>{ format!("lag {lag}") }</small> }</div>
+            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />if !has_others { { "Group " } } }<b>{ &summary.id }</b><small>{ progress }</small></div>
             <ul>{ for members.iter().map(|member| member.draw(cx, group, area)) }</ul>
             { controls::add_consumer(cx, add.clone(), label) }
         </div>

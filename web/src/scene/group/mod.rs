@@ -5,6 +5,7 @@ mod members;
 mod phases;
 
 use lab_core::{
+    goal::Mishap,
     id::{NodeId, TopicPartition},
     trace::EventKind,
     view::{GroupView, ProcessState, ReplicaView},
@@ -28,7 +29,10 @@ const MAX_PARTITIONS: usize = 12;
 /// How far the group has come in one partition.
 struct Progress<'a> {
     log: &'a ReplicaView,
+    group: &'a str,
     committed: Option<i64>,
+    /// The record that its owner is processing.
+    working_on: Option<i64>,
     /// The next offset that its owner reads, if it has one that runs.
     position: Option<i64>,
     /// For how long it has had no such owner, if that is known.
@@ -44,6 +48,20 @@ impl Progress<'_> {
     fn unread(&self) -> i64 {
         (self.log.high_watermark - self.next()).max(0)
     }
+
+    /// A record is grey once it has been read and, if that takes time, processed.
+    fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
+        let is_its = |it: &&Mishap| it.offset == offset && it.partition == self.log.name && it.group == self.group;
+        let tag = cx.mishaps.iter().find(is_its).map(|it| if it.is_done_again { "twice" } else { "lost" });
+        match offset {
+            _ if offset >= self.next() => Chip { tag, ..chip }.hollow(offset >= self.log.high_watermark),
+            _ if self.working_on == Some(offset) => Chip { is_lit: true, tag, ..chip },
+            _ if tag.is_some() || self.working_on.is_some_and(|first| first < offset) => {
+                Chip { is_faded: true, tag, ..chip }
+            }
+            _ => Chip { look: Look::Read, tag, ..chip },
+        }
+    }
 }
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
@@ -58,7 +76,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let wanted = (cx.height - top - legend).clamp(number as f64 * cx.pick(60.0, 54.0), number as f64 * 110.0);
     let (group_width, wire_width) = cx.pick((236.0, (cx.width * 0.17).clamp(70.0, 170.0)), (92.0, 40.0));
     let area = column::arrange(cx, &mut boxes, rect(cx.width - group_width, top, group_width, wanted.max(300.0)));
-    let height = area.h.min(number as f64 * 130.0);
+    let height = area.h.min(number as f64 * 150.0);
     let rows = rect(0.0, top + (area.h - height) / 2.0, cx.width - group_width - wire_width, height);
     let focus = &boxes[column::focus(cx, &boxes)];
     let mut unowned = 0;
@@ -89,7 +107,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
 
 fn progress<'a>(
     cx: &Cx<'a>,
-    (id, group): (&str, Option<&GroupView>),
+    (id, group): (&'a str, Option<&GroupView>),
     members: &[Member<'_>],
     name: &TopicPartition,
 ) -> Option<Progress<'a>> {
@@ -110,6 +128,11 @@ fn progress<'a>(
     });
     Some(Progress {
         log: cx.log(name)?,
+        group: id,
+        working_on: reader
+            .and_then(|it| it.working_on.as_ref())
+            .filter(|(it, _)| it == name)
+            .map(|(_, offset)| *offset),
         committed: committed.map(|(_, offset)| *offset),
         position,
         paused_ms: paused_ms.flatten().map(|((), ms)| ms),
@@ -118,8 +141,12 @@ fn progress<'a>(
 
 fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Rect) {
     let (log, next, unread) = (progress.log, progress.next(), progress.unread());
-    let (left, side) =
-        cx.pick((if card.w > 480.0 { 138.0 } else { 116.0 }, if card.h >= 80.0 { 29.0 } else { 24.0 }), (8.0, 20.0));
+    let left = cx.pick(if card.w > 480.0 { 138.0 } else { 116.0 }, 8.0);
+    let side = match card.h {
+        125.0.. => cx.pick(54.0, 30.0),
+        80.0.. => cx.pick(29.0, 24.0),
+        _ => cx.pick(24.0, 20.0),
+    };
     let y = cx.pick((card.h - side) / 2.0, card.h - side - 5.0);
     let cells = rect(left, y, card.w - left - cx.pick(104.0, 40.0), side);
     let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark));
@@ -127,10 +154,7 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     axis.first =
         axis.first.min(next - 2).max(log.log_start_offset).max(log.tail.first().map_or(0, |record| record.offset));
     let beyond = log.high_watermark - axis.offsets().end;
-    let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| match record.offset {
-        offset if offset < next => Chip { look: Look::Read, tag: None, ..chip },
-        offset => chip.hollow(offset >= log.high_watermark),
-    });
+    let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| progress.chip(cx, record.offset, chip));
     let state = match (progress.position, progress.paused_ms) {
         (Some(_), _) => html! { <small class="sc-status"><Glyph name="play" />{ "Reading" }</small> },
         (None, ms) => {
