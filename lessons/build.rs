@@ -59,7 +59,7 @@ fn main() {
          /// Name, what leads to it, and lessons.\npub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{modules}];\n"
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
-    let code = code + &paths(&course) + &search_data(&root, &course);
+    let code = code + &paths(&course) + &search_data(&root, &course) + &asked(&root);
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
 }
 
@@ -77,6 +77,16 @@ fn paths(course: &Table) -> String {
         .expect("a string accepts writes");
     }
     format!("pub(crate) const PATHS: &[crate::course::LearningPath] = &[\n{rows}];\n")
+}
+
+/// The source of `ASKED`: the interview questions without their answers, which the page downloads separately.
+fn asked(root: &Path) -> String {
+    let file = fs::read_to_string(root.join("asked.md")).unwrap_or_default();
+    let sections = file.split("\n## ").skip(1).filter_map(|section| {
+        let (id, question) = section.lines().next()?.split_once(": ")?;
+        Some((id, section.lines().find_map(|line| line.strip_prefix("- level: "))?, question))
+    });
+    format!("pub(crate) const ASKED: &[(&str, &str, &str)] = &{:?};\n", Vec::from_iter(sections))
 }
 
 /// The source of `KEYWORDS` and `COVERED`, which let the page search lessons whose files it has not fetched.

@@ -32,11 +32,7 @@ pub struct Coverage {
 
 /// All that is asked, in the order of the file.
 pub fn all() -> impl Iterator<Item = Asked> {
-    include_str!("../asked.md").lines().filter_map(|line| {
-        let (head, text) = line.strip_prefix("- ")?.split_once(": ")?;
-        let (id, level) = head.split_once(' ')?;
-        Some(Asked { id, level, text })
-    })
+    crate::library::ASKED.iter().map(|&(id, level, text)| Asked { id, level, text })
 }
 
 pub(crate) fn asked(id: &str) -> Option<Asked> {

@@ -4,10 +4,12 @@
 //! Read `course` (their order), `library` (their files), `raw` (what the files hold), `model` (what it means, or where it is wrong),
 //! `scene` and `what_if` (what the scene view adds), `progress` (a lesson that somebody takes), `quiz` (questions computed from a cluster),
 //! `cause` (which event decided the answer), `reply` (ways to answer them), `output` (what Kafka's tools print), `stand_in` (questions of a cluster that cannot be copied),
-//! `interview` (questions of all lessons), `glossary` (the words they use), `coverage` (what interviewers ask) and `check` (whether
+//! `interview` (questions of all lessons), `glossary` (the words they use), `answers` (model answers),
+//! `coverage` (how much of them the lessons teach) and `check` (whether
 //! a lesson keeps what it promises).
 #![forbid(unsafe_code)]
 
+pub mod answers;
 pub mod cause;
 pub mod check;
 pub mod course;

@@ -3,16 +3,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_lessons::{LIST, bring, is_here};
-use serde::Deserialize;
+use lab_lessons::{
+    LIST,
+    answers::{self, Answer},
+    bring, is_here,
+};
+use serde::{Deserialize, de::DeserializeOwned};
 use wasm_bindgen::JsCast;
-use wasm_bindgen_futures::JsFuture;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
+use yew::prelude::*;
 
 use crate::memory::Memory;
 
 /// The element that holds the names of the files, by lesson.
 const NAMES: &str = "lessons";
+/// The entry in that list for the model answers.
+const ANSWERS: &str = "asked.md";
 
 /// What a lesson's file holds.
 #[derive(Deserialize)]
@@ -47,6 +54,30 @@ pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     }
 }
 
+/// Downloads the model answers unless they are loaded already. If that fails, `answers::all()` stays empty.
+pub(crate) async fn fetch_answers() {
+    if answers::all().is_empty()
+        && let Some(address) = files().get(ANSWERS)
+        && let Some(text) = file::<String>(address).await
+    {
+        let _ = answers::load(&text);
+    }
+}
+
+/// The model answers: `None` while they are downloading, and empty if the download failed.
+#[hook]
+pub(crate) fn use_answers() -> Option<&'static [Answer]> {
+    let is_settled = use_state_eq(|| !answers::all().is_empty());
+    let settle = is_settled.setter();
+    use_effect_with((), move |()| {
+        spawn_local(async move {
+            fetch_answers().await;
+            settle.set(true);
+        });
+    });
+    is_settled.then(answers::all)
+}
+
 fn files() -> BTreeMap<String, String> {
     let document = web_sys::window().and_then(|window| window.document());
     let names =
@@ -54,7 +85,7 @@ fn files() -> BTreeMap<String, String> {
     names.and_then(|names| serde_json::from_str(&names).ok()).unwrap_or_default()
 }
 
-async fn file(address: &str) -> Option<File> {
+async fn file<T: DeserializeOwned>(address: &str) -> Option<T> {
     let answer = JsFuture::from(web_sys::window()?.fetch_with_str(address)).await.ok()?;
     let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
     let text = JsFuture::from(answer.text().ok()?).await.ok()?;

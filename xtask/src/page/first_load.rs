@@ -13,7 +13,7 @@ use crate::lab::Build;
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
-/// Writes each lesson into the folder, and their names into the page.
+/// Writes each lesson and the model answers into the folder, and their names into the page.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
     for entry in std::fs::read_dir(crate::root().join("lessons"))? {
@@ -30,6 +30,10 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
         std::fs::write(folder.join(&name), content)?;
         names.insert(lesson.into(), name.into());
     }
+    let answers = json!(std::fs::read_to_string(crate::root().join("lessons/asked.md"))?).to_string();
+    let name = named(Path::new("answers.json"), answers.as_bytes())?;
+    std::fs::write(folder.join(&name), answers)?;
+    names.insert("asked.md".into(), name.into());
     let (begin, end) = page.rsplit_once("</body>").context("index.html has no </body>")?;
     let names = serde_json::Value::Object(names);
     Ok(format!("{begin}<script type=\"application/json\" id=\"lessons\">{names}</script></body>{end}"))

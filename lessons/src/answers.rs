@@ -1,0 +1,189 @@
+//! Model answers to common interview questions, read from `asked.md`.
+//!
+//! Native programs have the file compiled in. The page downloads it when it is needed and passes it to [`load`].
+
+use std::sync::OnceLock;
+
+use serde::Serialize;
+
+use crate::{Words, interview::LEVELS};
+
+/// An interview question with everything needed to practise it. Texts may contain `code` and **bold** marks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Answer {
+    /// For example `Q001`.
+    pub id: String,
+    /// A letter of [`LEVELS`].
+    pub level: String,
+    pub question: String,
+    pub kind: Kind,
+    /// The name of a module in `course.toml`.
+    pub module: String,
+    /// How central the question is, from 1 (specialised) to 3 (asked in most interviews).
+    pub weight: u32,
+    /// The model answer: three to five sentences.
+    pub model: String,
+    pub points: Vec<KeyPoint>,
+    pub follow_up: FollowUp,
+    pub mistake: Mistake,
+    pub link: Link,
+}
+
+/// What a question asks the candidate to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Explain,
+    Compare,
+    Design,
+}
+
+impl Kind {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Explain => "Explain",
+            Self::Compare => "Compare",
+            Self::Design => "Design",
+        }
+    }
+}
+
+/// Something that an interviewer listens for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct KeyPoint {
+    pub text: String,
+    /// Where the course teaches it, if it does.
+    pub evidence: Option<Evidence>,
+}
+
+/// The place in a lesson that teaches a key point.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Evidence {
+    pub kind: EvidenceKind,
+    pub lesson: String,
+    /// The name of a step or, for [`EvidenceKind::Question`], of a question.
+    pub name: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum EvidenceKind {
+    /// A step shows it happening on the cluster.
+    Simulated,
+    /// A step's text or aside states it.
+    Text,
+    /// One of the lesson's questions states it.
+    Question,
+}
+
+/// The question that an interviewer is likely to ask next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FollowUp {
+    pub question: String,
+    pub answer: String,
+}
+
+/// A common wrong answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mistake {
+    pub claim: String,
+    pub correction: String,
+}
+
+/// The lesson step that is most relevant to a question.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Link {
+    pub lesson: String,
+    pub step: String,
+    /// What the learner does or sees there.
+    pub caption: String,
+}
+
+impl Link {
+    /// The step's address on the page.
+    pub fn address(&self) -> String {
+        format!("#lesson={}&step={}", self.lesson, self.step)
+    }
+}
+
+static ANSWERS: OnceLock<Vec<Answer>> = OnceLock::new();
+
+/// All answers in the order of the file. Without the feature `folders`, there are none until [`load`] succeeds.
+pub fn all() -> &'static [Answer] {
+    #[cfg(feature = "folders")]
+    if ANSWERS.get().is_none() {
+        load(include_str!("../asked.md")).expect("a test parses asked.md");
+    }
+    ANSWERS.get().map_or(&[], Vec::as_slice)
+}
+
+pub fn get(id: &str) -> Option<&'static Answer> {
+    all().iter().find(|answer| answer.id == id)
+}
+
+/// Makes the text of `asked.md` available through [`all`]. Only the first successful call has an effect.
+pub fn load(text: &str) -> Result<(), String> {
+    let answers = parse(text)?;
+    ANSWERS.get_or_init(|| answers);
+    Ok(())
+}
+
+/// Parses text in the format of `asked.md`. An error names the question and the line that is wrong.
+pub fn parse(text: &str) -> Result<Vec<Answer>, String> {
+    let words = Words::read(text);
+    words.keys().map(|id| answer(&words, id).map_err(|error| format!("asked.md, {id}: {error}"))).collect()
+}
+
+fn answer(words: &Words, id: &str) -> Result<Answer, String> {
+    let field = |label: &str| words.label(id, label).ok_or_else(|| format!("add a line `- {label}: ...`"));
+    let pair = |label: &str| {
+        let (first, second) =
+            field(label)?.split_once(" | ").ok_or(format!("`{label}` needs two parts: `... | ...`"))?;
+        Ok::<_, String>((first.to_owned(), second.to_owned()))
+    };
+    let level = field("level")?;
+    if !LEVELS.iter().any(|(letter, _)| *letter == level) {
+        return Err(format!("unknown level {level:?}; use B, I or A"));
+    }
+    let kind = match field("kind")? {
+        "explain" => Kind::Explain,
+        "compare" => Kind::Compare,
+        "design" => Kind::Design,
+        other => return Err(format!("unknown kind {other:?}; use explain, compare or design")),
+    };
+    let weight = field("weight")?.parse().ok().filter(|weight| (1..=3).contains(weight));
+    let ((question, answer), (claim, correction), (target, caption)) =
+        (pair("follow-up")?, pair("wrong")?, pair("see")?);
+    let (lesson, step) = place(&target)?;
+    Ok(Answer {
+        id: id.into(),
+        level: level.into(),
+        question: words.heading(id).into(),
+        kind,
+        module: field("module")?.into(),
+        weight: weight.ok_or("the weight must be 1, 2 or 3")?,
+        model: words.paragraphs(id).join(" "),
+        points: words.labels(id, "point").map(key_point).collect::<Result<_, _>>()?,
+        follow_up: FollowUp { question, answer },
+        mistake: Mistake { claim, correction },
+        link: Link { lesson, step, caption },
+    })
+}
+
+fn key_point(line: &str) -> Result<KeyPoint, String> {
+    let Some((text, evidence)) = line.split_once(" | ") else {
+        return Ok(KeyPoint { text: line.into(), evidence: None });
+    };
+    let (kind, target) = match evidence.split_once(' ') {
+        Some(("simulated", target)) => (EvidenceKind::Simulated, target),
+        Some(("text", target)) => (EvidenceKind::Text, target),
+        Some(("question", target)) => (EvidenceKind::Question, target),
+        _ => return Err(format!("unknown evidence {evidence:?}; write simulated, text or question, then LESSON/NAME")),
+    };
+    let (lesson, name) = place(target)?;
+    Ok(KeyPoint { text: text.into(), evidence: Some(Evidence { kind, lesson, name }) })
+}
+
+fn place(target: &str) -> Result<(String, String), String> {
+    let (lesson, name) = target.split_once('/').ok_or_else(|| format!("{target:?} is not of the form LESSON/NAME"))?;
+    Ok((lesson.into(), name.into()))
+}
