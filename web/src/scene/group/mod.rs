@@ -29,7 +29,7 @@ const MAX_PARTITIONS: usize = 12;
 /// How far the group has come in one partition.
 struct Progress<'a> {
     log: &'a ReplicaView,
-    group: &'a str,
+    group: String,
     committed: Option<i64>,
     /// The record that its owner is processing.
     working_on: Option<i64>,
@@ -107,7 +107,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
 
 fn progress<'a>(
     cx: &Cx<'a>,
-    (id, group): (&'a str, Option<&GroupView>),
+    (id, group): (&str, Option<&GroupView>),
     members: &[Member<'_>],
     name: &TopicPartition,
 ) -> Option<Progress<'a>> {
@@ -128,7 +128,7 @@ fn progress<'a>(
     });
     Some(Progress {
         log: cx.log(name)?,
-        group: id,
+        group: id.to_owned(),
         working_on: reader
             .and_then(|it| it.working_on.as_ref())
             .filter(|(it, _)| it == name)
