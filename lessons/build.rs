@@ -60,7 +60,20 @@ fn main() {
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
     let code = code + &paths(&course) + &search_data(&root, &course) + &asked(&root);
+    let code = code + &exercises(&root, &course, with_files);
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
+}
+
+/// The source of `EXERCISES`.
+fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
+    let mut rows = String::new();
+    for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
+        let path = root.join(name).join("exercise.toml");
+        if with_files && path.is_file() {
+            writeln!(rows, "({name:?}, include_str!({path:?})),").expect("a string accepts writes");
+        }
+    }
+    format!("pub(crate) const EXERCISES: &[(&str, &str)] = &[\n{rows}];\n")
 }
 
 /// The source of `PATHS`.

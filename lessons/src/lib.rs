@@ -6,7 +6,7 @@
 //! `cause` (which event decided the answer), `reply` (ways to answer them), `output` (what Kafka's tools print), `stand_in` (questions of a cluster that cannot be copied),
 //! `interview` (questions of all lessons), `glossary` (the words they use), `answers` (model answers),
 //! `coverage` (how much of them the lessons teach) and `check` (whether
-//! a lesson keeps what it promises).
+//! a lesson keeps what it promises). `exercise` reads `exercise.toml`, the commands for a real cluster.
 #![forbid(unsafe_code)]
 
 pub mod answers;
@@ -14,6 +14,7 @@ pub mod cause;
 pub mod check;
 pub mod course;
 pub mod coverage;
+pub mod exercise;
 mod fill;
 mod fork;
 pub mod glossary;

@@ -25,8 +25,12 @@ pub(crate) struct Source<'a> {
 impl Source<'_> {
     /// At a byte of the file.
     pub fn trouble(&self, at: usize, problem: impl Into<String>, cure: impl Into<String>) -> Trouble {
-        let line = 1 + self.text.bytes().take(at).filter(|b| *b == b'\n').count();
-        self.at_line(line, problem, cure)
+        self.at_line(self.line(at), problem, cure)
+    }
+
+    /// The line of a byte of the file.
+    pub fn line(&self, at: usize) -> usize {
+        1 + self.text.bytes().take(at).filter(|b| *b == b'\n').count()
     }
 
     pub fn at_line(&self, line: usize, problem: impl Into<String>, cure: impl Into<String>) -> Trouble {

@@ -1,4 +1,4 @@
-//! A lesson passed on real processes, by its own right scripts.
+//! A lesson passed on real processes, by its own right scripts and by its exercise.
 
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
@@ -12,6 +12,7 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{said}{}", stderr(&output));
     assert!(said.contains("whole on a real cluster: 4 goals, 2 right scripts"), "{said}");
+    assert!(said.contains("whole as an exercise"), "{said}");
 }
 
 /// Members join and leave for real, and one that is killed is missed only when its session ends.
@@ -21,11 +22,12 @@ fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{said}{}", stderr(&output));
     assert!(said.contains("whole on a real cluster: 3 goals, 2 right scripts"), "{said}");
+    assert!(said.contains("whole as an exercise"), "{said}");
 }
 
 #[test]
 fn a_lesson_for_the_simulator_says_so() {
-    let output = run(&["lesson", "check", "followers-pull", "--native"]);
+    let output = run(&["lesson", "check", "incident-disk", "--native"]);
     assert_eq!(output.status.code(), Some(1));
     assert!(stderr(&output).contains("in the simulator only"), "{}", stderr(&output));
 }

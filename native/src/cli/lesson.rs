@@ -1,12 +1,19 @@
 //! `kafka-lab lesson`: which lessons there are, and whether each keeps what it promises.
 
-use std::path::Path;
+use std::{io::ErrorKind, path::Path, time::Instant};
 
 use clap::{Args, Subcommand};
 use lab_core::goal::{Words, vocabulary};
-use lab_lessons::{FOLDERS, Folder, Lesson, check, course, coverage};
+use lab_lessons::{
+    FOLDERS, Folder, Lesson, check, course, coverage,
+    exercise::{self, Exercise},
+};
+use serde::Serialize;
 
-use crate::failure::{Failure, Outcome};
+use crate::{
+    failure::{Failure, Outcome},
+    lesson::check::Report,
+};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonCommand {
@@ -38,9 +45,15 @@ pub(super) struct CheckArgs {
     /// At how many moments of each cluster each question is asked
     #[arg(long, default_value_t = 40)]
     moments: usize,
-    /// Do the right scripts of lessons to a real cluster, in a temporary folder and on free ports
+    /// Run the right scripts and the exercises on real clusters, in a temporary directory and on free ports
     #[arg(long)]
     native: bool,
+    /// With --native: run only the exercises
+    #[arg(long, requires = "native")]
+    exercises: bool,
+    /// With --native: print each command of an exercise and its output
+    #[arg(long, requires = "native", conflicts_with = "json")]
+    transcript: bool,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -112,30 +125,82 @@ fn list(json: bool) -> Outcome {
     Ok(())
 }
 
-/// Scripts take their time on a real cluster: a minute a lesson and more.
+/// Reads and validates a lesson's exercise. `name` is what the command line named: a built-in lesson or a directory.
+fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
+    let text = match name.filter(|name| FOLDERS.iter().all(|folder| folder.name != *name)) {
+        None => exercise::text(&lesson.name).map(String::from),
+        Some(dir) => match std::fs::read_to_string(Path::new(dir).join(exercise::FILE)) {
+            Err(error) if error.kind() != ErrorKind::NotFound => {
+                let place = format!("lessons/{}/{}:1", lesson.name, exercise::FILE);
+                return Err(vec![format!("{place}: {error}; save it as a readable UTF-8 file")]);
+            }
+            text => text.ok(),
+        },
+    };
+    exercise::check(lesson, text.as_deref()).map_err(|troubles| troubles.iter().map(ToString::to_string).collect())
+}
+
+/// The result of a lesson's scripts and of its exercise on real clusters.
+#[derive(Serialize)]
+struct NativeReport {
+    #[serde(flatten)]
+    scripts: Report,
+    /// The number of commands in the exercise.
+    commands: usize,
+}
+
+/// Returns `None` if the lesson has nothing to run on a real cluster.
+fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<NativeReport>> {
+    let exercise = read_exercise(args.name.as_deref(), lesson);
+    let has_scripts = lesson.native && !args.exercises;
+    if !has_scripts && exercise == Ok(None) {
+        return Ok(None);
+    }
+    let print = |troubles: &[String], what: String| {
+        if !args.json {
+            println!("{:<24} {} {what}", lesson.name, if troubles.is_empty() { "whole" } else { "BROKEN" });
+            troubles.iter().for_each(|trouble| println!("  {trouble}"));
+        }
+    };
+    let mut report = Report { lesson: lesson.name.clone(), scripts: 0, goals: 0, seconds: 0, troubles: Vec::new() };
+    if has_scripts {
+        report = crate::lesson::check::check(lesson)?;
+        let Report { goals, scripts, seconds, troubles, .. } = &report;
+        print(troubles, format!("on a real cluster: {goals} goals, {scripts} right scripts in {seconds} s"));
+    }
+    let began = Instant::now();
+    let (commands, troubles) = match exercise {
+        Ok(None) => return Ok(Some(NativeReport { scripts: report, commands: 0 })),
+        Ok(Some(exercise)) => {
+            let trouble = crate::lesson::exercise::run(&lesson.name, &exercise, args.transcript)?;
+            (exercise.steps.len(), Vec::from_iter(trouble))
+        }
+        Err(troubles) => (0, troubles),
+    };
+    let seconds = began.elapsed().as_secs();
+    print(&troubles, format!("as an exercise: {commands} commands in {seconds} s"));
+    report.seconds += seconds;
+    report.troubles.extend(troubles);
+    Ok(Some(NativeReport { scripts: report, commands }))
+}
+
+/// Scripts and exercises run in real time, so a lesson can take a minute or more.
 fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
-    let able: Vec<&Lesson> = chosen.iter().filter(|lesson| lesson.native).collect();
-    if let (Some(name), []) = (&args.name, &able[..]) {
+    let mut reports = Vec::new();
+    for lesson in chosen {
+        reports.extend(check_lesson_natively(args, lesson)?);
+    }
+    if let (Some(name), []) = (&args.name, &reports[..]) {
+        if args.exercises {
+            return Err(Failure::new(format!("{name} has no exercise")).next("Write its exercise.toml."));
+        }
         let cause = format!("{name} is taken in the simulator only: it asks for what a real cluster cannot do");
         return Err(Failure::new(cause).next("`kafka-lab lesson list --json` says native of those that can."));
-    }
-    let mut reports = Vec::new();
-    for lesson in able {
-        let report = crate::lesson::check::check(lesson)?;
-        if !args.json {
-            let verdict = if report.troubles.is_empty() { "whole" } else { "BROKEN" };
-            println!(
-                "{:<24} {verdict} on a real cluster: {} goals, {} right scripts in {} s",
-                report.lesson, report.goals, report.scripts, report.seconds
-            );
-            report.troubles.iter().for_each(|trouble| println!("  {trouble}"));
-        }
-        reports.push(report);
     }
     if args.json {
         println!("{}", serde_json::to_string(&reports).expect("plain data"));
     }
-    match reports.iter().filter(|report| !report.troubles.is_empty()).count() {
+    match reports.iter().filter(|report| !report.scripts.troubles.is_empty()).count() {
         0 => Ok(()),
         n => Err(Failure::new(format!("{n} of {} lessons are not passed on a real cluster", reports.len()))),
     }
@@ -169,14 +234,22 @@ fn chosen(name: Option<&str>) -> Result<Vec<Folder>, Failure> {
 fn run_check(args: &CheckArgs) -> Outcome {
     let chosen = chosen(args.name.as_deref())?;
     if args.native {
-        let mut lessons: Vec<Lesson> = chosen.iter().filter_map(|folder| Lesson::read(folder).ok()).collect();
+        let read = |folder| {
+            Lesson::read(folder).map_err(|troubles| {
+                Failure::new(troubles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))
+            })
+        };
+        let mut lessons = chosen.iter().map(read).collect::<Outcome<Vec<Lesson>>>()?;
         lessons.sort_by_key(|lesson| lesson.number);
         return check_native(args, &lessons);
     }
     let mut broken = 0;
     let mut reports = Vec::new();
     for folder in &chosen {
-        let report = check::check(folder, check::Effort { seeds: args.seeds, moments: args.moments });
+        let mut report = check::check(folder, check::Effort { seeds: args.seeds, moments: args.moments });
+        if let Ok(lesson) = Lesson::read(folder) {
+            report.troubles.extend(read_exercise(args.name.as_deref(), &lesson).err().unwrap_or_default());
+        }
         broken += usize::from(!report.troubles.is_empty());
         if !args.json {
             let verdict = if report.troubles.is_empty() { "whole" } else { "BROKEN" };

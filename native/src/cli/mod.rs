@@ -13,6 +13,7 @@ mod lines;
 mod log_dump;
 mod output;
 mod perf;
+mod practice;
 mod print;
 mod produce;
 mod quorum;
@@ -55,6 +56,8 @@ enum Command {
     },
     /// Start a real cluster, one process a node, and the page that shows it
     Up(up::UpArgs),
+    /// Start a disposable cluster for the lessons' exercises, or run a command against it
+    Practice(practice::PracticeArgs),
     /// Prepare the data folder of a node
     Format {
         /// Kafka's server.properties
@@ -258,6 +261,7 @@ fn run(command: Command, page: Files) -> Outcome {
     match command {
         Command::Serve { http } => serve::run(&http, page),
         Command::Up(args) => up::run(args, page),
+        Command::Practice(args) => practice::run(args, page),
         Command::Format { config, cluster_id } => format::run(&config, cluster_id),
         Command::Node { config, metrics_port, supervised, origin_us, cluster_id, record } => {
             let options = node::Options { supervised, origin_us, cluster_id, metrics_port, record };

@@ -4,7 +4,6 @@
 //! taken as answered.
 
 use std::{
-    net::TcpListener,
     path::{Path, PathBuf},
     thread,
     time::{Duration, Instant},
@@ -24,6 +23,7 @@ use crate::{
     supervisor::{
         Handle, Supervisor,
         layout::{Layout, Wish},
+        practice::{PORT_RANGE, free_ports},
     },
 };
 
@@ -52,10 +52,10 @@ pub fn check(lesson: &Lesson) -> Outcome<Report> {
     let began = Instant::now();
     let scripts: Vec<&Script> = lesson.scripts.iter().filter(|script| script.fails.is_none()).collect();
     let scenario = Scenario::parse(&lesson.scenario).map_err(Failure::new)?;
-    let first = free_ports(&scenario, scripts.len() as u16)?;
+    let first = free_ports(scenario.brokers.len() as u16, scenario.controllers.len() as u16, scripts.len() as u16)?;
     // They mostly wait, for sessions and for rebalances, so they do it at the same time.
     let ends: Vec<Outcome<Result<(), String>>> = thread::scope(|scope| {
-        let ports = (0..).map(|i| first + i * STRETCH);
+        let ports = (0..).map(|i| first + i * PORT_RANGE);
         let scenario = &scenario;
         let take = |(&script, port)| scope.spawn(move || on_a_cluster(lesson, scenario, script, port));
         let taken: Vec<_> = scripts.iter().zip(ports).map(take).collect();
@@ -72,10 +72,10 @@ pub fn check(lesson: &Lesson) -> Outcome<Report> {
 }
 
 /// A folder that goes with its owner.
-struct Folder(PathBuf);
+pub(super) struct Folder(pub(super) PathBuf);
 
 impl Folder {
-    fn new(name: &str) -> Outcome<Self> {
+    pub(super) fn new(name: &str) -> Outcome<Self> {
         let unique = format!("kafka-lab-lesson-{name}-{}-{:x}", std::process::id(), crate::node::random_u64());
         let path = std::env::temp_dir().join(unique);
         std::fs::create_dir(&path).doing(|| format!("cannot make the folder {}", path.display()))?;
@@ -87,20 +87,6 @@ impl Drop for Folder {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.0);
     }
-}
-
-/// From the first port of one cluster to that of the next.
-const STRETCH: u16 = 200;
-
-/// A port such that all are free that so many clusters use.
-fn free_ports(scenario: &Scenario, clusters: u16) -> Outcome<u16> {
-    let (brokers, controllers) = (scenario.brokers.len() as u16, scenario.controllers.len() as u16);
-    let offsets = (0..brokers).chain((0..controllers).map(|i| 100 + i));
-    let offsets: Vec<u16> = offsets.flat_map(|offset| (0..clusters).map(move |i| i * STRETCH + offset)).collect();
-    let free = |port: u16| offsets.iter().all(|offset| TcpListener::bind(("127.0.0.1", port + offset)).is_ok());
-    // Below the ports that outgoing connections get.
-    let mut tried = (0..200).map(|_| 21_000 + (crate::node::random_u64() % 10_000) as u16);
-    tried.find(|&port| free(port)).ok_or_else(|| Failure::new("no free ports were found on 127.0.0.1"))
 }
 
 /// Starts a cluster as the lesson's scenario has it and does what the script says. The inner error is the lesson's.

@@ -9,6 +9,7 @@ pub mod control;
 pub(crate) mod fresh;
 mod handle;
 pub mod layout;
+pub(crate) mod practice;
 mod process;
 mod shutdown;
 pub mod status;

@@ -1,0 +1,263 @@
+//! A lesson's `exercise.toml`: shell commands that show its point on real processes, and what they must print.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, PoisonError},
+};
+
+use serde::Deserialize;
+use toml::Spanned;
+
+use crate::{Lesson, Trouble, library::EXERCISES, trouble::Source};
+
+/// The file's name in a lesson's directory.
+pub const FILE: &str = "exercise.toml";
+const START: &str = "kafka-lab practice up";
+const STOP: &str = "kafka-lab practice down";
+const MAX_STEPS: usize = 14;
+
+/// Commands to paste into one terminal, in order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exercise {
+    pub goal: String,
+    /// The steps of the file, and a last one that removes the practice cluster.
+    pub steps: Vec<Step>,
+}
+
+/// One shell command and its promised result.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Step {
+    pub text: String,
+    pub run: String,
+    /// The observation, as a sentence for the learner.
+    pub expect: Option<String>,
+    /// Patterns that the output must contain. See [`contains`].
+    pub contains: Vec<String>,
+    /// Patterns that the output must not contain.
+    pub lacks: Vec<String>,
+    /// The command exits with a status other than 0.
+    pub fails: bool,
+    /// The line of `run` in the file.
+    pub line: usize,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawExercise {
+    goal: String,
+    step: Vec<RawStep>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawStep {
+    text: String,
+    run: Spanned<String>,
+    expect: Option<String>,
+    #[serde(default)]
+    contains: Vec<String>,
+    #[serde(default)]
+    lacks: Vec<String>,
+    #[serde(default)]
+    fails: bool,
+}
+
+/// The texts that the page has fetched, by lesson.
+static BROUGHT: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
+
+/// Registers the exercise of a lesson that is not compiled in.
+pub fn bring(lesson: &str, text: String) {
+    BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
+}
+
+/// The text of a lesson's exercise, if it is compiled in or was brought.
+pub fn text(lesson: &str) -> Option<&'static str> {
+    let brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).get(lesson).copied();
+    brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))
+}
+
+/// Reads and validates a lesson's exercise. `text` is `None` if it has no such file.
+pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Trouble>> {
+    let source = Source { folder: &lesson.name, file: FILE, text: text.unwrap_or_default() };
+    if text.is_none() {
+        return Ok(None);
+    }
+    let exercise = Exercise::parse(&lesson.name, source.text).map_err(|trouble| vec![trouble])?;
+    let troubles: Vec<Trouble> =
+        exercise.mistakes().into_iter().map(|(line, (problem, fix))| source.at_line(line, problem, fix)).collect();
+    if troubles.is_empty() { Ok(Some(exercise)) } else { Err(troubles) }
+}
+
+/// A problem and its fix.
+type Mistake = (&'static str, &'static str);
+
+impl Exercise {
+    /// Parses the file without validating its commands.
+    pub fn parse(lesson: &str, text: &str) -> Result<Self, Trouble> {
+        let source = Source { folder: lesson, file: FILE, text };
+        let raw: RawExercise = toml::from_str(text).map_err(|error| {
+            let at = error.span().map_or(0, |span| span.start);
+            source.trouble(at, error.message().replace('\n', " "), "see \"Exercises\" in lessons/README.md")
+        })?;
+        let step = |RawStep { text, run, expect, contains, lacks, fails }| {
+            let line = source.line(run.span().start);
+            Step { text, run: run.get_ref().trim().into(), expect, contains, lacks, fails, line }
+        };
+        let mut steps: Vec<Step> = raw.step.into_iter().map(step).collect();
+        let text = "Stop the practice cluster and its clients, and delete its data.".into();
+        steps.push(Step { text, run: STOP.into(), line: source.text.lines().count(), ..Step::default() });
+        Ok(Self { goal: raw.goal, steps })
+    }
+
+    /// Each mistake with its line.
+    fn mistakes(&self) -> Vec<(usize, Mistake)> {
+        let first = &self.steps[0];
+        let rules = [
+            (self.goal.trim().is_empty(), 1, ("the goal is empty", "say in one sentence what the exercise shows")),
+            (self.steps.len() > MAX_STEPS + 1, 1, ("there are more than 14 steps", "show one thing only")),
+            (
+                self.steps.iter().all(|step| step.expect.is_none()),
+                1,
+                ("no step promises an observation", "add expect and contains to the step that shows the point"),
+            ),
+            (
+                !contains(&first.run, START),
+                first.line,
+                ("the first step does not start a cluster", "begin with run = \"kafka-lab practice up\""),
+            ),
+        ];
+        let whole = rules.into_iter().filter(|rule| rule.0).map(|(_, line, mistake)| (line, mistake));
+        whole.chain(self.steps.iter().flat_map(|step| step.mistakes().map(|mistake| (step.line, mistake)))).collect()
+    }
+}
+
+impl Step {
+    fn mistakes(&self) -> impl Iterator<Item = Mistake> {
+        let patterns = || self.contains.iter().chain(&self.lacks);
+        let is_checked = patterns().next().is_some();
+        let has_sentence = self.expect.as_ref().is_some_and(|text| !text.trim().is_empty());
+        let mut after_program = self.run.split("kafka-lab").skip(1);
+        let rules = [
+            (self.text.trim().is_empty(), ("the step has no text", "say what the command does")),
+            (self.run.is_empty(), ("the step has no command", "write one complete shell command")),
+            (
+                !self.run.chars().all(|c| c == ' ' || c.is_ascii_graphic()),
+                (
+                    "the command is not one line of printable ASCII",
+                    "use plain quotes and spaces, and join lines with ;",
+                ),
+            ),
+            (
+                after_program.any(|rest| !rest.trim_start().starts_with("practice ")),
+                ("the command could reach the learner's own cluster", "write kafka-lab practice COMMAND"),
+            ),
+            (has_sentence && !is_checked, ("the observation is not checked", "add contains or lacks")),
+            (
+                !has_sentence && (is_checked || self.fails),
+                ("the learner is not told what to observe", "add expect = \"...\""),
+            ),
+            (
+                patterns().any(|pattern| pattern.chars().all(|c| c == '*' || c.is_whitespace())),
+                ("a pattern has no text", "write words that the command prints"),
+            ),
+        ];
+        rules.into_iter().filter_map(|(is_broken, mistake)| is_broken.then_some(mistake))
+    }
+
+    /// How a run of the command breaks the promise, if it does.
+    pub fn verify(&self, status: i32, output: &str) -> Result<(), String> {
+        if (status != 0) != self.fails {
+            return Err(format!("the command exited with status {status}"));
+        }
+        if let Some(pattern) = self.contains.iter().find(|pattern| !contains(output, pattern)) {
+            return Err(format!("the output does not contain {pattern:?}"));
+        }
+        let unwanted = self.lacks.iter().find(|pattern| contains(output, pattern));
+        unwanted.map_or(Ok(()), |pattern| Err(format!("the output contains {pattern:?}")))
+    }
+}
+
+/// Whether `output` contains `pattern` as whole words, so `Isr: 1,2` is not found in `Isr: 1,2,3`. All runs of white space
+/// are equal. `#` matches a digit, and `*` any text within a line.
+pub fn contains(output: &str, pattern: &str) -> bool {
+    let squeeze = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let lines: Vec<String> = output.lines().map(squeeze).filter(|line| !line.is_empty()).collect();
+    let (output, pattern) = (format!("\n{}\n", lines.join("\n")), format!(" {} ", squeeze(pattern)));
+    (0..output.len()).any(|start| starts_with(&output.as_bytes()[start..], pattern.as_bytes()))
+}
+
+fn starts_with(text: &[u8], pattern: &[u8]) -> bool {
+    for (i, wanted) in pattern.iter().enumerate() {
+        let is_match = match (wanted, text.get(i)) {
+            (_, None) => false,
+            (b'*', _) => {
+                let rest_of_line = text[i..].iter().take_while(|byte| **byte != b'\n').count();
+                return (i..=i + rest_of_line).any(|next| starts_with(&text[next..], &pattern[i + 1..]));
+            }
+            (b'#', Some(byte)) => byte.is_ascii_digit(),
+            (b' ', Some(byte)) => byte.is_ascii_whitespace(),
+            (_, Some(byte)) => byte == wanted,
+        };
+        if !is_match {
+            return false;
+        }
+    }
+    true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VALID: &str = "goal = 'List topics.'\n[[step]]\ntext = 'Start.'\nrun = 'kafka-lab practice up'\n\
+        [[step]]\ntext = 'List.'\nrun = 'kafka-lab practice topics list'\nexpect = 'It is empty.'\nlacks = ['orders']\n";
+
+    fn troubles(text: &str) -> String {
+        let troubles = check(&crate::lesson("keys").unwrap(), Some(text)).err().unwrap_or_default();
+        troubles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn patterns_match_whole_words() {
+        let output = "Topic: orders\tLeader: 2\r\n\n  Isr: 1,2,3 p50 812.5\n";
+        for pattern in ["Topic: orders Leader: 2", "2 Isr: 1,2,3", "Topic: * 2", "Isr: 1,*", "p50 ###.#", "*der*"] {
+            assert!(contains(output, pattern), "{pattern}");
+        }
+        for pattern in ["Isr: 1,2", "order", "Topic: * Isr: 1,2,3 p50 ####.#", "orders*Isr:", "812.5 more"] {
+            assert!(!contains(output, pattern), "{pattern}");
+        }
+    }
+
+    #[test]
+    fn mistakes_are_reported_with_line_and_fix() {
+        assert_eq!(troubles(VALID), "");
+        assert_eq!(troubles(&format!("\u{feff}{}", VALID.replace('\n', "\r\n"))), "");
+        for (from, to, report) in [
+            ("practice topics", "topics", ":7: the command could reach the learner's own cluster; write"),
+            ("practice up", "practice status", ":4: the first step does not start a cluster; begin"),
+            ("lacks = ['orders']", "", ":7: the observation is not checked; add"),
+            ("expect = 'It is empty.'", "", ":7: the learner is not told"),
+            ("topics list", "topics\u{a0}list", ":7: the command is not one line"),
+            ("'orders'", "' * '", ":7: a pattern has no text"),
+            ("lacks", "lack", ":9: unknown field `lack`"),
+        ] {
+            let found = troubles(&VALID.replace(from, to));
+            assert!(found.contains(&format!("lessons/keys/exercise.toml{report}")), "{found}");
+        }
+    }
+
+    #[test]
+    fn a_step_checks_status_and_output() {
+        let step = Step { contains: vec!["a".into()], lacks: vec!["b".into()], ..Step::default() };
+        assert_eq!(step.verify(0, "a c"), Ok(()));
+        assert!(step.verify(1, "a").is_err() && step.verify(0, "c").is_err() && step.verify(0, "a b").is_err());
+        assert!(Step { fails: true, ..step }.verify(0, "a").is_err());
+    }
+
+    #[test]
+    fn every_exercise_is_valid() {
+        for lesson in crate::lessons() {
+            assert_eq!(check(&lesson, text(&lesson.name)).err(), None);
+        }
+    }
+}

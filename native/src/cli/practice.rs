@@ -1,0 +1,179 @@
+//! `practice`: starts and removes the practice cluster, and runs other commands against it.
+
+use std::{
+    ffi::OsString,
+    path::Path,
+    process::Stdio,
+    time::{Duration, Instant},
+};
+
+use clap::{Args, Parser, Subcommand, value_parser};
+use lab_lessons::exercise::contains;
+
+use super::{Cli, faults, pair};
+use crate::{
+    clients::block_on,
+    failure::{Failure, Outcome, While},
+    http::Files,
+    properties,
+    supervisor::{practice, status::Status},
+};
+
+/// Commands that reach the cluster through its directory.
+const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
+/// Commands that are Kafka clients.
+const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
+const UNTIL_WITHIN: Duration = Duration::from_secs(90);
+/// A client that has chosen a dead broker can wait for a minute, while a new one finds the successor.
+const ATTEMPT_WITHIN: Duration = Duration::from_secs(5);
+const REPEAT_AFTER: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Args)]
+#[command(after_help = format!("Other commands, as in `kafka-lab practice kill 1`:\n  {}", commands()))]
+pub(super) struct PracticeArgs {
+    /// Repeat the command until its output contains these words, for at most 90 s
+    #[arg(long, value_name = "WORDS")]
+    until: Option<String>,
+    /// Bootstrap from this broker only [default: all that are running]
+    #[arg(long, value_name = "ID")]
+    broker: Option<i32>,
+    #[command(subcommand)]
+    command: PracticeCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum PracticeCommand {
+    /// Start an empty practice cluster in the background, replacing the previous one
+    Up {
+        /// Number of brokers: nodes 1, 2, 3, ...
+        #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..100))]
+        brokers: u16,
+        /// Number of controllers: nodes 101, 102, 103, ...
+        #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..100))]
+        controllers: u16,
+        /// A key of Kafka's server.properties, for every node
+        #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
+        config: Vec<(String, String)>,
+    },
+    /// Stop the practice cluster and its clients, and delete its data
+    Down,
+    /// Print the directory of the practice cluster
+    Path,
+    #[command(external_subcommand)]
+    Other(Vec<OsString>),
+}
+
+fn commands() -> String {
+    format!("{}, {}, log", BY_DIRECTORY.join(", "), CLIENTS.join(", "))
+}
+
+pub(super) fn run(args: PracticeArgs, page: Files) -> Outcome {
+    let dir = practice::dir();
+    match args.command {
+        PracticeCommand::Other(words) => {
+            let line = || command_line(&dir, &words, args.broker);
+            let command = parse(&line()?)?;
+            practice::exit_with_cluster(&dir);
+            args.until.map_or_else(|| super::run(command, page), |pattern| repeat(line, &pattern))
+        }
+        _ if args.until.is_some() || args.broker.is_some() => {
+            Err(Failure::usage("--until and --broker do not apply to up, down and path").next("Remove the option."))
+        }
+        PracticeCommand::Up { brokers, controllers, config } => up(&dir, brokers, controllers, &config),
+        PracticeCommand::Down => practice::remove(&dir),
+        PracticeCommand::Path => {
+            println!("{}", dir.display());
+            Ok(())
+        }
+    }
+}
+
+fn up(dir: &Path, brokers: u16, controllers: u16, config: &[(String, String)]) -> Outcome {
+    let port = practice::free_ports(brokers, controllers, 1)?;
+    let mut options =
+        vec![format!("--brokers={brokers}"), format!("--controllers={controllers}"), format!("--port={port}")];
+    for (key, value) in config {
+        let warning = properties::check(key, value).map_err(|error| Failure::usage(format!("--config {error}")))?;
+        if let Some(warning) = warning {
+            tracing::warn!("{warning}");
+        }
+        options.push(format!("--config={key}={value}"));
+    }
+    practice::start(dir, &options)?;
+    let Status { bootstrap, http, .. } = status(dir)?;
+    println!("practice cluster in {}", dir.display());
+    println!("page {}#live\nready bootstrap={bootstrap}", http.unwrap_or_default());
+    Ok(())
+}
+
+fn status(dir: &Path) -> Outcome<Status> {
+    faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
+}
+
+/// The command's words with the option that selects the practice cluster.
+fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
+    let name = words[0].to_string_lossy();
+    let mut line = words.to_vec();
+    if CLIENTS.contains(&&*name) {
+        // Everything after the name of a tool belongs to that tool.
+        let at = if name == "tool" { 1 } else { line.len() };
+        line.insert(at, format!("--bootstrap={}", bootstrap(&status(dir)?, broker)?).into());
+    } else if BY_DIRECTORY.contains(&&*name) {
+        status(dir)?;
+        line.splice(1..1, ["--dir".into(), dir.into()]);
+    } else if name == "log" {
+        status(dir)?;
+        std::env::set_current_dir(dir).doing(|| format!("cannot enter {}", dir.display()))?;
+    } else {
+        return Err(Failure::usage(format!("practice has no command {name:?}"))
+            .next(format!("Use one of up, down, path, {}.", commands())));
+    }
+    Ok(line)
+}
+
+/// The addresses of the running brokers. A paused broker would accept the connection and never respond.
+fn bootstrap(status: &Status, only: Option<i32>) -> Outcome<String> {
+    let brokers = status.nodes.iter().filter(|node| node.roles == "broker" && only.is_none_or(|id| id == node.id.0));
+    let running = brokers.filter(|node| ["alive", "fenced"].contains(&node.state.as_str()));
+    let addresses: Vec<&str> = running.map(|node| node.address.as_str()).collect();
+    if addresses.is_empty() {
+        let cause = only.map_or_else(|| "no broker is running".into(), |id| format!("broker {id} is not running"));
+        return Err(Failure::new(cause).next("`kafka-lab practice status` shows the nodes."));
+    }
+    Ok(addresses.join(","))
+}
+
+fn parse(line: &[OsString]) -> Outcome<super::Command> {
+    let cli = Cli::try_parse_from([&"kafka-lab practice".into()].into_iter().chain(line));
+    cli.map(|cli| cli.command).map_err(|error| {
+        let _ = error.print();
+        Failure::exit(if error.use_stderr() { 2 } else { 0 })
+    })
+}
+
+/// Runs a command until its output contains `pattern`, then prints that output and the time it took.
+fn repeat(line: impl Fn() -> Outcome<Vec<OsString>>, pattern: &str) -> Outcome {
+    let (program, began) = (std::env::current_exe().doing(|| "cannot find this program".into())?, Instant::now());
+    loop {
+        let text = block_on(attempt(&program, line()?))?;
+        if contains(&text, pattern) {
+            println!("{}\n(after {:.1} s)", text.trim_end(), began.elapsed().as_secs_f64());
+            return Ok(());
+        }
+        if began.elapsed() > UNTIL_WITHIN {
+            println!("{}", text.trim_end());
+            return Err(Failure::new(format!("{pattern:?} did not appear within {} s", UNTIL_WITHIN.as_secs()))
+                .next("If you skipped a step, start again with `kafka-lab practice up`."));
+        }
+        std::thread::sleep(REPEAT_AFTER);
+    }
+}
+
+/// The standard output and standard error of one run.
+async fn attempt(program: &Path, line: Vec<OsString>) -> Outcome<String> {
+    let mut command = tokio::process::Command::new(program);
+    let output = command.args(line).stdin(Stdio::null()).kill_on_drop(true).output();
+    let Ok(output) = tokio::time::timeout(ATTEMPT_WITHIN, output).await else { return Ok(String::new()) };
+    let output = output.doing(|| "cannot run the command".into())?;
+    Ok(String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
+}

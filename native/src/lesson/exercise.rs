@@ -1,0 +1,119 @@
+//! Runs a lesson's exercise as a learner would: each command as it is shown, one after another in one shell.
+
+use std::{
+    env,
+    fs::{self, File},
+    io::{self, Write},
+    os::unix::{fs::symlink, process::CommandExt},
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    thread,
+    time::{Duration, Instant},
+};
+
+use lab_lessons::exercise::{Exercise, FILE};
+use rustix::process::{Pid, Signal, kill_process_group};
+
+use super::check::Folder;
+use crate::failure::{Outcome, While};
+
+/// Longer than `practice --until` waits, so that its message is the one reported.
+const STEP_WITHIN: Duration = Duration::from_secs(120);
+const POLL: Duration = Duration::from_millis(50);
+/// The shell prints this and the exit status after each command.
+const MARKER: &str = "\n[exit status of the step: ";
+/// The lines of output that are shown with a failure.
+const TAIL_LINES: usize = 15;
+
+/// Returns the first broken promise, if any. With `transcript`, prints every command and its output.
+pub(crate) fn run(lesson: &str, exercise: &Exercise, transcript: bool) -> Outcome<Option<String>> {
+    let home = Folder::new(lesson)?;
+    let mut shell = Shell::start(&home.0).doing(|| "cannot start sh".into())?;
+    for step in &exercise.steps {
+        let began = Instant::now();
+        let (status, output) = shell.run(&step.run).doing(|| "cannot run a command in sh".into())?;
+        if transcript {
+            println!("$ {}  # {:.1} s\n{}", step.run, began.elapsed().as_secs_f64(), output.trim_end());
+        }
+        if let Err(problem) = status.and_then(|status| step.verify(status, &output)) {
+            let lines: Vec<&str> = output.lines().collect();
+            let tail = lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n    ");
+            let place = format!("lessons/{lesson}/{FILE}:{}", step.line);
+            let fix = "correct the command or its observation";
+            return Ok(Some(format!("{place}: {problem}; {fix}\n    $ {}\n    {tail}", step.run)));
+        }
+    }
+    Ok(None)
+}
+
+/// A shell in a temporary home directory. Dropping it ends its jobs and its practice cluster.
+struct Shell {
+    process: Child,
+    home: PathBuf,
+    /// How many bytes of the output belong to earlier commands.
+    read: usize,
+}
+
+impl Shell {
+    fn start(home: &Path) -> io::Result<Self> {
+        fs::create_dir(home.join("bin"))?;
+        symlink(env::current_exe()?, home.join("bin/kafka-lab"))?;
+        let output = File::options().create(true).append(true).open(home.join(".output"))?;
+        let mut sh = command("sh", home)?;
+        let process = sh.stdin(Stdio::piped()).stdout(output.try_clone()?).stderr(output).process_group(0).spawn()?;
+        let mut shell = Self { process, home: home.to_owned(), read: 0 };
+        // If the checker is interrupted, the shell's input ends and the shell cleans up by itself.
+        shell.send("trap 'kafka-lab practice down; kill -s KILL 0' EXIT\n")?;
+        Ok(shell)
+    }
+
+    fn send(&mut self, text: &str) -> io::Result<()> {
+        self.process.stdin.as_mut().expect("it is piped").write_all(text.as_bytes())
+    }
+
+    /// The exit status or the reason that there is none, and all that the shell and its jobs printed meanwhile.
+    fn run(&mut self, command: &str) -> io::Result<(Result<i32, String>, String)> {
+        self.send(&format!("{command}\nprintf '{MARKER}%s]' $?\n"))?;
+        let began = Instant::now();
+        loop {
+            let has_exited = self.process.try_wait()?.is_some();
+            let all = fs::read(self.home.join(".output"))?;
+            let new = all.get(self.read..).unwrap_or_default();
+            let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+            if let Some(at) = new.windows(MARKER.len()).position(|window| window == MARKER.as_bytes())
+                && let Some((status, _)) = text(&new[at + MARKER.len()..]).split_once(']')
+            {
+                self.read += at + MARKER.len() + status.len() + 1;
+                return Ok((Ok(status.parse().map_err(io::Error::other)?), text(&new[..at])));
+            }
+            if has_exited {
+                return Ok((Err("the command ended the shell".into()), text(new)));
+            }
+            if began.elapsed() > STEP_WITHIN {
+                return Ok((Err(format!("the command did not finish within {} s", STEP_WITHIN.as_secs())), text(new)));
+            }
+            thread::sleep(POLL);
+        }
+    }
+}
+
+impl Drop for Shell {
+    fn drop(&mut self) {
+        // A shell that has exited has killed its group, whose id may since have been reused.
+        if matches!(self.process.try_wait(), Ok(None)) {
+            let _ = kill_process_group(Pid::from_child(&self.process), Signal::KILL);
+            let _ = self.process.wait();
+        }
+        let _ = command("kafka-lab", &self.home).and_then(|mut lab| lab.args(["practice", "down"]).output());
+    }
+}
+
+/// A command that finds this program first on its `PATH`, and keeps its practice cluster under `home`.
+fn command(program: &str, home: &Path) -> io::Result<Command> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let path = env::join_paths([home.join("bin")].into_iter().chain(env::split_paths(&path)));
+    let mut command = Command::new(program);
+    command.current_dir(home).env("PATH", path.map_err(io::Error::other)?);
+    command.env("HOME", home).env("XDG_DATA_HOME", home);
+    Ok(command)
+}
