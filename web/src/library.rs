@@ -27,6 +27,7 @@ struct File {
     lesson: String,
     words: String,
     quiz: String,
+    exercise: Option<String>,
 }
 
 /// The lessons that an address is about and that are not here yet.
@@ -48,7 +49,10 @@ pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     let files = files();
     for name in names.into_iter().filter(|name| !is_here(name)) {
         let Some(address) = files.get(name) else { continue };
-        if let Some(File { lesson, words, quiz }) = file(address).await {
+        if let Some(File { lesson, words, quiz, exercise }) = file(address).await {
+            if let Some(text) = exercise {
+                lab_lessons::exercise::bring(name, text);
+            }
             bring(name, [lesson, words, quiz]);
         }
     }

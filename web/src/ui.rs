@@ -61,6 +61,8 @@ pub enum Dialog {
     /// On a phone, where there is no dock.
     Compare,
     Reset,
+    /// The commands of the lesson's exercise.
+    Exercise,
     /// Moves this broker's replica of the selected partition.
     Move(NodeId),
     /// Sets this consumer's processing time.

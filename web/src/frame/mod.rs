@@ -1,6 +1,7 @@
 //! The frame of a scene lesson: the text with its one primary button, the scene, and the tools that open over it.
 
 mod action;
+pub(crate) mod exercise;
 mod inspect;
 mod pane;
 mod picker;

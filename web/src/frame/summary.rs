@@ -4,7 +4,11 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use super::{prose::Prose, what_if::WhatIfTable};
+use super::{
+    exercise::{self, ExerciseNote},
+    prose::Prose,
+    what_if::WhatIfTable,
+};
 use crate::{
     context::use_lab,
     icon::Glyph,
@@ -28,14 +32,20 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
     let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
     let takeaway = words.paragraphs("takeaway").iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
-    let mut note = |key: &'static str| {
-        html! {
-            <details key={key}><summary>{ words.heading(key) }</summary>{ prose.paragraphs(words.paragraphs(key)) }
-                if key == "for-real" && lesson.native && !lab.is_live() { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on the running cluster" }</a></p> }
-            </details>
-        }
+    let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
+    let notes = html! {
+        <>
+            if words.has("simplified") {
+                <details><summary>{ words.heading("simplified") }</summary>{ prose.paragraphs(words.paragraphs("simplified")) }</details>
+            }
+            if has_exercise || can_go_live || words.has("for-real") {
+                <details><summary>{ exercise::TITLE }</summary>
+                    if has_exercise { <ExerciseNote /> } else { { prose.paragraphs(words.paragraphs("for-real")) } }
+                    if can_go_live { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on the running cluster" }</a></p> }
+                </details>
+            }
+        </>
     };
-    let notes: Html = ["simplified", "for-real"].into_iter().filter(|key| words.has(key)).map(&mut note).collect();
     html! {
         <div class="ls-summary">
             <h2 aria-live="polite"><Glyph name="done" />{ if course.boss { "Incident solved" } else { words.heading(&key) } }</h2>

@@ -12,6 +12,7 @@ use crate::{
     build::Builder,
     console::Compare,
     context::use_choose,
+    frame::exercise::{self, ExerciseSteps},
     icon::Hotkey,
     keys::KEYS,
     lab::Snapshot,
@@ -62,6 +63,7 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
         Dialog::Compare => ("Compare branches", html! { <Compare snapshot={props.snapshot.clone()} /> }),
         Dialog::Fidelity => ("What is simplified", html! { <Fidelity snapshot={props.snapshot.clone()} /> }),
         Dialog::Reset => ("Reset the Sandbox", html! { <ResetForm /> }),
+        Dialog::Exercise => (exercise::TITLE, html! { <ExerciseSteps /> }),
         Dialog::Move(from) => {
             let (view, partition) = (props.snapshot.view.clone(), props.ui.partition.clone());
             ("Move a replica", html! { <MoveForm {view} {partition} {from} /> })

@@ -23,8 +23,12 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
         }
         let text =
             |file: &str| std::fs::read_to_string(path.join(file)).with_context(|| format!("{}/{file}", path.display()));
-        let content =
-            json!({ "lesson": text("lesson.toml")?, "words": text("en.md")?, "quiz": text("quiz.toml")? }).to_string();
+        let mut content =
+            json!({ "lesson": text("lesson.toml")?, "words": text("en.md")?, "quiz": text("quiz.toml")? });
+        if path.join("exercise.toml").is_file() {
+            content["exercise"] = text("exercise.toml")?.into();
+        }
+        let content = content.to_string();
         let lesson = path.file_name().and_then(|name| name.to_str()).context("a lesson without a name")?;
         let name = named(Path::new(&format!("lesson-{lesson}.json")), content.as_bytes())?;
         std::fs::write(folder.join(&name), content)?;

@@ -72,6 +72,7 @@ const LATER: &[&str] = &[
     "lab_core::wire::delete_topics",
     "lab_core::wire::update_features",
     "lab_lessons::cause",
+    "lab_lessons::exercise",
     "lab_lessons::interview",
     "lab_lessons::model",
     "lab_lessons::output",
