@@ -14,10 +14,10 @@ mod librdkafka;
 mod page;
 mod peer;
 mod peers;
-mod programs;
 mod recording;
 mod releases;
 mod schemas;
+mod snippets;
 mod swarm;
 mod test;
 mod tidy;
@@ -39,6 +39,7 @@ cargo xtask tools                              only set up
 cargo xtask tidy                               only the checks of files and of the architecture
 cargo xtask compat   [--record]                check that no released command, flag or Rust path is gone, or add the current ones
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their folder)
+cargo xtask snippets                           compile the lessons' Java against kafka-clients and Spring Kafka
 cargo xtask compare [--seeds N] [--start N]    ask Apache Kafka and the lab the same, and print where the answers differ
 cargo xtask hammer [KIND] [--inputs N] [--seed N]   hostile requests, responses, batches, snapshots and files
 cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   the fuzz, built for speed: 100,000 seeds
@@ -74,6 +75,7 @@ fn run() -> Result<()> {
         Some("tidy") => tidy::tidy().and_then(|()| invariants::check()),
         Some("compat") => compat::compat(rest),
         Some("schemas") => schemas::run(rest),
+        Some("snippets") => snippets::compile().map(drop),
         Some("hammer") => hammer::hammer(rest),
         Some("compare") => compare::compare(rest),
         Some("peers") => peers::peers(rest),

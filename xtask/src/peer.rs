@@ -23,13 +23,19 @@ pub fn broker_jars(version: &str) -> Result<Option<PathBuf>> {
 }
 
 fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<PathBuf>> {
+    let kafka = artifacts.iter().map(|artifact| ["org.apache.kafka", artifact, version]);
+    fetch_artifacts(directory, &kafka.chain([["org.slf4j", "slf4j-simple", "1.7.36"]]).collect::<Vec<_>>())
+}
+
+/// As [`jars`], for any artifacts and their dependencies. Each is a Maven group, name and version.
+pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
         say("not found: java. What compares with Apache Kafka is skipped; install a JDK 17 or newer.");
         return Ok(None);
     }
     // What was fetched for an earlier list may lack some.
-    let (complete, wanted) = (libs.join(".complete"), pom_text(version, artifacts));
+    let (complete, wanted) = (libs.join(".complete"), pom_text(artifacts));
     if std::fs::read_to_string(&complete).is_ok_and(|there| there == wanted) {
         return Ok(Some(libs));
     }
@@ -37,7 +43,8 @@ fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pa
         say("not found: mvn. What compares with Apache Kafka is skipped; install Maven.");
         return Ok(None);
     }
-    say(&format!("fetching Apache Kafka {version} with Maven"));
+    let names = artifacts.iter().map(|[_, name, version]| format!("{name} {version}")).collect::<Vec<_>>().join(", ");
+    say(&format!("fetching {names} with Maven"));
     std::fs::create_dir_all(&libs)?;
     let pom = libs.with_file_name("pom.xml");
     std::fs::write(&pom, &wanted)?;
@@ -47,22 +54,21 @@ fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pa
         .arg("dependency:copy-dependencies")
         .arg(format!("-DoutputDirectory={}", libs.display()))
         .status()?;
-    ensure!(status.success(), "Maven could not fetch Apache Kafka: {status}");
+    ensure!(status.success(), "Maven could not fetch {names}: {status}");
     std::fs::write(complete, wanted)?;
     Ok(Some(libs))
 }
 
-fn pom_text(version: &str, artifacts: &[&str]) -> String {
-    let dependency = |group: &str, artifact: &str, version: &str| {
+fn pom_text(artifacts: &[[&str; 3]]) -> String {
+    let dependency = |[group, artifact, version]: &[&str; 3]| {
         format!(
             "<dependency><groupId>{group}</groupId><artifactId>{artifact}</artifactId><version>{version}</version></dependency>"
         )
     };
     format!(
         "<project><modelVersion>4.0.0</modelVersion><groupId>lab</groupId><artifactId>peer</artifactId><version>1</version>\
-         <dependencies>{}{}</dependencies></project>\n",
-        artifacts.iter().map(|artifact| dependency("org.apache.kafka", artifact, version)).collect::<String>(),
-        dependency("org.slf4j", "slf4j-simple", "1.7.36"),
+         <dependencies>{}</dependencies></project>\n",
+        artifacts.iter().map(dependency).collect::<String>(),
     )
 }
 

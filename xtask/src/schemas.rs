@@ -1,6 +1,5 @@
 //! `cargo xtask schemas [PATH]`: compares our message structs with the JSON schemas inside Apache Kafka's jars, and the
-//! table of configuration keys with what Kafka's classes define (`--renew` writes the table anew). Programs that questions
-//! show are compiled against Kafka's client (`programs`).
+//! table of configuration keys with what Kafka's classes define (`--renew` writes the table anew).
 //!
 //! Every field's name, order, type, versions, nullability, tag, default and ignorability, and the key, name and first
 //! flexible version of every API. The jars are taken from PATH (a folder of jars), `$PEER_DIR/libs`, Maven's local
@@ -18,7 +17,7 @@ use serde_json::{Value, json};
 use xshell::{Shell, cmd};
 
 use crate::{
-    peer, programs, test,
+    peer, test,
     tools::{say, which},
 };
 
@@ -49,9 +48,6 @@ pub fn compare(args: &[String]) -> Result<bool> {
     compare_apis(&ours["apis"], &kafka, &mut differences);
     ensure!(differences.is_empty(), "differs from Kafka {}:\n  {}", peer::VERSION, differences.join("\n  "));
     configuration_keys(&jars, false)?;
-    if let Some(folder) = jars.first().and_then(|jar| jar.parent()) {
-        programs::compile(folder)?;
-    }
     let messages = list(&ours["messages"]).len();
     say(&format!("{messages} messages with {fields} fields are as in Apache Kafka {}", peer::VERSION));
     Ok(true)

@@ -13,7 +13,7 @@ use xshell::{Shell, cmd};
 use crate::{
     compat, invariants,
     lab::{self, Build},
-    recording, schemas, tidy,
+    recording, schemas, snippets, tidy,
     tools::{self, Tools, say},
     zoo,
 };
@@ -42,6 +42,7 @@ const STAGES: &[Stage] = &[
     ("zoo", |_, _| zoo::sample().map(|()| Outcome::Passed)),
     ("web", web),
     ("schemas", schemas),
+    ("snippets", snippets),
     ("wasm", wasm),
     ("native", native),
     ("browser", browser),
@@ -134,6 +135,10 @@ fn format(sh: &Shell, _: &Tools) -> Result<Outcome> {
 
 fn schemas(_: &Shell, _: &Tools) -> Result<Outcome> {
     Ok(if schemas::compare(&[])? { Outcome::Passed } else { Outcome::Skipped("Kafka's jars are not here") })
+}
+
+fn snippets(_: &Shell, _: &Tools) -> Result<Outcome> {
+    Ok(if snippets::compile()? { Outcome::Passed } else { Outcome::Skipped("skipped: no JDK or Maven") })
 }
 
 fn clippy(sh: &Shell, _: &Tools) -> Result<Outcome> {
