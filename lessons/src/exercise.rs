@@ -80,6 +80,14 @@ pub fn text(lesson: &str) -> Option<&'static str> {
 pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Trouble>> {
     let source = Source { folder: &lesson.name, file: FILE, text: text.unwrap_or_default() };
     if text.is_none() {
+        let has_scene = lesson.steps.iter().any(|step| step.scene.is_some());
+        if has_scene && !lesson.boss && !lesson.words.has("for-real") {
+            return Err(vec![source.at_line(
+                1,
+                "the lesson has no exercise",
+                "write this file, as lessons/README.md shows",
+            )]);
+        }
         return Ok(None);
     }
     let exercise = Exercise::parse(&lesson.name, source.text).map_err(|trouble| vec![trouble])?;
@@ -244,6 +252,17 @@ mod tests {
             let found = troubles(&VALID.replace(from, to));
             assert!(found.contains(&format!("lessons/keys/exercise.toml{report}")), "{found}");
         }
+    }
+
+    #[test]
+    fn only_scene_lessons_that_are_not_incidents_need_an_exercise() {
+        let mut lesson = crate::lesson("keys").unwrap();
+        assert!(check(&lesson, None).is_err());
+        lesson.boss = true;
+        assert_eq!(check(&lesson, None), Ok(None));
+        lesson.boss = false;
+        lesson.steps.iter_mut().for_each(|step| step.scene = None);
+        assert_eq!(check(&lesson, None), Ok(None));
     }
 
     #[test]
