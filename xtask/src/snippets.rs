@@ -176,6 +176,8 @@ fn javac(snippets: &[Snippet], jars: &Path) -> Result<Vec<CompileError>> {
     let mut javac = Command::new("javac");
     javac.current_dir(directory.path()).arg("-cp").arg(jars.join("*"));
     javac.args(["-J-Duser.language=en", "-encoding", "UTF-8", "-proc:none", "-nowarn", "-Xmaxerrs", "1000"]);
+    // Otherwise the intended type errors would hide unreachable code and unhandled exceptions in all other snippets.
+    javac.arg("-XDshould-stop.ifError=FLOW");
     let sources = snippets.iter().enumerate().map(|(i, snippet)| (format!("Snippet{i}.java"), source(i, snippet)));
     for (file, text) in sources.chain([("Scopes.java".to_owned(), format!("{IMPORTS}{SCOPES}"))]) {
         fs::write(directory.path().join(&file), text)?;
