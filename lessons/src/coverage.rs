@@ -1,13 +1,16 @@
-//! What interviewers ask (`asked.md`), and which questions of the lessons answer it.
+//! How much of each model answer in `asked.md` the lessons teach, counted in key points.
 
 use serde::Serialize;
 
-use crate::lessons;
+use crate::{
+    answers::{self, EvidenceKind, KeyPoint},
+    lessons,
+};
 
-/// One question that interviewers ask.
+/// An interview question without its answer. These are compiled into every program, including the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Asked {
-    /// `Q001`
+    /// For example `Q001`.
     pub id: &'static str,
     /// B, I or A.
     pub level: &'static str,
@@ -21,16 +24,76 @@ impl Asked {
     }
 }
 
-/// How far the lessons answer it. Each question of theirs is `LESSON/NAME`.
+/// How the lessons teach an interview question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Status {
+    /// Every key point is taught, and more than half of them are shown on a running cluster.
+    Simulated,
+    /// Every key point is taught, but half or more only in text.
+    TextOnly,
+    /// At least one key point is in no lesson.
+    Missing,
+}
+
+impl Status {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Simulated => "simulated",
+            Self::TextOnly => "text only",
+            Self::Missing => "missing",
+        }
+    }
+}
+
+/// Key points, counted by their evidence.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Counts {
+    pub simulated: usize,
+    pub text_only: usize,
+    pub missing: usize,
+}
+
+impl Counts {
+    pub fn of<'a>(points: impl IntoIterator<Item = &'a KeyPoint>) -> Self {
+        let mut counts = Self::default();
+        for point in points {
+            match point.evidence.as_ref().map(|evidence| evidence.kind) {
+                Some(EvidenceKind::Simulated) => counts.simulated += 1,
+                Some(EvidenceKind::Text | EvidenceKind::Question) => counts.text_only += 1,
+                None => counts.missing += 1,
+            }
+        }
+        counts
+    }
+
+    pub fn total(self) -> usize {
+        self.simulated + self.text_only + self.missing
+    }
+
+    pub fn status(self) -> Status {
+        match () {
+            () if self.missing > 0 || self.total() == 0 => Status::Missing,
+            () if self.simulated > self.text_only => Status::Simulated,
+            () => Status::TextOnly,
+        }
+    }
+}
+
+/// The coverage of one interview question.
 #[derive(Clone, Debug, Serialize)]
 pub struct Coverage {
     #[serde(flatten)]
     pub asked: Asked,
+    /// Lesson questions, as `LESSON/NAME`, that name it in `covers` or `touches`. They do not affect the status.
     pub covered_by: Vec<String>,
     pub touched_by: Vec<String>,
+    pub status: Status,
+    pub counts: Counts,
+    pub points: Vec<KeyPoint>,
 }
 
-/// All that is asked, in the order of the file.
+/// All interview questions, in the order of the file.
 pub fn all() -> impl Iterator<Item = Asked> {
     crate::library::ASKED.iter().map(|&(id, level, text)| Asked { id, level, text })
 }
@@ -39,7 +102,7 @@ pub(crate) fn asked(id: &str) -> Option<Asked> {
     all().find(|asked| asked.id == id)
 }
 
-/// Each of them, with what answers it.
+/// The coverage of every interview question.
 pub fn coverage() -> Vec<Coverage> {
     let lessons = lessons();
     let quizzes: Vec<_> =
@@ -48,10 +111,17 @@ pub fn coverage() -> Vec<Coverage> {
         let of = quizzes.iter().filter(|(_, quiz)| ids(quiz).iter().any(|known| known == id));
         of.map(|(lesson, quiz)| format!("{}/{}", lesson.name, quiz.name)).collect::<Vec<_>>()
     };
-    let row = |asked: Asked| Coverage {
-        asked,
-        covered_by: named(|quiz| &quiz.covers, asked.id),
-        touched_by: named(|quiz| &quiz.touches, asked.id),
+    let row = |asked: Asked| {
+        let points = answers::get(asked.id).map(|answer| answer.points.clone()).unwrap_or_default();
+        let counts = Counts::of(&points);
+        Coverage {
+            asked,
+            covered_by: named(|quiz| &quiz.covers, asked.id),
+            touched_by: named(|quiz| &quiz.touches, asked.id),
+            status: counts.status(),
+            counts,
+            points,
+        }
     };
     all().map(row).collect()
 }

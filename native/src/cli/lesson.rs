@@ -27,7 +27,7 @@ pub(super) enum LessonCommand {
     Check(CheckArgs),
     /// Print what goals, values and questions can ask
     Words,
-    /// Which questions of interviewers the lessons answer
+    /// Report which key points of the common interview questions the lessons teach
     Coverage {
         /// Print JSON
         #[arg(long)]
@@ -83,24 +83,29 @@ fn coverage(json: bool) {
         println!("{}", serde_json::to_string(&rows).expect("plain data"));
         return;
     }
-    let (mut covered, mut touched) = (0, 0);
-    for row in &rows {
-        let (state, by) = match (&row.covered_by[..], &row.touched_by[..]) {
-            ([], []) => ("no", String::new()),
-            ([], by) => ("partly", by.join(", ")),
-            (by, _) => ("yes", by.join(", ")),
-        };
-        covered += usize::from(state == "yes");
-        touched += usize::from(state == "partly");
-        println!(
-            "{} {} {state:<6} {}{}{by}",
-            row.asked.id,
-            row.asked.level,
-            row.asked.text,
-            if by.is_empty() { "" } else { "  " }
-        );
+    for coverage::Coverage { asked, status, counts, points, .. } in &rows {
+        let share =
+            format!("{} simulated, {} text only, {} missing", counts.simulated, counts.text_only, counts.missing);
+        println!("{} {} {:<9}  {share}  {}", asked.id, asked.level, status.label(), asked.text);
+        for point in points.iter().filter(|point| point.evidence.is_none()) {
+            println!("{:18}not in any lesson: {}", "", point.text);
+        }
     }
-    println!("{covered} of {} are answered, {touched} partly", rows.len());
+    let points = coverage::Counts::of(rows.iter().flat_map(|row| &row.points));
+    let [simulated, text_only, missing] =
+        [coverage::Status::Simulated, coverage::Status::TextOnly, coverage::Status::Missing]
+            .map(|status| rows.iter().filter(|row| row.status == status).count());
+    println!(
+        "{} key points: {} simulated, {} text only, {} missing",
+        points.total(),
+        points.simulated,
+        points.text_only,
+        points.missing
+    );
+    println!("{} questions: {simulated} simulated, {text_only} text only, {missing} missing", rows.len());
+    println!(
+        "A question is missing if any key point is in no lesson, and simulated if lessons run most of its key points."
+    );
 }
 
 fn list(json: bool) -> Outcome {
