@@ -49,11 +49,14 @@ pub fn cause(
         because: String::new(),
         number: Some(event.at.0 as i64),
     };
-    let mut options = vec![offer(&decided, true, "With this event the answer became true.")];
+    let mut options = vec![offer(&decided, true, "This event decided the outcome.")];
     options.extend(others.iter().map(|event| {
         let is_early = event.at < decided.at;
-        let why =
-            if is_early { "That was too early: the answer was not true yet." } else { "By then it was true already." };
+        let why = if is_early {
+            "This happened earlier, while the outcome was still open."
+        } else {
+            "This happened after the outcome was decided."
+        };
         offer(event, false, why)
     }));
     random::shuffle(&mut rng, &mut options);
@@ -61,7 +64,7 @@ pub fn cause(
         name: template.name.clone(),
         concept: lesson.words.title.clone(),
         level: template.level.clone(),
-        stem: "With which event did this answer become true?".into(),
+        stem: "Which event decided the outcome?".into(),
         options,
         ..Question::default()
     })

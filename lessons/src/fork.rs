@@ -12,6 +12,21 @@ use crate::{
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
+    /// Where `mark premise` stood: the number of actions before it, and the milliseconds since the last of them.
+    premise: Option<(usize, u64)>,
+}
+
+/// `mark premise` in a question's lines ends the part that its text describes as already having happened.
+pub(crate) const PREMISE_MARK: &str = "premise";
+
+impl Reveal {
+    /// Removes the question's premise and returns it, if it has one.
+    pub fn take_premise(&mut self) -> Option<Self> {
+        let (count, then_ms) = self.premise.take()?;
+        let actions = self.actions.drain(..count).collect();
+        *self.actions.first_mut().map_or(&mut self.then_ms, |(after_ms, _)| after_ms) -= then_ms;
+        Some(Self { actions, then_ms, premise: None })
+    }
 }
 
 /// How long `until` waits in a fork.
@@ -100,6 +115,9 @@ pub(crate) fn run(
             Line::Mark(name) => {
                 observe(world, evidence);
                 evidence.mark(&name);
+                if name == PREMISE_MARK {
+                    reveal.premise = Some((reveal.actions.len(), reveal.then_ms));
+                }
             }
             Line::Answer { .. } => return Err(format!("{filled}: questions are not answered in a fork")),
         }

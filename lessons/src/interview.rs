@@ -1,42 +1,41 @@
-//! An interview: questions of all lessons by level and topic, each about a cluster of its own, each with a follow-up.
+//! Interview practice: which questions are asked, and the cluster that each computed question is about.
 //!
-//! Nothing is remembered here. What somebody knew and did not know comes in as weights, and what they answer is kept by
-//! whoever asks.
+//! Nothing is stored here. The caller keeps the learner's answers and passes in what is due for review.
+
+mod selection;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_core::{
-    random,
-    sim::{Scenario, Session, World},
-};
+use lab_core::sim::{Scenario, Session, World};
 use serde::{Deserialize, Serialize};
 
-use crate::{AnsweredBy, Lesson, Progress, Template, fork, library};
+pub use self::selection::{question_count, select};
+use crate::{AnsweredBy, Kind, Lesson, Progress, Scene, StepKind, Template, fork, library, quiz};
 
-/// How long it may take, in minutes: each question with its follow-up takes one and a half.
+/// The lengths on offer, in minutes. A question with its follow-up takes about a minute and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
 #[deprecated(since = "0.2.0", note = "the number of questions follows from `Wish::minutes`")]
 pub const QUESTIONS: usize = 8;
-/// Letters of the templates, and what people call them.
+/// The letter and name of each level.
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
-/// How long things settle at the end of a lesson.
+/// How long the cluster settles after a lesson's script.
 const SETTLE_MS: u64 = 1000;
 
-/// What somebody wants to be asked.
+/// The learner's choices for an interview.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Wish {
     /// A letter of [`LEVELS`].
     pub level: String,
-    /// Modules of lessons.
+    /// Names of course modules.
     pub modules: BTreeSet<String>,
     /// One of [`MINUTES`].
     pub minutes: usize,
     pub seed: u64,
-    /// Concepts that should be asked again come first, the heaviest at the front.
+    /// Concepts and IDs of open questions that are due for review, with their urgency.
     pub due: BTreeMap<String, u32>,
 }
 
-/// One question to be asked: which, and about which cluster.
+/// A lesson's question, and the cluster that it is asked about.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Item {
     pub lesson: String,
@@ -45,15 +44,36 @@ pub struct Item {
     pub level: String,
     pub scenario: String,
     pub seed: u64,
-    /// A follow-up says what is different now.
+    /// What a follow-up changes.
     pub says: Option<String>,
 }
 
-/// A question with what is asked after it.
+/// A lesson's question with its follow-up.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Round {
     pub first: Item,
     pub second: Option<Item>,
+}
+
+/// One question of an interview.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Turn {
+    /// An open question, by its ID in `asked.md`.
+    Open {
+        open: String,
+    },
+    Computed(Box<Round>),
+}
+
+impl Turn {
+    /// The lessons whose files are needed to ask it.
+    pub fn into_lessons(self) -> Vec<String> {
+        match self {
+            Self::Open { .. } => Vec::new(),
+            Self::Computed(round) => round.into_lessons().collect(),
+        }
+    }
 }
 
 /// Modules in the order in which they are taught.
@@ -61,42 +81,41 @@ pub fn modules() -> Vec<&'static str> {
     library::MODULES.iter().map(|(name, ..)| *name).collect()
 }
 
-/// Draws the questions of one sitting. None comes twice, and all are of the level that was wished.
+/// As [`select`], without open questions.
 pub fn draw(lessons: &[Lesson], wish: &Wish) -> Vec<Round> {
-    let mut rng = fastrand::Rng::with_seed(wish.seed);
-    let mut open: Vec<(&Lesson, &Template)> = Vec::new();
-    for lesson in lessons.iter().filter(|lesson| wish.modules.contains(&lesson.module)) {
-        open.extend(lesson.quizzes.iter().filter(|t| t.level == wish.level).map(|template| (lesson, template)));
+    let round = |turn| match turn {
+        Turn::Open { .. } => None,
+        Turn::Computed(round) => Some(*round),
+    };
+    select(lessons, &[], wish).into_iter().filter_map(round).collect()
+}
+
+/// Whether the learner should see the cluster while answering. A question that quotes a source or a tool's output, or
+/// that creates its own topic, does without it. So does one whose text is the same on every cluster, unless it has a premise.
+pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
+    if matches!(template.answered_by, AnsweredBy::Source(_))
+        || template.output.is_some()
+        || own_topic(template).is_some()
+    {
+        return false;
     }
-    random::shuffle(&mut rng, &mut open);
-    open.sort_by_key(|(_, t)| std::cmp::Reverse(wish.due.get(&t.concept).copied().unwrap_or_default()));
-    let mut drawn: Vec<Round> = Vec::new();
-    let mut kind = None;
-    while drawn.len() < wish.minutes * 2 / 3 && !open.is_empty() {
-        // Another concept each time, where there is one, and if possible another way to answer. What is due does not wait for that.
-        let last = drawn.last().map(|round| round.second.as_ref().unwrap_or(&round.first).concept.clone());
-        let is_due = |t: &Template| wish.due.contains_key(&t.concept);
-        let is_other = |(_, t): &(&Lesson, &Template)| Some(&t.concept) != last.as_ref();
-        let varies = |entry: &(&Lesson, &Template)| is_other(entry) && (Some(entry.1.kind) != kind || is_due(entry.1));
-        let next = open.iter().position(varies).or_else(|| open.iter().position(is_other)).unwrap_or_default();
-        let (lesson, template) = open.remove(next);
-        kind = Some(template.kind);
-        // Small, so that it can be read aloud.
-        let mut round = Round::of(lesson, template, 1 + random::index(&mut rng, 10_000) as u64);
-        if round.second.is_none() {
-            // Both are asked of one cluster: at the lesson's beginning, or at its end.
-            let same = |(l, t): &(&Lesson, &Template)| l.name == lesson.name && t.at_end == template.at_end;
-            round.second = open.iter().position(same).map(|at| {
-                let (_, next) = open.remove(at);
-                let is_general = matches!(next.answered_by, AnsweredBy::Source(_));
-                let says =
-                    Some(if is_general { "On the same subject:" } else { "Staying with this cluster:" }.to_owned());
-                item(lesson, next, lesson.scenario.clone(), round.first.seed, says)
-            });
-        }
-        drawn.push(round);
-    }
-    drawn
+    let key = format!("quiz.{}", template.name);
+    let mut options = lesson.words.items(&key).iter().filter_map(|item| item.split('|').next());
+    let has_values = quiz::stem(&lesson.words, &key).contains('{') || options.any(|option| option.contains('{'));
+    let has_premise = template.lines.iter().any(|line| line.strip_prefix("mark ") == Some(fork::PREMISE_MARK));
+    has_values || has_premise || template.lines.is_empty() || template.kind == Kind::Stage
+}
+
+/// The topic that a question creates for itself in its first line.
+pub fn own_topic(template: &Template) -> Option<&str> {
+    template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
+}
+
+/// The scene for a question: that of the step that asks it, or else of the lesson's first or last step.
+pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
+    let asking = lesson.steps.iter().find(|step| step.kind == StepKind::Predict(template.name.clone()));
+    let step = asking.or(if template.at_end { lesson.steps.last() } else { lesson.steps.first() });
+    step.and_then(|step| step.scene.as_ref()).map_or(Scene::Replication, |step| step.scene)
 }
 
 impl Round {
@@ -105,7 +124,7 @@ impl Round {
         [Some(self.first), self.second].into_iter().flatten().map(|item| item.lesson)
     }
 
-    /// A question, and the same of a cluster with one setting changed where its lesson has such a one.
+    /// A question and, if it defines one, the follow-up that repeats it with one setting changed.
     pub fn of(lesson: &Lesson, template: &Template, seed: u64) -> Self {
         let second = template.follow.as_ref().map(|option| {
             let says = lesson.words.heading(&follow_key(&template.name)).to_owned();
@@ -137,12 +156,12 @@ pub(crate) fn item(lesson: &Lesson, template: &Template, scenario: String, seed:
     }
 }
 
-/// Where the words of a follow-up stand.
+/// The section of `en.md` that holds a follow-up's text.
 pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }
 
-/// The cluster that an item is about: what was done in it, and what was seen of it.
+/// Builds the cluster that an item is asked about, and returns its session and the events observed in it.
 pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), String> {
     let mut world = World::new(Scenario::parse(&asked.scenario)?, asked.seed);
     world.set_checking(false);
@@ -169,7 +188,7 @@ pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{lessons, quiz};
+    use crate::lessons;
 
     fn wish(level: &str, seed: u64) -> Wish {
         Wish {
@@ -188,7 +207,7 @@ mod tests {
             for seed in 1..20 {
                 let drawn = draw(&lessons, &wish(level, seed));
                 assert!(drawn.len() >= 4, "{level}: {}", drawn.len());
-                // A follow-up with another setting is a question of its own: `lesson check` sees to that.
+                // A follow-up has a different scenario, so it counts as a distinct question.
                 let asked: Vec<&Item> =
                     drawn.iter().flat_map(|round| [Some(&round.first), round.second.as_ref()]).flatten().collect();
                 assert!(asked.iter().all(|item| item.level == level), "{drawn:?}");
@@ -202,18 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn who_stays_with_a_cluster_has_the_same_one() {
-        let lessons = lessons();
-        for round in draw(&lessons, &wish("I", 3)).into_iter().chain(draw(&lessons, &wish("B", 3))) {
-            let Some(second) = round.second.filter(|second| second.quiz != round.first.quiz) else { continue };
-            let lesson = lessons.iter().find(|lesson| lesson.name == second.lesson).expect("its lesson");
-            let [first, second] = [&round.first, &second].map(|item| prepare(lesson, item).expect("a cluster").0);
-            assert_eq!(first, second);
-        }
-    }
-
-    #[test]
-    fn what_went_wrong_comes_first() {
+    fn missed_concepts_come_first() {
         let lessons = lessons();
         let advanced = lessons.iter().flat_map(|lesson| &lesson.quizzes).find(|template| template.level == "A");
         let concept = advanced.expect("some are of level A").concept.clone();
@@ -226,7 +234,7 @@ mod tests {
 
     #[test]
     fn questions_and_their_follow_ups_can_be_asked() {
-        // One question of every fifth lesson: `lesson check` asks all of them, and again and again.
+        // One question of every fifth lesson: `lesson check` covers all of them.
         for lesson in lessons().into_iter().step_by(5) {
             if let Some(template) = lesson.quizzes.first() {
                 let Round { first, second } = Round::of(&lesson, template, 5);

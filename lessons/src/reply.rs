@@ -118,7 +118,7 @@ impl Question {
         if self.kind == Kind::Order {
             let times: Vec<_> = self.in_order().into_iter().map(|i| self.options[i].number).collect();
             if times.len() < 3 || times.contains(&None) || times.windows(2).any(|pair| pair[0] == pair[1]) {
-                return Err(format!("three events or more have to happen, each at a time of its own: {times:?}"));
+                return Err(format!("an ordering question needs at least three events at distinct times: {times:?}"));
             }
         } else if right == 0 || right > 1 && !self.kind.takes_several() || wrong == 0 {
             let [right, wrong] = [true, false].map(names);
@@ -127,7 +127,7 @@ impl Question {
             ));
         }
         if matches!(self.kind, Kind::Number | Kind::Stage) && self.options.iter().any(|offer| offer.number.is_none()) {
-            return Err("an answer is no number".into());
+            return Err("an option's value is not a number".into());
         }
         let texts = self.options.iter().flat_map(|offer| [&offer.text, &offer.why]).chain([&self.stem]);
         match texts.into_iter().find(|text| text.contains('…')) {

@@ -24,6 +24,7 @@ use crate::{
     memory::Memory,
     model,
     phone::Phone,
+    quiz::InterviewPage,
     route::{Document, SANDBOX, Section},
     settings::Settings,
     shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
@@ -128,7 +129,7 @@ fn Cluster(props: &ClusterProps) -> Html {
     {
         let (lab, ui, snapshot) = (lab.clone(), ui.clone(), (*snapshot).clone());
         use_keys(Callback::from(move |event| {
-            if !is_home {
+            if !is_home && snapshot.interview.is_none() {
                 keys::handle(&event, &lab, &ui, &snapshot);
             }
         }));
@@ -149,6 +150,8 @@ fn Cluster(props: &ClusterProps) -> Html {
             <a class="skip" href="#cluster" onclick={Callback::from(skip)}>{ "Skip to the cluster" }</a>
             if is_home {
                 <Home snapshot={snapshot.clone()} />
+            } else if snapshot.interview.is_some() {
+                <InterviewPage snapshot={snapshot.clone()} ui={state.clone()} />
             } else if snapshot.course.as_ref().is_some_and(|course| course.scene.is_some()) {
                 <Frame snapshot={snapshot.clone()} ui={state.clone()} />
             } else if narrow {

@@ -6,15 +6,16 @@ mod file;
 mod read;
 mod recall;
 pub mod run;
+mod sitting;
 mod status;
 
 use std::{cell::Cell, collections::BTreeMap};
 
 use gloo::events::EventListener;
-use lab_lessons::interview::Round;
 use serde::{Deserialize, Serialize};
 use yew::prelude::*;
 
+pub(crate) use sitting::{Clock, Outcome, Sitting};
 pub(crate) use status::Status;
 
 use crate::{
@@ -38,7 +39,7 @@ pub struct Memory {
     pub answers: Vec<Answer>,
     /// Whoever opens one of these lessons again goes on here.
     pub places: BTreeMap<String, Left>,
-    /// The interview that somebody is in.
+    /// The current interview, or the last one with its results.
     pub sitting: Option<Sitting>,
     /// Stored entries that could not be read. They stay in storage and in saved files, so that they can be repaired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -54,17 +55,6 @@ pub struct Unreadable {
     /// Its position, such as `lessons.keys` or `answers[3]`.
     pub path: String,
     pub text: String,
-}
-
-/// An interview that has not ended.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Sitting {
-    pub rounds: Vec<Round>,
-    /// The round that is asked, and whether its follow-up is.
-    pub at: usize,
-    pub second: bool,
-    pub answers: Vec<Answer>,
 }
 
 /// How far a lesson was taken.

@@ -40,8 +40,6 @@ async fn everything_fits_at_every_size() {
             // `#sandbox` would resume the broken cluster.
             open(&page, &server, "/#scenario=sandbox").await;
             check(&page, &place).await;
-            open(&page, &server, "/#question=min-insync/printed").await;
-            check(&page, &format!("{place}-question")).await;
         }
     }
     assert_eq!(page.console_errors().await, Vec::<String>::new());

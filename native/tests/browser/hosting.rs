@@ -146,7 +146,7 @@ async fn progress_of_releases_opens_whole() {
     page.goto(&server.url("/#lesson=isr")).await;
     assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
     page.goto(&server.url("/#interview")).await;
-    until_shown(&page, "document.querySelector('[aria-label=Lesson] .over')?.textContent ?? ''", "Question ").await;
+    until_shown(&page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question ").await;
     page.close().await;
 }
 

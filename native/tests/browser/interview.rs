@@ -1,45 +1,51 @@
-//! An interview, by keyboard: its questions, how sure one is, what comes after an answer, and what is kept.
+//! Interview practice, by keyboard: open and computed questions, the cluster beside them, the clock and the kept result.
 
-use lab_lessons::{AnsweredBy, Kind, interview, lessons};
+use lab_lessons::{AnsweredBy, Kind, answers, lessons};
 
 use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "[...document.querySelectorAll('form [role=status]')].map(e => e.innerText).join(' ')";
-const PLACE: &str = "document.querySelector('[aria-label=Lesson] .over')?.innerText ?? ''";
+const PLACE: &str = "document.querySelector('.iv-place')?.innerText ?? ''";
 
-/// Somebody at an interview.
 struct Candidate {
     page: Page,
 }
 
 impl Candidate {
-    /// From the navigation to the first question. Returns how many there will be.
-    async fn begin(&self) -> usize {
+    /// Goes from the navigation to the first of three questions.
+    async fn begin(&self, has_clock: bool) {
         let page = &self.page;
         page.find("navigation", "Main").await;
         page.find("link", "Interview").await.focus().await;
         page.press("Enter").await;
         page.find("form", "Interview").await;
-        self.page.choose("radio", "Intermediate").await;
-        self.page.choose("checkbox", "Topics and partitions").await;
-        self.page.press_button("Begin").await;
-        let is_first = |place: &serde_json::Value| place.as_str().is_some_and(|p| p.starts_with("Question 1 of"));
-        let place = page.until("the first question", PLACE, is_first).await;
-        place.as_str().and_then(|text| text.rsplit(' ').next()?.parse().ok()).unwrap_or_default()
+        assert_eq!(page.eval("document.querySelector('[name=topic]:not(:checked)') === null").await, true);
+        assert_eq!(page.serious().await, Vec::<String>::new());
+        page.choose("radio", "Intermediate").await;
+        page.choose("radio", "5 minutes").await;
+        if has_clock {
+            page.choose("checkbox", "Show a countdown clock").await;
+        }
+        page.press_button("Begin").await;
+        self.reaches("Question 1 of 3").await;
     }
 
-    /// Any answer will do, in whichever way it is asked for.
+    async fn reaches(&self, place: &str) {
+        self.page.until(place, PLACE, |shown| shown == place).await;
+    }
+
+    /// Gives any answer to a question from a lesson.
     async fn answer(&self) {
         let page = &self.page;
         page.find("form", "Question").await;
         if page.try_find("list", "Your order").await.is_some() {
-            // They stand in some order from the beginning.
+            // The initial order is already an answer.
             return;
         }
         if let Some(words) = page.try_find("textbox", "In your own words").await {
             words.focus().await;
             page.press("a").await;
-            page.press_button("Compare with the points").await;
+            page.press_button("Compare with the key points").await;
         }
         let is_number = page.try_find("textbox", "Your number").await.is_some();
         page.eval("document.querySelector('form[aria-label=Question] .choices input').focus()").await;
@@ -54,11 +60,11 @@ impl Candidate {
         self.page.rest().await;
     }
 
-    /// The answer can be watched, or the page says why not: it stands in a book, or nothing had to happen.
+    /// Watches the answer on the cluster, or checks that the page says why there is nothing to watch.
     async fn watch(&self) {
         if self.page.try_find("button", "Show me").await.is_some() {
             self.page.press_button("Show me").await;
-            self.page.press_button("Back to my run").await;
+            self.page.press_button("Back to the question").await;
         } else {
             let last = self.page.eval("JSON.parse(localStorage['kafka-lab.learner']).answers.at(-1)").await;
             let lesson = lab_lessons::lesson(last["lesson"].as_str().expect("a name")).expect("a lesson");
@@ -76,49 +82,110 @@ impl Candidate {
     }
 }
 
-/// Level and topics are chosen, a question is answered with how sure one is, its follow-up comes, and all of it is kept.
 #[tokio::test]
-async fn interview_by_keyboard() {
+async fn an_open_question_is_scored_and_the_result_is_kept() {
     let Some(server) = Server::serve() else { return };
     let candidate = Candidate { page: Page::open(&server.url("/"), 1440, 900).await };
     let page = &candidate.page;
-    let of = candidate.begin().await;
-    assert!(of >= 4, "{of} questions");
-    assert_eq!(page.serious().await, Vec::<String>::new());
-    // What a question is about is said after the answer.
-    let topic = page.eval("document.querySelector('[aria-label=Lesson] h1').innerText").await;
-    assert!(interview::modules().iter().any(|module| topic == *module), "{topic}");
-    // Nothing is locked in before one has said how sure one is.
-    candidate.answer().await;
-    let disabled = page.find("button", "Lock in").await.call("function() { return this.disabled; }").await;
-    assert_eq!(disabled, true);
-    assert_eq!(page.text(".caption .words").await, "", "the last event may be the answer");
-    candidate.lock_in("Sure").await;
-    assert_ne!(page.text(".caption .words").await, "");
-    page.screenshot("interview").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
-    candidate.watch().await;
-    let has_follow_up = page.try_find("button", "Follow-up").await.is_some();
-    candidate.page.press_button(if has_follow_up { "Follow-up" } else { "Next question" }).await;
-    let next = if has_follow_up { format!("Question 1 of {of}, follow-up") } else { format!("Question 2 of {of}") };
-    page.until(&next, PLACE, |place| place == &*next).await;
-    candidate.answer().await;
-    candidate.lock_in("Not sure").await;
+    candidate.begin(false).await;
+    assert_eq!(page.eval("document.querySelector('[role=timer], .sc-scene') === null").await, true);
 
-    // Whoever skips comes to the end as well.
-    for _ in 0..2 * of {
-        if page.eval("document.querySelector('.skills') !== null").await == false {
-            page.eval("document.querySelector('.lesson .foot button').focus()").await;
-            page.press("Enter").await;
-        }
-    }
-    page.find("list", "Skills").await;
+    // An interview begins with an open question.
+    let id = page.eval("JSON.parse(localStorage['kafka-lab.learner']).sitting.rounds[0].open").await;
+    let model = id.as_str().and_then(answers::get).expect("an open question");
+    page.find("textbox", "Your answer").await.focus().await;
+    page.press("a").await;
+    page.press_button("Show the model answer").await;
+    page.choose("checkbox", &model.points[0].text.replace('`', "")).await;
+    page.reload().await;
+    page.find("region", "Model answer").await;
+    assert_eq!(page.text(".iv-points legend small").await, format!("1 of {}", model.points.len()));
+    assert_eq!(page.text(".iv-given p").await, "a");
+    assert_eq!(page.eval("document.querySelector('.iv-see').hash").await, model.link.address());
+    page.screenshot("interview").await;
+    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+
+    page.press_button("Answer the follow-up").await;
+    candidate.reaches("Question 1 of 3, follow-up").await;
+    page.press_button("Show the model answer").await;
+    page.choose("checkbox", "Yes, I made this point").await;
+    page.press_button("Next question").await;
+    candidate.reaches("Question 2 of 3").await;
+    page.press_button("End interview").await;
+
+    let shows_the_result = async || {
+        page.find("region", "Questions to revise").await;
+        assert_eq!(page.text(".iv-score").await, format!("2 of {} points", model.points.len() + 1));
+        assert_eq!(page.text("details[open] .iv-model p").await, model.model.replace(['`', '*'], ""));
+    };
+    shows_the_result().await;
     page.screenshot("interview-end").await;
     assert_eq!(page.serious().await, Vec::<String>::new());
-    let kept = "JSON.parse(localStorage['kafka-lab.learner']).answers.map(a => a.sure).join(';')";
-    assert_eq!(page.eval(kept).await, "true;false");
+    page.reload().await;
+    shows_the_result().await;
+    page.eval("document.querySelector('.iv-review a').click()").await;
+    page.until("the lesson", "document.querySelector('.iv-site') === null", |is_gone| is_gone == true).await;
+    page.eval("history.back()").await;
+    shows_the_result().await;
 
-    // Whatever else might have been drawn: a question of each kind, computed or out of a book.
+    // The missed question is due for review.
+    page.press_button("Start a new interview").await;
+    page.press_button("Begin").await;
+    candidate.reaches("Question 1 of 8").await;
+    assert_eq!(page.text(".iv-card h1").await, model.question.replace('`', ""));
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    candidate.page.close().await;
+}
+
+#[tokio::test]
+async fn the_clock_can_be_paused_and_skipped_questions_are_listed_on_a_phone() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/"), 1440, 900).await };
+    let page = &candidate.page;
+    candidate.begin(true).await;
+    page.look(390, 844, &[]).await;
+    page.press_button("Pause").await;
+    page.find("button", "Resume").await;
+    let left = page.text("[role=timer]").await;
+    page.reload().await;
+    page.find("button", "Resume").await;
+    assert_eq!(page.text("[role=timer]").await, left);
+    for number in 1..=3 {
+        candidate.reaches(&format!("Question {number} of 3")).await;
+        assert_eq!(page.eval("document.documentElement.scrollWidth <= innerWidth").await, true);
+        page.press_button("Skip question").await;
+    }
+    page.find("region", "Questions to revise").await;
+    assert_eq!(page.eval("document.querySelectorAll('details[open] .iv-model').length").await, 3);
+    candidate.page.close().await;
+}
+
+#[tokio::test]
+async fn the_cluster_is_in_the_state_that_the_question_describes() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/#question=min-insync/wall"), 1440, 900).await };
+    let page = &candidate.page;
+    page.find("region", "Cluster").await;
+    // The question says that only the leader is left in the ISR.
+    assert_eq!(page.eval("lab.view().nodes.filter(node => node.process == 'down').length").await, 2);
+    candidate.answer().await;
+    let disabled = page.find("button", "Lock in").await.call("function() { return this.disabled; }").await;
+    assert_eq!(disabled, true, "the learner has not said how sure they are");
+    candidate.lock_in("Not sure").await;
+    assert_eq!(page.serious().await, Vec::<String>::new());
+    candidate.watch().await;
+
+    page.goto(&server.url("/#question=min-insync/choose")).await;
+    page.find("button", "Skip question").await;
+    page.until("no cluster", "document.querySelector('.sc-scene') === null", |is_hidden| is_hidden == true).await;
+    candidate.page.close().await;
+}
+
+#[tokio::test]
+async fn computed_and_quoted_questions_of_each_kind_can_be_answered() {
+    let Some(server) = Server::serve() else { return };
+    let candidate = Candidate { page: Page::open(&server.url("/#course"), 1440, 900).await };
+    let page = &candidate.page;
     let mut met: Vec<(Kind, bool)> = Vec::new();
     for lesson in lessons() {
         for quiz in &lesson.quizzes {

@@ -92,7 +92,7 @@ fn place(lesson: &Lesson, step: usize) -> String {
 }
 
 /// How far a lesson is.
-const PLACE: &str = "document.querySelector('[aria-label=Lesson] .over')?.innerText ?? ''";
+const PLACE: &str = "document.querySelector('[aria-label=Lesson] .over, .iv-place')?.innerText ?? ''";
 /// Nothing in a lesson is waited for longer, in the cluster's time.
 const PLAYED_WITHIN_MS: u64 = 600_000;
 

@@ -1,5 +1,4 @@
-//! Every way to answer a question, by keyboard alone: each kind has a question in some lesson, which is answered here as it
-//! should be, and before that wrongly.
+//! Every kind of lesson question, answered by keyboard on the interview page.
 
 use lab_lessons::{Kind, interview::Round, interview::prepare, lesson, lessons, quiz};
 
@@ -7,7 +6,7 @@ use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "document.querySelector('form[aria-label=Question] .result')?.innerText ?? ''";
 
-/// Somebody who is asked, and who knows the answer from the same engine.
+/// A candidate who computes the correct answer with the same engine.
 struct Candidate<'a> {
     page: &'a Page,
     question: quiz::Question,
@@ -47,7 +46,12 @@ impl<'a> Candidate<'a> {
 
     /// The texts of the options that are right, or wrong.
     fn texts(&self, right: bool) -> Vec<String> {
-        self.question.options.iter().filter(|option| option.right == right).map(|option| option.text.clone()).collect()
+        self.question
+            .options
+            .iter()
+            .filter(|option| option.right == right)
+            .map(|option| option.text.replace('`', ""))
+            .collect()
     }
 
     async fn lock_in(&self, wanted: &str, picture: &str) {
@@ -103,18 +107,19 @@ async fn every_way_to_answer_works_by_keyboard() {
             if at <= place {
                 break;
             }
-            candidate.page.press_button(&format!("Put earlier: {text}")).await;
+            candidate.page.press_button(&format!("Move earlier: {text}")).await;
             page.until("it moves", rows, |rows| rows[at - 1] == **text).await;
             let focus = page.eval("document.activeElement.getAttribute('aria-label')").await;
-            assert_eq!(focus, format!("Put earlier: {text}"), "the focus goes with it");
+            assert_eq!(focus, format!("Move earlier: {text}"), "the focus goes with it");
         }
     }
     candidate.lock_in("Correct.", "order").await;
 
-    // A thing on the stage, by its own button there.
+    // A node, selected in the scene.
     let candidate = Candidate::ask(&page, &server, "followers-pull/sent-to").await;
     let broker = candidate.texts(true).remove(0);
-    candidate.page.press_button(&broker.replace("Broker", "Inspect broker")).await;
+    let node = candidate.question.options.iter().find_map(|option| option.number.filter(|_| option.right));
+    page.eval(&format!("document.querySelector('#cluster [data-node=\"{}\"]').click()", node.expect("a node"))).await;
     let chosen =
         "document.querySelector('form[aria-label=Question] .choices input:checked')?.closest('label').innerText";
     page.until("the card is the answer", chosen, |text| text.as_str() == Some(broker.as_str())).await;
@@ -123,7 +128,7 @@ async fn every_way_to_answer_works_by_keyboard() {
     // One's own words, and the points that were in them.
     let candidate = Candidate::ask(&page, &server, "kill-the-leader/why-kept").await;
     candidate.write("In your own words", "all of them had it").await;
-    candidate.page.press_button("Compare with the points").await;
+    candidate.page.press_button("Compare with the key points").await;
     for text in candidate.texts(true) {
         candidate.page.choose("checkbox", &text).await;
     }
@@ -133,10 +138,9 @@ async fn every_way_to_answer_works_by_keyboard() {
     let candidate = Candidate::ask(&page, &server, "min-insync/printed").await;
     let printed = page.eval("document.querySelector('.printed pre').innerText").await;
     assert!(printed.as_str().is_some_and(|text| text.contains("Topic: orders\tPartition: 0\tLeader: ")), "{printed}");
+    assert_eq!(page.eval("document.querySelector('.sc-scene') === null").await, true, "the output is the evidence");
     candidate.page.choose("radio", &candidate.texts(true)[0]).await;
     candidate.lock_in("Correct.", "output").await;
-    let large = "document.querySelector('#cluster').innerText.includes('orders-0')";
-    assert_eq!(page.eval(large).await, true, "the stage shows what was asked about");
 
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;

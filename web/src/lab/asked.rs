@@ -1,12 +1,12 @@
-//! The question on screen. It is about the cluster as it was when it was asked, so time stands still for it; when the cluster
-//! goes on all the same, it is withdrawn and can be asked anew.
+//! The question on screen. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
+//! cluster changes anyway, the question is withdrawn and can be asked again.
 
 use gloo::timers::callback::Timeout;
 use lab_core::{id::TopicPartition, seam::Time};
 use lab_lessons::{
     Reply, Template,
     cause::cause,
-    quiz::{Question, Unasked},
+    quiz::{Question, Reveal, Unasked},
 };
 
 use super::{
@@ -36,6 +36,8 @@ pub struct Asked {
     pub about: Option<TopicPartition>,
     /// The cluster that it was asked of.
     pub of: Instant,
+    /// The cluster on screen has been advanced to the state that the question describes.
+    pub has_premise: bool,
 }
 
 /// Why a question is not asked now.
@@ -100,14 +102,26 @@ impl Course {
             Ok((question, instead)) => (Ok(question), instead),
             Err(Unasked::NotNow(why)) => (Err(Waits { why, over: false, again: None }), None),
             Err(Unasked::Unclear(_)) => {
-                let why = "The cluster as it is now gives no clear answer to this question. Let it come to rest.";
+                let why = "This question has no clear answer in the cluster's current state. Let the cluster settle, then try again.";
                 (Err(Waits { why: why.into(), over: true, again: None }), None)
             }
         };
         let (name, of) = (template.name.clone(), Instant::of(backend));
         let draft = question.as_ref().map(Draft::new).unwrap_or_default();
         let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
-        self.asked = Some(Asked { name, question, draft, locked: false, cause: None, instead, about, of });
+        self.asked =
+            Some(Asked { name, question, draft, locked: false, cause: None, instead, about, of, has_premise: false });
+    }
+
+    /// Advances the cluster through the premise of the question that was just asked, if it has one.
+    pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
+        let Some(asked) = &mut self.asked else { return Ok(()) };
+        if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
+            perform(backend, &premise)?;
+            run_until(backend, backend.now().plus_ms(premise.then_ms));
+            (asked.of, asked.has_premise) = (Instant::of(backend), true);
+        }
+        Ok(())
     }
 
     /// An open question is about the cluster that is seen, or it is none. While time runs it waits.
@@ -117,9 +131,9 @@ impl Course {
             // From the moment that time runs: a short wait may be over within one frame.
             Ok(question) if playing || asked.of != Instant::of(backend) => {
                 let why = if playing {
-                    "You are asked again when time stands."
+                    "The question returns when the simulation pauses."
                 } else {
-                    "The cluster has gone on since this was asked."
+                    "The cluster has changed since this question was asked."
                 };
                 let draft = std::mem::take(&mut asked.draft);
                 let chosen = draft.chosen.iter().map(|i| question.options[*i].text.clone()).collect();
@@ -210,7 +224,7 @@ impl Lab {
             asked.locked = true;
             course.progress.answered(&asked.name, &text, right);
             if let Some(interview) = interview {
-                interview.answered(right);
+                interview.answered(course, text, right);
             }
         });
         // The verdict is on screen first: this takes a moment.
@@ -228,8 +242,8 @@ impl Lab {
                 return;
             };
             let Some(template) = course.lesson.quiz(&asked.name).filter(|_| asked.is_right()) else { return };
-            // Only where the cluster stands as it was asked about.
-            if asked.of == Instant::of(backend) {
+            // The search replays the question's lines, so it needs the cluster that they started from.
+            if asked.of == Instant::of(backend) && !asked.has_premise {
                 let evidence = &course.progress.evidence;
                 let find = |world| cause(&course.lesson, template, &facts, evidence, world, seed);
                 asked.cause = backend.world().and_then(find);
@@ -251,10 +265,7 @@ impl Lab {
             backend.seek(of.at);
             backend.fork()?;
             course.back_to.get_or_insert(here);
-            for (after_ms, action) in &question.reveal.actions {
-                run_until(backend, backend.now().plus_ms(*after_ms));
-                backend.act(action)?;
-            }
+            perform(backend, &question.reveal)?;
             story.clear();
             *jumps += 1;
             *playing = true;
@@ -290,7 +301,16 @@ impl Lab {
     }
 }
 
-/// Plays on to `to` in one go, however much happens until then.
+/// Performs a question's actions, skipping the waits between them.
+fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
+    for (after_ms, action) in &reveal.actions {
+        run_until(backend, backend.now().plus_ms(*after_ms));
+        backend.act(action)?;
+    }
+    Ok(())
+}
+
+/// Runs the simulation to `to`, however many events that takes.
 fn run_until(backend: &mut Backend, to: Time) {
     let mut before = None;
     while backend.now() < to && before != Some(backend.now()) {

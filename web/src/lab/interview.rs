@@ -1,10 +1,12 @@
-//! An interview: each question opens the cluster that it is about, and is asked of it as a lesson would.
+//! Running an interview. A computed question opens its lesson's cluster; an open question is scored by the learner.
 
-use std::{collections::BTreeSet, rc::Rc};
+use std::rc::Rc;
 
+use lab_core::id::TopicPartition;
 use lab_lessons::{
-    LIST, Lesson,
-    interview::{self, Item, Round, Wish},
+    LIST, Scene, StepKind,
+    answers::{self, Answer as ModelAnswer},
+    interview::{self, Item, Turn, Wish},
     lessons,
 };
 use wasm_bindgen_futures::spawn_local;
@@ -13,226 +15,307 @@ use super::{Asked, Lab, State, course::Course, opening};
 use crate::{
     backend::{Backend, Sim},
     library, luck,
-    memory::{Answer, Memory, Sitting},
+    memory::{Answer, Clock, Memory, Outcome, Sitting},
 };
 
-/// How far somebody is in an interview.
 #[derive(Default)]
 pub struct Interview {
-    /// What the browser keeps of it, unless it is of one question only.
     sitting: Sitting,
+    /// False for a single question that was opened by its address.
     is_kept: bool,
+    /// The setup form is open. The previous result stays stored until another interview begins.
+    is_choosing: bool,
     sure: Option<bool>,
     trouble: Option<String>,
 }
 
-/// What the interview's pane draws.
+/// What the interview page draws.
 #[derive(Clone, PartialEq)]
 pub struct InterviewView {
     pub place: Place,
-    pub answers: Vec<Answer>,
+    pub sitting: Sitting,
+    pub is_kept: bool,
     pub trouble: Option<String>,
 }
 
 #[derive(Clone, PartialEq)]
 pub enum Place {
-    /// What shall be asked?
     Choosing,
+    /// An open question, by its ID in `asked.md`.
+    Open(String),
+    /// A question from a lesson.
     Asking {
-        number: usize,
-        of: usize,
-        /// The module of its lesson: a concept would give the answer away.
+        /// The lesson's module. The question's concept would give the answer away.
         topic: String,
-        /// What it was about, once it is answered.
-        concept: String,
-        /// Another question about it comes next.
-        has_follow_up: bool,
-        /// A follow-up says what is different now.
+        /// What a follow-up changes.
         says: Option<String>,
         asked: Box<Asked>,
         sure: Option<bool>,
+        /// The answer is being played on the cluster.
         showing: bool,
+        /// The scene and its partition, if the cluster is on screen.
+        scene: Option<(Scene, Option<TopicPartition>)>,
     },
+    /// The current question could not be opened.
+    Unavailable,
     Done,
 }
 
 impl Interview {
-    fn item(&self) -> Option<&Item> {
-        let Sitting { rounds, at, second, .. } = &self.sitting;
-        let round = rounds.get(*at)?;
-        if *second { round.second.as_ref() } else { Some(&round.first) }
-    }
-
-    /// The follow-up to the present question, or the next question.
-    fn go_on(&mut self) {
-        let Sitting { rounds, at, second, .. } = &mut self.sitting;
-        *second = !*second && rounds.get(*at).is_some_and(|round| round.second.is_some());
-        *at += usize::from(!*second);
-    }
-
-    /// Tells the browser where one is: whoever loads the page again goes on there.
     fn keep(&self) {
         if self.is_kept {
-            Memory::sit(self.item().map(|_| self.sitting.clone()));
+            Memory::sit(Some(self.sitting.clone()));
         }
     }
 
     pub fn view(&self, course: Option<&Course>) -> InterviewView {
-        let asked = course
-            .and_then(|course| Some((course.asked.clone()?, course.back_to.is_some(), course.lesson.module.clone())));
-        let Sitting { rounds, at, second, answers } = &self.sitting;
-        let place = match (self.item(), asked) {
-            (Some(item), Some((asked, showing, topic))) => Place::Asking {
-                number: at + 1,
-                of: rounds.len(),
-                topic,
-                concept: item.concept.clone(),
-                has_follow_up: !second && rounds[*at].second.is_some(),
-                says: item.says.clone(),
-                asked: Box::new(asked),
-                sure: self.sure,
-                showing,
-            },
-            _ if rounds.is_empty() => Place::Choosing,
-            _ => Place::Done,
+        let place = match self.sitting.turn() {
+            _ if self.is_choosing || self.sitting.rounds.is_empty() => Place::Choosing,
+            Some(Turn::Open { open }) => Place::Open(open.clone()),
+            Some(Turn::Computed(_)) => course.and_then(|course| self.asking(course)).unwrap_or(Place::Unavailable),
+            None => Place::Done,
         };
-        InterviewView { place, answers: answers.clone(), trouble: self.trouble.clone() }
+        InterviewView { place, sitting: self.sitting.clone(), is_kept: self.is_kept, trouble: self.trouble.clone() }
     }
 
-    /// Whether an answer may be locked in: one has said how sure one is.
+    fn asking(&self, course: &Course) -> Option<Place> {
+        let (item, asked, lesson) = (self.sitting.item()?, course.asked.as_ref()?, &course.lesson);
+        let (template, showing) = (lesson.quiz(&item.quiz)?, course.back_to.is_some());
+        let own = interview::own_topic(template).map(|topic| TopicPartition::new(topic, 0));
+        let partition = || own.or_else(|| asked.about.clone()).or_else(|| course.progress.about(lesson));
+        let has_scene = showing || interview::is_about_cluster(lesson, template);
+        Some(Place::Asking {
+            topic: lesson.module.clone(),
+            says: item.says.clone(),
+            asked: Box::new(asked.clone()),
+            sure: self.sure,
+            showing,
+            scene: has_scene.then(|| (interview::scene(lesson, template), partition())),
+        })
+    }
+
+    /// Whether the learner has said how sure they are, which is required to lock in an answer.
     pub fn may_lock(&self) -> bool {
         self.sure.is_some()
     }
 
-    /// Keeps an answer, here and in the browser.
-    pub fn answered(&mut self, right: bool) {
-        let Some(item) = self.item() else { return };
-        let answer = Answer {
-            at_ms: js_sys::Date::now(),
-            lesson: item.lesson.clone(),
-            quiz: item.quiz.clone(),
-            concept: item.concept.clone(),
-            level: item.level.clone(),
-            follow: item.says.is_some(),
-            right,
-            sure: self.sure.unwrap_or_default(),
+    /// Records the answer to a computed question.
+    pub fn answered(&mut self, course: &Course, given: String, right: bool) {
+        let (Some(item), Some(outcome)) = (self.sitting.item(), computed_outcome(&self.sitting, course)) else {
+            return;
         };
+        let Item { lesson, quiz, concept, level, says, .. } = item.clone();
+        let (at_ms, follow, sure) = (js_sys::Date::now(), says.is_some(), self.sure.unwrap_or_default());
+        let answer = Answer { at_ms, lesson, quiz, concept, level, follow, right, sure };
         Memory::answered(answer.clone());
         self.sitting.answers.push(answer);
+        self.sitting.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
         self.keep();
+    }
+
+    /// The open question on screen.
+    fn model_answer(&self) -> Option<&'static ModelAnswer> {
+        let Turn::Open { open } = self.sitting.turn()? else { return None };
+        answers::get(open)
+    }
+
+    /// Schedules the open question on screen for review. Its key points can be ticked until the learner leaves it.
+    fn schedule_review(&self) {
+        let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
+        let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
+        Memory::answered(Answer {
+            at_ms: js_sys::Date::now(),
+            lesson: model.link.lesson.clone(),
+            quiz: model.id.clone(),
+            concept: model.id.clone(),
+            level: model.level.clone(),
+            follow: false,
+            right: 4 * outcome.score() >= 3 * outcome.points.len(),
+            sure: outcome.is_complete(),
+        });
     }
 }
 
+/// The outcome of an open question or its follow-up before any point is ticked.
+fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
+    let (question, expected, points) = match is_follow_up {
+        true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
+        false => (&model.question, &model.model, model.points.iter().map(|point| point.text.clone()).collect()),
+    };
+    Outcome {
+        question: question.clone(),
+        expected: vec![expected.clone()],
+        points: points.into_iter().map(|point| (point, false)).collect(),
+        lesson: model.link.lesson.clone(),
+        step: Some(model.link.step.clone()),
+        ..Outcome::default()
+    }
+}
+
+/// The outcome of the computed question on screen if it is not answered correctly.
+fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
+    let question = course.asked.as_ref()?.question.as_ref().ok()?;
+    let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();
+    if question.kind == lab_lessons::Kind::Order {
+        right.sort_by_key(|option| option.number);
+    }
+    let says = sitting.item()?.says.as_ref().map(|says| format!("{says} ")).unwrap_or_default();
+    let step = course.lesson.steps.iter().find(|step| step.kind == StepKind::Predict(question.name.clone()));
+    let explained =
+        |option: &lab_lessons::quiz::Offer| format!("{}. {}", option.text.trim_end_matches('.'), option.why);
+    Some(Outcome {
+        question: says + &question.stem,
+        expected: right.into_iter().map(explained).collect(),
+        points: vec![(String::new(), false)],
+        lesson: course.lesson.name.clone(),
+        step: step.map(|step| step.name.clone()),
+        ..Outcome::default()
+    })
+}
+
 impl Lab {
-    /// Begins once the lessons are here that the questions are about.
-    pub fn begin_interview(&self, level: &str, modules: BTreeSet<String>, minutes: usize) {
-        let (lab, level) = (self.clone(), level.to_owned());
+    /// Downloads the questions of the chosen modules, then begins.
+    pub(crate) fn begin_interview(&self, wish: Wish, has_clock: bool) {
+        let lab = self.clone();
         spawn_local(async move {
-            let wanted = LIST.iter().filter(|entry| modules.contains(entry.module));
+            let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
             library::fetch(wanted.map(|entry| entry.name)).await;
-            lab.draw(&level, modules, minutes);
-        });
-    }
-
-    /// The questions are drawn anew each time.
-    fn draw(&self, level: &str, modules: BTreeSet<String>, minutes: usize) {
-        let due = Memory::load().due(js_sys::Date::now());
-        let wish = Wish { level: level.into(), modules, minutes, seed: luck::seed(), due };
-        let rounds = interview::draw(&lessons(), &wish);
-        let trouble = rounds
-            .is_empty()
-            .then(|| "These topics have no question of this level yet: choose more topics.".to_owned());
-        self.change(|state| {
-            let sitting = Sitting { rounds, ..Sitting::default() };
-            state.interview = Some(Interview { sitting, is_kept: true, trouble, ..Interview::default() });
-            open(state);
-        });
-    }
-
-    /// Goes on with the interview that the browser kept, if there is one.
-    pub(super) fn resume_interview(&self) {
-        self.change(|state| {
-            let sitting = Memory::load().sitting;
-            let is_kept = sitting.is_some();
-            let mut interview = Interview { sitting: sitting.unwrap_or_default(), is_kept, ..Interview::default() };
-            let last = interview.sitting.answers.last();
-            if interview.item().zip(last).is_some_and(|(item, last)| {
-                (&item.quiz, &item.lesson, item.says.is_some()) == (&last.quiz, &last.lesson, last.follow)
-            }) {
-                interview.go_on();
+            library::fetch_answers().await;
+            let wish = Wish { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
+            let rounds = interview::select(&lessons(), answers::all(), &wish);
+            let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * wish.minutes as f64));
+            if rounds.is_empty() {
+                let trouble = "No questions are available. Select more topics, or check your connection and try again.";
+                return lab.edit_interview(|interview| interview.trouble = Some(trouble.into()));
             }
-            state.interview = Some(interview);
+            lab.sit(Sitting { rounds, level: wish.level, clock, ..Sitting::default() }, true);
+        });
+    }
+
+    fn sit(&self, sitting: Sitting, is_kept: bool) {
+        self.change(|state| {
+            state.interview = Some(Interview { sitting, is_kept, ..Interview::default() });
             open(state);
         });
     }
 
-    /// An interview of one question and its follow-up, `LESSON/NAME`: to show it to somebody, or to see what one wrote.
+    /// Opens the stored interview or its result, or else the setup form.
+    pub(super) fn resume_interview(&self) {
+        let Some(mut sitting) = Memory::load().sitting else { return self.sit(Sitting::default(), false) };
+        sitting.upgrade();
+        // A computed question cannot be answered twice.
+        if sitting.item().is_some() && sitting.outcome().is_some() {
+            sitting.advance(true);
+        }
+        self.sit(sitting, true);
+    }
+
+    /// Asks only the question `LESSON/NAME` and its follow-up.
     pub(super) fn ask_only(&self, path: &str) -> Result<(), String> {
-        let (lesson, quiz) = path.split_once('/').ok_or("write #question=LESSON/NAME")?;
+        let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
         let lesson = lab_lessons::lesson(lesson)?;
         let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
         let template =
             lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
-        let rounds = vec![Round::of(&lesson, template, lesson.seed)];
-        self.change(|state| {
-            let sitting = Sitting { rounds, ..Sitting::default() };
-            state.interview = Some(Interview { sitting, ..Interview::default() });
-            open(state);
-        });
+        let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
+        self.sit(Sitting { rounds, level: template.level.clone(), ..Sitting::default() }, false);
         Ok(())
     }
 
-    pub fn say_sure(&self, sure: bool) {
+    /// Changes the interview and stores it.
+    fn edit_interview(&self, edit: impl FnOnce(&mut Interview)) {
         self.change(|state| {
-            let locked = state.course.as_ref().and_then(|c| c.asked.as_ref()).is_some_and(|asked| asked.locked);
-            if let Some(interview) = state.interview.as_mut().filter(|_| !locked) {
+            if let Some(interview) = &mut state.interview {
+                edit(interview);
+                interview.keep();
+            }
+        });
+    }
+
+    pub fn say_sure(&self, sure: bool) {
+        self.edit_interview(|interview| {
+            if interview.sitting.outcome().is_none() {
                 interview.sure = Some(sure);
             }
         });
     }
 
-    /// The follow-up to the present question, or the next question.
-    pub fn go_on(&self) {
+    /// Submits the answer to an open question, which reveals the model answer.
+    pub(crate) fn reveal_model_answer(&self, given: String) {
+        self.edit_interview(|interview| {
+            if let Some(model) = interview.model_answer() {
+                interview.sitting.record(Outcome { given, ..open_outcome(model, interview.sitting.second) });
+            }
+        });
+    }
+
+    pub(crate) fn toggle_key_point(&self, index: usize) {
+        self.edit_interview(|interview| {
+            let Some(mut outcome) = interview.sitting.outcome().cloned() else { return };
+            if let Some((_, is_covered)) = outcome.points.get_mut(index) {
+                *is_covered = !*is_covered;
+            }
+            interview.sitting.record(outcome);
+        });
+    }
+
+    pub(crate) fn toggle_interview_clock(&self) {
+        self.edit_interview(|Interview { sitting, .. }| {
+            sitting.clock = sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
+        });
+    }
+
+    /// Leaves the question on screen. An unanswered question scores nothing; an unanswered follow-up is not counted.
+    pub(crate) fn next_question(&self, wants_follow_up: bool) {
         self.change(|state| {
             let Some(interview) = &mut state.interview else { return };
-            interview.go_on();
+            if interview.sitting.outcome().is_none() && !interview.sitting.second {
+                let computed = || computed_outcome(&interview.sitting, state.course.as_ref()?);
+                if let Some(outcome) = interview.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
+                    interview.sitting.record(Outcome { is_skipped: true, ..outcome });
+                }
+            }
+            interview.schedule_review();
+            interview.sitting.advance(wants_follow_up);
             open(state);
         });
     }
 
-    /// Back to the choice of what shall be asked.
-    pub fn another_interview(&self) {
+    /// Goes to the result page. The remaining questions are not counted.
+    pub(crate) fn end_interview(&self) {
         self.change(|state| {
-            Memory::sit(None);
-            state.interview = Some(Interview::default());
-            state.course = None;
+            let Some(interview) = &mut state.interview else { return };
+            interview.schedule_review();
+            (interview.sitting.at, interview.sitting.second) = (interview.sitting.rounds.len(), false);
+            open(state);
         });
+    }
+
+    /// Switches between the setup form and the previous result.
+    pub(crate) fn show_interview_setup(&self, is_shown: bool) {
+        self.edit_interview(|interview| (interview.is_choosing, interview.trouble) = (is_shown, None));
     }
 }
 
-fn find(name: &str) -> Option<Lesson> {
-    lessons().into_iter().find(|lesson| lesson.name == name)
-}
-
-/// Opens the cluster of the present question and asks it.
+/// Stores the learner's place and, for a computed question, opens its cluster and asks it.
 fn open(state: &mut State) {
     let Some(interview) = &mut state.interview else { return };
-    interview.sure = None;
+    (interview.sure, interview.trouble, state.course, state.playing) = (None, None, None, false);
     interview.keep();
-    state.course = None;
-    let Some(item) = interview.item().cloned() else { return };
-    let opened = find(&item.lesson).ok_or_else(|| format!("there is no lesson {}", item.lesson)).and_then(|lesson| {
+    let Some(item) = interview.sitting.item().cloned() else { return };
+    let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
         let (session, progress) = interview::prepare(&lesson, &item)?;
-        Ok((Sim::session(&session)?, lesson, progress))
+        let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
+        let mut course = Course::asking(Rc::new(lesson), progress, &backend, &item.quiz);
+        course.play_premise(&mut backend)?;
+        Ok((backend, course))
     });
     match opened {
-        Ok((sim, lesson, progress)) => {
-            state.backend = Backend::Sim(Box::new(sim));
-            state.playing = false;
+        Ok((backend, course)) => {
+            state.from = opening(&backend);
+            (state.backend, state.course) = (backend, Some(course));
             state.jumps += 1;
             state.story.clear();
-            state.from = opening(&state.backend);
-            state.course = Some(Course::asking(Rc::new(lesson), progress, &state.backend, &item.quiz));
         }
         Err(why) => interview.trouble = Some(why),
     }

@@ -15,7 +15,6 @@ use yew::prelude::*;
 use crate::{
     context::{use_choose, use_lab},
     lab::Snapshot,
-    quiz::InterviewPane,
     settings::Settings,
     ui::{Choose, Tab},
 };
@@ -37,15 +36,14 @@ pub struct LessonProps {
 pub fn Lesson(props: &LessonProps) -> Html {
     let lab = use_lab();
     let is_fault_hidden = props.snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
-    match (&props.snapshot.interview, &props.snapshot.course) {
-        (Some(interview), _) => html! { <InterviewPane interview={interview.clone()} /> },
-        (None, Some(course)) => html! { <Pane course={course.clone()} /> },
-        (None, None) if props.snapshot.no_faults.is_some() => html! { <attached::Attached /> },
-        (None, None) if is_fault_hidden => html! {
+    match &props.snapshot.course {
+        Some(course) => html! { <Pane course={course.clone()} /> },
+        None if props.snapshot.no_faults.is_some() => html! { <attached::Attached /> },
+        None if is_fault_hidden => html! {
             <aside class="lesson" aria-label="Lesson"><div class="body"><mystery::FindTheFault snapshot={props.snapshot.clone()} /></div></aside>
         },
-        (None, None) if guide::has_tour(&lab, &props.snapshot) => html! { <Tour ..props.clone() /> },
-        (None, None) => html! { <guide::Overview snapshot={props.snapshot.clone()} /> },
+        None if guide::has_tour(&lab, &props.snapshot) => html! { <Tour ..props.clone() /> },
+        None => html! { <guide::Overview snapshot={props.snapshot.clone()} /> },
     }
 }
 

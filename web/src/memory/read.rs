@@ -111,6 +111,9 @@ fn is_valid_place(left: &Left) -> bool {
 }
 
 fn is_valid_sitting(sitting: &Sitting) -> bool {
-    let Sitting { rounds, at, answers, .. } = sitting;
-    *at <= rounds.len() && rounds.len().max(answers.len()) <= MAX_COUNT && answers.iter().all(is_valid_answer)
+    let Sitting { rounds, at, answers, outcomes, .. } = sitting;
+    *at <= rounds.len()
+        && rounds.len().max(answers.len()).max(outcomes.len()) <= MAX_COUNT
+        && answers.iter().all(is_valid_answer)
+        && outcomes.iter().all(|outcome| outcome.round < rounds.len())
 }

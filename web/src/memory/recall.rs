@@ -1,4 +1,4 @@
-//! When a concept should be asked again: FSRS, a published model of how people forget, fed with the answers that were given.
+//! Spaced repetition: schedules concepts for review with the FSRS algorithm, based on the learner's answers.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use rs_fsrs::{Card, FSRS, Rating};
 use super::{Answer, Memory};
 
 impl Memory {
-    /// Concepts that are due at an instant (milliseconds since 1970), the heaviest first to be asked: who was sure of what is
-    /// not so comes before who was not sure, and both before what one may only have forgotten by now.
+    /// The concepts that are due at `now_ms` (milliseconds since 1970), with their urgency. Confident mistakes rank highest,
+    /// then other mistakes, then correct answers that may have been forgotten.
     pub fn due(&self, now_ms: f64) -> BTreeMap<String, u32> {
         let (fsrs, mut cards) = (FSRS::default(), BTreeMap::<&str, (Card, &Answer)>::new());
         // A clock that was set back leaves answers out of order, and the model expects time to advance.

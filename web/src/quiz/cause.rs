@@ -1,4 +1,4 @@
-//! After a right answer: with which event did it become true? It is for whoever wants to know, and no memory keeps it.
+//! The optional bonus question after a correct answer: which event decided the outcome? It is not scored.
 
 use lab_core::seam::Time;
 use lab_lessons::quiz::Question;
@@ -44,8 +44,8 @@ pub(super) fn Cause(props: &CauseProps) -> Html {
             { for options.iter().enumerate().map(option) }
             <p role="status">{ match right {
                 None => "",
-                Some(true) => "Yes, with this one.",
-                Some(false) => "No, with another one.",
+                Some(true) => "Correct.",
+                Some(false) => "No, another event decided it.",
             } }</p>
         </fieldset>
     }

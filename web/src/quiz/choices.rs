@@ -1,4 +1,4 @@
-//! Options to choose from: one of them, or all that are right.
+//! Single-choice and multiple-choice options.
 
 use lab_lessons::{Kind, quiz::Offer};
 use yew::prelude::*;
@@ -31,7 +31,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     });
     html! {
         <>
-            if question.kind == Kind::Many { <p class="small dim">{ "Choose all that are right: there may be more than one." }</p> }
+            if question.kind == Kind::Many { <p class="small dim">{ "Select all that apply." }</p> }
             { for options }
         </>
     }

@@ -1,5 +1,5 @@
-//! A question about the cluster on screen: answer, lock in, see what happened, and why each answer is right or wrong. Each way
-//! to answer is a component of its own.
+//! A lesson's question as a form: the learner answers, locks in, and sees the verdict with an explanation of each option.
+//! Each kind of answer has its own component.
 
 mod cause;
 mod choices;
@@ -15,7 +15,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
-pub use interview::InterviewPane;
+pub(crate) use interview::InterviewPage;
 pub use offered::Questions;
 
 use crate::{
@@ -60,7 +60,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
         lab.lock_in();
     });
     let answered = asked.draft.reply(question.kind).is_some();
-    let is_later = !question.reveal.actions.is_empty() && !asked.locked;
+    let is_later = !question.reveal.actions.is_empty() && !asked.locked && props.sure.is_none();
     let is_writing = question.kind == Kind::Words && !asked.draft.told;
     let (stem, output, code) = (crate::lesson::filled(&question.stem), question.output.clone(), question.code.clone());
     let answer = AnswerProps { asked: asked.clone(), question };
@@ -73,7 +73,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
                 if let Some(instead) = &asked.instead { <p class="small dim" style="margin:4px 0 8px">{ &instead.says }</p> }
                 if let Some((command, printed)) = output {
                     <figure class="printed" tabindex="0" role="group" aria-label="Output"><code>{ format!("$ {command}") }</code><pre>{ for printed.lines().map(printed_line) }</pre></figure>
-                    if is_later { <p class="small dim">{ "The picture shows the cluster before this." }</p> }
+                    if is_later { <p class="small dim">{ "The diagram shows the cluster before this command was run." }</p> }
                 }
                 if let Some(code) = code {
                     <figure class="printed" tabindex="0" role="group" aria-label="Program"><pre class="code">{ code }</pre></figure>
@@ -153,10 +153,10 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
         _ if nothing_done => "The cluster's current state shows the answer.",
         (true, _) if question.kind == Kind::Words => "You covered every point.",
         (false, _) if question.kind == Kind::Words => "Compare your points with those below.",
-        (true, false) => "A copy of this cluster did exactly that.",
-        (false, false) => "A copy of this cluster did something else.",
+        (true, false) => "The simulation confirms your answer.",
+        (false, false) => "The simulation had a different outcome.",
         (true, true) => "The simulated cluster did the same.",
-        (false, true) => "The simulated cluster did something else: read why, or watch it.",
+        (false, true) => "The simulated cluster had a different outcome. Read why below, or watch it.",
     };
     let class = classes!("result", if asked.is_right() { "right" } else { "wrong" });
     let word = if asked.is_right() { "Correct." } else { "Not quite." };
@@ -166,7 +166,7 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
         }
         _ => false,
     };
-    let partly = if is_part { "All that you ticked is true, but there is more. " } else { "" };
+    let partly = if is_part { "Your selections are correct, but you missed at least one. " } else { "" };
     // It gets the focus where no button follows.
     let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
     let told = html! {

@@ -1,4 +1,4 @@
-//! A number that one types. Afterwards stands beside it what is right, and why somebody may have thought of another.
+//! A numeric answer. After it is locked in, the correct value and any matching misconception are explained.
 
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -23,13 +23,13 @@ pub(super) fn Number(props: &AnswerProps) -> Html {
                 <input type="text" inputmode="numeric" autocomplete="off" maxlength="12" value={asked.draft.typed.clone()} disabled={asked.locked} {oninput} />
             </label>
             if !asked.locked && typed.is_none() && !asked.draft.typed.trim().is_empty() {
-                <p class="small dim" role="status">{ "Only digits make a number here." }</p>
+                <p class="small dim" role="status">{ "Enter a whole number, using digits only." }</p>
             }
             if asked.locked {
                 { for shown.map(|option| html! {
                     <div key={option.name.clone()} class={if option.right { "option happened" } else { "option missed" }}>
                         <span class="what">{ filled(&option.text) }</span>
-                        { reason(option, if option.right && props.question.source.is_some() { "this is so" } else if option.right { "this happened" } else { "your answer" }) }
+                        { reason(option, if option.right && props.question.source.is_some() { "Correct answer" } else if option.right { "This is what happened" } else { "Your answer" }) }
                     </div>
                 }) }
             }

@@ -1,4 +1,4 @@
-//! Questions that may be asked for, and what stands in the place of one that cannot be asked now.
+//! The list of a lesson's extra questions, and the placeholder for a question that cannot be asked yet.
 
 use yew::prelude::*;
 
@@ -31,7 +31,7 @@ pub(super) fn Waiting(props: &WaitingProps) -> Html {
     };
     html! {
         <div class="question">
-            <p class="text" role="status">{ crate::lesson::filled(&props.waits.why) }{ if props.waits.may_only_take_time() { " If nothing is left to do, let time run." } else { "" } }</p>
+            <p class="text" role="status">{ crate::lesson::filled(&props.waits.why) }{ if props.waits.may_only_take_time() { " If no action is needed, let the simulation run." } else { "" } }</p>
             <p class="offers"><button type="button" class={classes!("btn", props.waits.over.then_some("main"))} disabled={!props.waits.over} {onclick}>{ "Ask me now" }</button></p>
         </div>
     }
@@ -73,7 +73,7 @@ pub fn Questions(props: &QuestionsProps) -> Html {
                 </div>
             }
             if !later.is_empty() {
-                <details class="small dim"><summary>{ "More questions, for other moments" }</summary>{ for later.iter().map(waits) }</details>
+                <details class="small dim"><summary>{ "Questions that need a different cluster state" }</summary>{ for later.iter().map(waits) }</details>
             }
         </>
     }

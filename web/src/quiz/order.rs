@@ -1,4 +1,4 @@
-//! Events that are put in the order in which they happen. Each has two buttons, which work alike by mouse, finger and key.
+//! An ordering question. Each event has two buttons that move it, so it works with a mouse, touch and the keyboard.
 
 use lab_lessons::quiz::Offer;
 use yew::prelude::*;
@@ -17,8 +17,8 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
         let rows = question.in_order().into_iter().enumerate().map(|(place, i)| {
             let (option, stood) = (&question.options[i], put.iter().position(|other| *other == i).unwrap_or_default());
             let (class, told) = match stood == place {
-                true => ("option happened", "you had it here".to_owned()),
-                false => ("option missed", format!("you had it at place {}", stood + 1)),
+                true => ("option happened", "Correct position".to_owned()),
+                false => ("option missed", format!("You put this in position {}", stood + 1)),
             };
             html! { <li key={option.name.clone()} {class}><span class="what">{ filled(&option.text) }</span>{ reason(option, &told) }</li> }
         });
@@ -34,7 +34,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
             let onclick = Callback::from(move |_: MouseEvent| {
                 if to < count {
                     lab.draft(|draft| draft.shift(place, later));
-                    moved.set(format!("{text}: now {} of {count}", to + 1));
+                    moved.set(format!("{text}: now in position {} of {count}", to + 1));
                     // What moves in the list loses the focus, and gets it back.
                     focus.emit(format!("[data-move=\"{name}-{}\"]", way(later)));
                 }
@@ -47,7 +47,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     });
     html! {
         <>
-            <p class="small dim">{ "What comes first stands at the top." }</p>
+            <p class="small dim">{ "Put the events in order, with the earliest at the top." }</p>
             <ol class="order" aria-label="Your order">{ for rows }</ol>
             <span class="hide" role="status">{ (*moved).clone() }</span>
         </>
@@ -59,7 +59,7 @@ fn arrow(option: &Offer, later: bool, can: bool, onclick: Callback<MouseEvent>) 
     let way = way(later);
     html! {
         <button type="button" class="btn low move" data-move={format!("{}-{way}", option.name)} aria-disabled={(!can).then_some("true")}
-            aria-label={format!("Put {way}: {}", option.text)} {onclick}><Icon name={if later { "down" } else { "up" }} /></button>
+            aria-label={format!("Move {way}: {}", option.text)} {onclick}><Icon name={if later { "down" } else { "up" }} /></button>
     }
 }
 

@@ -1,5 +1,5 @@
-//! An answer that is pressed on the stage. Until it is locked in, a card there is an answer and nothing else. The same things
-//! stand in a list here, for who does not see the stage or has none beside the question.
+//! A question that is answered by selecting a node in the diagram. The same nodes are listed as options for keyboard and
+//! screen reader users.
 
 use gloo::events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
@@ -51,7 +51,7 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
         <>
             if !props.asked.locked {
                 <style>{ style }</style>
-                <p class="small dim">{ "Press it in the picture, where it has a dashed frame, or choose it here." }</p>
+                <p class="small dim">{ "Select an outlined node in the diagram, or choose from this list." }</p>
             }
             <Choices asked={props.asked.clone()} question={props.question.clone()} />
         </>

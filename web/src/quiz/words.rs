@@ -1,5 +1,4 @@
-//! One's own words first, as in an interview. Then the points stand beside them, the true ones and those that many believe, and
-//! one ticks which one has made.
+//! A free-text answer, which the learner then compares with a list of key points and misconceptions.
 
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
@@ -25,10 +24,10 @@ pub(super) fn OwnWords(props: &AnswerProps) -> Html {
                 <textarea rows="4" maxlength="1000" value={draft.typed.clone()} readonly={draft.told} {oninput} />
             </label>
             if draft.told {
-                <p class="small dim" role="status">{ "Which of these did you say? Be fair to yourself: some of them are not true." }</p>
+                <p class="small dim" role="status">{ "Select the statements that your answer included. Some of them are misconceptions." }</p>
                 <Choices asked={props.asked.clone()} question={props.question.clone()} />
             } else {
-                <button type="button" class="btn" disabled={draft.typed.trim().is_empty()} onclick={compare}>{ "Compare with the points" }</button>
+                <button type="button" class="btn" disabled={draft.typed.trim().is_empty()} onclick={compare}>{ "Compare with the key points" }</button>
             }
         </>
     }

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use crate::{
     context::use_choose,
     icon::Glyph,
-    lab::{Place, Snapshot},
+    lab::Snapshot,
     model::health::{Health, Level},
     pace,
     ui::{Choose, Selection, Tab},
@@ -31,7 +31,7 @@ pub(crate) struct HealthLineProps {
 pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let (snapshot, choose) = (&props.snapshot, use_choose());
     // A fault hunt masks the fault in the view, so the line would wrongly report a healthy cluster.
-    if is_question_open(snapshot) || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
+    if snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none()) {
         return html! {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };
@@ -66,11 +66,4 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             if props.has_why { <button onclick={why}>{ "Why?" }</button> }
         </div>
     }
-}
-
-/// Whether an interview question awaits its answer, which the cluster's state could give away.
-pub(crate) fn is_question_open(snapshot: &Snapshot) -> bool {
-    let is_open =
-        |place: &Place| matches!(place, Place::Asking { asked, .. } if !asked.locked && asked.question.is_ok());
-    snapshot.interview.as_ref().is_some_and(|interview| is_open(&interview.place))
 }

@@ -13,7 +13,7 @@ mod word;
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
 pub use elsewhere::OneTab;
-pub(crate) use health::{HealthLine, is_question_open};
+pub(crate) use health::HealthLine;
 pub use message::Message;
 pub use topbar::TopBar;
 pub(crate) use topbar::share;

@@ -1,4 +1,4 @@
-//! The site header as the Sandbox, the interview and lessons in the dense view use it.
+//! The site header as the Sandbox and lessons in the dense view use it.
 
 use std::rc::Rc;
 
@@ -28,11 +28,7 @@ pub struct TopBarProps {
 #[component]
 pub fn TopBar(props: &TopBarProps) -> Html {
     let (lab, choose, snapshot) = (use_lab(), use_choose(), &props.snapshot);
-    let section = match (&snapshot.course, &snapshot.interview) {
-        (Some(_), _) => Section::Course,
-        (_, Some(_)) => Section::Interview,
-        _ => Section::Sandbox,
-    };
+    let section = if snapshot.course.is_some() { Section::Course } else { Section::Sandbox };
     let open = |dialog: Dialog| {
         let choose = choose.clone();
         Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(dialog))))
@@ -84,7 +80,6 @@ fn lessons_nav(snapshot: &Snapshot) -> Html {
                 if course.boss { "incident".into() } else { format!("step {} of {}", course.step + 1, course.steps) };
             html! { <><b title={title.clone()}>{ title }</b><span class="sb-step">{ step }</span></> }
         }
-        None if snapshot.interview.is_some() => html! { <b class="sb-section">{ "Interview" }</b> },
         None if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },
         None if snapshot.live.is_some() => html! { <b>{ "Live cluster" }</b> },
         None => html! { <b class="sb-section">{ "Sandbox" }</b> },

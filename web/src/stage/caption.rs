@@ -11,7 +11,6 @@ use crate::{
     context::{use_choose, use_lab},
     lab::Snapshot,
     model,
-    shell::is_question_open,
     ui::Choose,
 };
 
@@ -71,12 +70,9 @@ pub fn Caption(props: &CaptionProps) -> Html {
     let idle = props.snapshot.idle.then(|| {
         html! { <span class="words" role="status"><b>{ "Nothing happens by itself now: " }</b>{ "time stopped. Do something, or press Play to go on waiting." }</span> }
     });
-    // The last event may be the answer.
-    let secret = is_question_open(&props.snapshot)
-        .then(|| html! { <span class="dim">{ "The last event is hidden until you answer." }</span> });
     html! {
         <div class={props.class}>
-            { waits.or(idle).or(secret).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else if begin.is_some() { "The cluster is ready." } else { "Nothing has happened yet." } }</span> }) }
+            { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else if begin.is_some() { "The cluster is ready." } else { "Nothing has happened yet." } }</span> }) }
             if props.legend { <Legend symbols={Symbols::of(view)} /> }
         </div>
     }

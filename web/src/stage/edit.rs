@@ -19,7 +19,7 @@ use crate::{
 /// The most brokers that the Brokers layout shows without scrolling on a 1440 px screen.
 pub(crate) const MAX_BROKER_CARDS: usize = 5;
 
-/// The edits that the stage offers. Lessons and interviews offer none, and neither does an attached cluster.
+/// The edits that the stage offers. Lessons offer none, and neither does an attached cluster.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Editing {
     pub moves_replicas: bool,
@@ -29,7 +29,7 @@ pub(crate) struct Editing {
 
 impl Editing {
     pub(crate) fn of(snapshot: &Snapshot) -> Self {
-        let is_sandbox = snapshot.course.is_none() && snapshot.interview.is_none() && snapshot.no_faults.is_none();
+        let is_sandbox = snapshot.course.is_none() && snapshot.no_faults.is_none();
         Self { moves_replicas: is_sandbox, changes_simulation: is_sandbox && snapshot.live.is_none() }
     }
 }

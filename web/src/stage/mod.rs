@@ -87,7 +87,7 @@ pub fn Stage(props: &StageProps) -> Html {
     let scroll = use_node_ref();
     let room = use_size(&scroll);
     let (snapshot, ui) = (&props.snapshot, &props.ui);
-    let is_free = snapshot.course.is_none() && snapshot.interview.is_none();
+    let is_free = snapshot.course.is_none();
     let onchange = Callback::from({
         let choose = choose.clone();
         move |scene: Option<Scene>| choose.dispatch(Choose::Scene(scene))
@@ -159,7 +159,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     let has_controllers = shown::has_controllers(course);
     let sessions = if has_controllers { lanes::sessions(view) } else { Vec::new() };
     let headlines = model::headlines(view);
-    let wanted = wanted(&headlines, ui, course.is_some() || snapshot.interview.is_some());
+    let wanted = wanted(&headlines, ui, course.is_some());
     let geometry = Rc::new(Geometry::new(view, &groups, has_controllers, props.room, wanted));
     let lanes = LanesProps { geometry: geometry.clone(), lanes: lanes::connections(view), sessions };
     let lab = use_lab();

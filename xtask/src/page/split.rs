@@ -71,6 +71,7 @@ const LATER: &[&str] = &[
     "lab_core::wire::create_partitions",
     "lab_core::wire::delete_topics",
     "lab_core::wire::update_features",
+    "lab_lessons::answers",
     "lab_lessons::cause",
     "lab_lessons::exercise",
     "lab_lessons::interview",

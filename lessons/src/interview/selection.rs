@@ -1,0 +1,167 @@
+//! Selects an interview's questions, so that each module's share follows the weights of its questions in `asked.md`.
+
+use std::{cmp::Reverse, collections::BTreeMap};
+
+use fastrand::Rng;
+use lab_core::random;
+
+use super::{Round, Turn, Wish};
+use crate::{Lesson, Template, answers::Answer};
+
+/// A question that could be selected.
+#[derive(Clone, Copy)]
+enum Candidate<'a> {
+    Open(&'a Answer),
+    Computed(&'a Lesson, &'a Template),
+}
+
+impl<'a> Candidate<'a> {
+    fn module(self) -> &'a str {
+        match self {
+            Self::Open(answer) => &answer.module,
+            Self::Computed(lesson, _) => &lesson.module,
+        }
+    }
+
+    fn level(self) -> &'a str {
+        match self {
+            Self::Open(answer) => &answer.level,
+            Self::Computed(_, template) => &template.level,
+        }
+    }
+
+    /// Its key in [`Wish::due`].
+    fn concept(self) -> &'a str {
+        match self {
+            Self::Open(answer) => &answer.id,
+            Self::Computed(_, template) => &template.concept,
+        }
+    }
+
+    fn is_open(self) -> bool {
+        matches!(self, Self::Open(_))
+    }
+
+    /// A lesson's question is as central as the interview questions that it relates to.
+    fn weight(self, answers: &[Answer]) -> u32 {
+        let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
+        related.map(|answer| answer.weight).max().unwrap_or(1)
+    }
+
+    /// Whether the answer to one would give away the other.
+    fn overlaps(self, other: Candidate<'_>) -> bool {
+        match (self, other) {
+            (Self::Open(answer), Candidate::Computed(_, template)) => relates(template, answer),
+            (Self::Computed(_, template), Candidate::Open(answer)) => relates(template, answer),
+            _ => self.concept() == other.concept(),
+        }
+    }
+
+    fn turn(self, rng: &mut Rng) -> Turn {
+        match self {
+            Self::Open(answer) => Turn::Open { open: answer.id.clone() },
+            // Small seeds are easy to quote.
+            Self::Computed(lesson, template) => {
+                Turn::Computed(Box::new(Round::of(lesson, template, 1 + random::index(rng, 10_000) as u64)))
+            }
+        }
+    }
+}
+
+fn relates(template: &Template, answer: &Answer) -> bool {
+    template.covers.contains(&answer.id) || template.touches.contains(&answer.id)
+}
+
+/// The number of questions in an interview of this length.
+pub fn question_count(minutes: usize) -> usize {
+    minutes * 2 / 3
+}
+
+/// Selects distinct questions of the requested level and modules, alternating between open and computed ones where it can.
+/// Questions that are due for review come first, and fill at most half of the interview.
+pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &Wish) -> Vec<Turn> {
+    let (mut rng, count) = (Rng::with_seed(wish.seed), question_count(wish.minutes));
+    let mut pool = pool(lessons, answers, wish, &mut rng);
+    let mut quotas = quotas(&pool, answers, count, &mut rng);
+    let mut selected: Vec<Candidate<'_>> = Vec::new();
+    while selected.len() < count {
+        let (wants_open, may_review) = (selected.last().is_none_or(|last| !last.is_open()), 2 * selected.len() < count);
+        let rank = |candidate: Candidate<'_>| {
+            let is_new = !selected.iter().any(|other| candidate.overlaps(*other));
+            let urgency = wish.due.get(candidate.concept()).filter(|_| may_review);
+            (is_new, urgency, quotas[candidate.module()], candidate.is_open() == wants_open)
+        };
+        let Some(best) = (0..pool.len()).min_by_key(|&index| Reverse(rank(pool[index]))) else { break };
+        let candidate = pool.remove(best);
+        quotas.entry(candidate.module()).and_modify(|quota| *quota -= ONE_QUESTION);
+        selected.push(candidate);
+    }
+    selected.into_iter().map(|candidate| candidate.turn(&mut rng)).collect()
+}
+
+/// The eligible questions in a random order that favours central ones.
+fn pool<'a>(lessons: &'a [Lesson], answers: &'a [Answer], wish: &Wish, rng: &mut Rng) -> Vec<Candidate<'a>> {
+    let computed =
+        lessons.iter().flat_map(|lesson| lesson.quizzes.iter().map(move |quiz| Candidate::Computed(lesson, quiz)));
+    let mut pool: Vec<_> = answers.iter().map(Candidate::Open).chain(computed).collect();
+    pool.retain(|candidate| candidate.level() == wish.level && wish.modules.contains(candidate.module()));
+    pool.sort_by_cached_key(|candidate| rng.u32(..1_000_000) / candidate.weight(answers));
+    pool
+}
+
+/// Quotas are in thousandths of a question.
+const ONE_QUESTION: i64 = 1000;
+
+/// How many questions each module should get. A random fraction is added, so that small modules get their turn too.
+fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
+    let weight = |module: &str| {
+        let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);
+        i64::from(weights.sum::<u32>().max(1))
+    };
+    let weights: BTreeMap<&str, i64> = pool.iter().map(|it| (it.module(), weight(it.module()))).collect();
+    let (total, all) = (weights.values().sum::<i64>(), count as i64 * ONE_QUESTION);
+    weights.into_iter().map(|(module, weight)| (module, all * weight / total + rng.i64(0..ONE_QUESTION))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{LIST, answers, interview::modules, lessons};
+
+    fn module(turn: &Turn) -> &'static str {
+        match turn {
+            Turn::Open { open } => &answers::get(open).expect("an answer").module,
+            Turn::Computed(round) => LIST.iter().find(|it| it.name == round.first.lesson).expect("a lesson").module,
+        }
+    }
+
+    fn wish(seed: u64) -> Wish {
+        let modules = modules().into_iter().map(String::from).collect();
+        Wish { level: "I".into(), modules, minutes: 12, seed, ..Wish::default() }
+    }
+
+    #[test]
+    fn formats_are_mixed_and_modules_follow_their_weights() {
+        let (lessons, answers) = (lessons(), answers::all());
+        let mut counts = BTreeMap::<&str, u32>::new();
+        for seed in 0..100 {
+            let turns = select(&lessons, answers, &wish(seed));
+            let open = turns.iter().filter(|turn| matches!(turn, Turn::Open { .. })).count();
+            assert!(turns.len() == 8 && (3..=5).contains(&open), "seed {seed}: {turns:?}");
+            turns.iter().for_each(|turn| *counts.entry(module(turn)).or_default() += 1);
+        }
+        let total: u32 = answers.iter().map(|answer| answer.weight).sum();
+        for module in modules() {
+            let weight: u32 = answers.iter().filter(|it| it.module == module).map(|it| it.weight).sum();
+            let count = counts.get(module).copied().unwrap_or_default();
+            assert!(count.abs_diff(800 * weight / total) <= 20, "{module}: {counts:?}");
+        }
+    }
+
+    #[test]
+    fn a_missed_open_question_is_asked_first() {
+        let due = BTreeMap::from([("Q047".to_owned(), 200)]);
+        let turns = select(&lessons(), answers::all(), &Wish { due, ..wish(1) });
+        assert_eq!(turns[0], Turn::Open { open: "Q047".into() });
+    }
+}

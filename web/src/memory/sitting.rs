@@ -1,0 +1,141 @@
+//! The stored state of an interview: its questions, the learner's place in it, the results and the clock.
+
+use lab_lessons::interview::{Item, Turn};
+use serde::{Deserialize, Serialize};
+
+use super::Answer;
+
+/// An interview. It stays stored after its last question, so that its result page can be opened again.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Sitting {
+    pub rounds: Vec<Turn>,
+    /// The index of the current question, and whether its follow-up is on screen.
+    pub at: usize,
+    pub second: bool,
+    /// Answers to computed questions, which are the only results that 0.2.0 stored.
+    pub answers: Vec<Answer>,
+    /// A letter of `LEVELS`; empty in an interview stored by 0.2.0.
+    pub(crate) level: String,
+    pub(crate) outcomes: Vec<Outcome>,
+    pub(crate) clock: Option<Clock>,
+}
+
+/// The result of one question or follow-up.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Outcome {
+    /// The index of the question in [`Sitting::rounds`].
+    pub round: usize,
+    pub is_follow_up: bool,
+    pub question: String,
+    /// The learner's answer; empty if it was spoken or skipped.
+    pub given: String,
+    /// The model answer, or the correct options with their explanations.
+    pub expected: Vec<String>,
+    /// Each key point, and whether it was covered. A computed question or a follow-up has one point without text.
+    pub points: Vec<(String, bool)>,
+    pub is_skipped: bool,
+    pub was_sure: bool,
+    /// Where to revise it.
+    pub lesson: String,
+    pub step: Option<String>,
+}
+
+impl Outcome {
+    pub(crate) fn score(&self) -> usize {
+        self.points.iter().filter(|(_, is_covered)| *is_covered).count()
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        self.score() == self.points.len()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Clock {
+    /// The deadline, in milliseconds since 1970.
+    EndsAt(f64),
+    /// The milliseconds that are left.
+    Paused(f64),
+}
+
+impl Clock {
+    pub(crate) fn left_ms(self, now_ms: f64) -> f64 {
+        match self {
+            Self::EndsAt(deadline) => (deadline - now_ms).max(0.0),
+            Self::Paused(left) => left,
+        }
+    }
+
+    pub(crate) fn toggled(self, now_ms: f64) -> Self {
+        match self {
+            Self::EndsAt(_) => Self::Paused(self.left_ms(now_ms)),
+            Self::Paused(left) => Self::EndsAt(now_ms + left),
+        }
+    }
+}
+
+impl Sitting {
+    pub(crate) fn turn(&self) -> Option<&Turn> {
+        self.rounds.get(self.at)
+    }
+
+    /// The computed question on screen.
+    pub(crate) fn item(&self) -> Option<&Item> {
+        let Turn::Computed(round) = self.turn()? else { return None };
+        if self.second { round.second.as_ref() } else { Some(&round.first) }
+    }
+
+    /// The result of the question on screen, once it is answered.
+    pub(crate) fn outcome(&self) -> Option<&Outcome> {
+        self.outcomes.last().filter(|last| (last.round, last.is_follow_up) == (self.at, self.second))
+    }
+
+    /// Records the result of the question on screen, replacing an earlier one.
+    pub(crate) fn record(&mut self, outcome: Outcome) {
+        if self.outcome().is_some() {
+            self.outcomes.pop();
+        }
+        self.outcomes.push(Outcome { round: self.at, is_follow_up: self.second, ..outcome });
+    }
+
+    pub(crate) fn has_follow_up(&self) -> bool {
+        let has_one = |turn: &Turn| !matches!(turn, Turn::Computed(round) if round.second.is_none());
+        !self.second && self.turn().is_some_and(has_one)
+    }
+
+    /// Moves to the follow-up if there is one and it is wanted, and otherwise to the next question.
+    pub(crate) fn advance(&mut self, wants_follow_up: bool) {
+        self.second = wants_follow_up && self.has_follow_up();
+        self.at = self.rounds.len().min(self.at + usize::from(!self.second));
+    }
+
+    /// The points scored, and the points available in the questions asked so far.
+    pub(crate) fn score(&self) -> (usize, usize) {
+        self.outcomes.iter().fold((0, 0), |(scored, of), it| (scored + it.score(), of + it.points.len()))
+    }
+
+    /// Derives the outcomes of an interview stored by 0.2.0, which kept neither the questions' texts nor their answers.
+    pub(crate) fn upgrade(&mut self) {
+        let outcome = |answer: &Answer| {
+            let is_it = |item: &Item| (&item.lesson, &item.quiz) == (&answer.lesson, &answer.quiz);
+            let round = self.rounds.iter().position(|turn| {
+                matches!(turn, Turn::Computed(round) if is_it(&round.first) || round.second.as_ref().is_some_and(is_it))
+            })?;
+            Some(Outcome {
+                round,
+                is_follow_up: answer.follow,
+                question: format!("A question about {}", answer.concept),
+                points: vec![(String::new(), answer.right)],
+                was_sure: answer.sure,
+                lesson: answer.lesson.clone(),
+                ..Outcome::default()
+            })
+        };
+        if self.outcomes.is_empty() {
+            self.outcomes = self.answers.iter().filter_map(outcome).collect();
+        }
+    }
+}

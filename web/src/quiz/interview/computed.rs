@@ -1,0 +1,76 @@
+//! A question from a lesson, and the cluster that it is about.
+
+use web_sys::Element;
+use yew::prelude::*;
+
+use super::{Footer, InterviewPageProps, ViewProps, use_heading};
+use crate::{
+    context::{use_click, use_lab},
+    icon::Glyph,
+    inspector::Inspector,
+    lab::Place,
+    lesson::filled,
+    pace,
+    quiz::QuestionForm,
+    scene::{SceneView, Subject},
+    shell::HealthLine,
+    ui::Choose,
+};
+
+#[component]
+pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
+    let heading = use_heading();
+    let Place::Asking { topic, says, asked, sure, .. } = &interview.place else { return Html::default() };
+    let is_computed = asked.question.as_ref().is_ok_and(|question| question.source.is_none());
+    html! {
+        <article class="ui-card iv-card">
+            <h1 class="ui-label" ref={heading} tabindex="-1">{ format!("{} · {topic}", if is_computed { "Scenario" } else { "Knowledge check" }) }</h1>
+            // Follow-ups stored by 0.2.0 may have a mere lead-in, which ends with a colon.
+            if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
+            <QuestionForm asked={(**asked).clone()} sure={Some(*sure)} />
+            <Footer sitting={interview.sitting.clone()} />
+        </article>
+    }
+}
+
+#[component]
+pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
+    let (lab, section, close) = (use_lab(), use_node_ref(), use_click(|| Choose::Inspect(false)));
+    let place = snapshot.interview.as_ref().map(|interview| &interview.place);
+    let is_showing = matches!(place, Some(Place::Asking { showing: true, .. }));
+    use_effect_with((is_showing, section.clone()), |(is_showing, section)| {
+        if let Some(section) = section.cast::<Element>().filter(|_| *is_showing) {
+            section.scroll_into_view_with_bool(false);
+        }
+    });
+    let Some(Place::Asking { asked, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
+    let subject = Subject::new(*scene, partition.as_ref().unwrap_or(&ui.partition).clone());
+    let has_events = asked.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
+    let (toggle, back) = (lab.clone(), lab);
+    let (label, glyph) = if snapshot.playing { ("Pause the cluster", "pause") } else { ("Play the cluster", "play") };
+    html! {
+        <section class="iv-cluster" id="cluster" tabindex="-1" aria-label="Cluster" ref={section}>
+            if is_showing {
+                <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} />
+            } else {
+                <p class="ui-health"><Glyph name="info" />{
+                    if has_events && !asked.has_premise { "The cluster before the events in the question." } else { "The cluster that the question describes." }
+                }</p>
+            }
+            <SceneView snapshot={snapshot.clone()} {subject} has_status=false />
+            if is_showing {
+                <div class="iv-playback">
+                    <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
+                    <span>{ pace::tenths(snapshot.now.as_ms()) }</span>
+                    <button class="ui-button" onclick={move |_| back.back_to_my_run()}>{ "Back to the question" }</button>
+                </div>
+            }
+            if ui.inspecting {
+                <div class="iv-inspect">
+                    <button class="ui-button" onclick={close}>{ "Close the inspector" }</button>
+                    <Inspector snapshot={snapshot.clone()} ui={ui.clone()} />
+                </div>
+            }
+        </section>
+    }
+}
