@@ -144,6 +144,16 @@ pub struct Snippet {
 }
 
 impl SceneStep {
+    /// How a step of a lesson without scenes is shown.
+    pub const PLAIN: &Self = &Self {
+        scene: Scene::Replication,
+        highlight: Vec::new(),
+        lines: Vec::new(),
+        speed: 1,
+        code: None,
+        until: None,
+    };
+
     /// The verbs among its lines for which the scene has buttons.
     pub fn verbs(&self) -> Vec<&'static str> {
         let is_used = |verb: &&str| self.lines.iter().any(|line| line.split_whitespace().next() == Some(verb));

@@ -27,7 +27,7 @@ use crate::{
     quiz::InterviewPage,
     route::{Document, SANDBOX, Section},
     settings::Settings,
-    shell::{Announcer, Dialogs, LaterWords, Message, OneTab, TopBar, WordCard},
+    shell::{Announcer, Dialogs, Message, OneTab, TopBar, WordCard},
     site::{DocumentPage, DocumentProps},
     stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
     timeline::Timeline,
@@ -152,7 +152,7 @@ fn Cluster(props: &ClusterProps) -> Html {
                 <Home snapshot={snapshot.clone()} />
             } else if snapshot.interview.is_some() {
                 <InterviewPage snapshot={snapshot.clone()} ui={state.clone()} />
-            } else if snapshot.course.as_ref().is_some_and(|course| course.scene.is_some()) {
+            } else if snapshot.course.is_some() {
                 <Frame snapshot={snapshot.clone()} ui={state.clone()} />
             } else if narrow {
                 <Phone snapshot={snapshot.clone()} ui={state.clone()} />
@@ -161,7 +161,6 @@ fn Cluster(props: &ClusterProps) -> Html {
             }
             <Announcer snapshot={snapshot.clone()} />
             <WordCard />
-            if let Some(course) = &snapshot.course { <LaterWords lesson={course.number} /> }
             if let Some(said) = &*said { <Message said={said.clone()} {dismiss} /> }
             <Dialogs ui={state} snapshot={snapshot} />
         </ContextProvider<Marked>>
@@ -291,14 +290,8 @@ fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
     use_kept_panels(ui);
     let guide = use_guide(snapshot, &ui.settings);
     let has_column = guide.as_ref().is_none_or(|(is_open, _)| *is_open);
-    // A lesson brings the parts of the page in when it needs them.
-    let mut hidden = snapshot.course.as_ref().map(|course| course.hidden.clone()).unwrap_or_default();
-    if let Selection::Record(_) = ui.selection {
-        // Whoever asks for a record's journey gets it, also before the lesson needs the inspector.
-        hidden.retain(|class| class != "no-inspector");
-    }
     html! {
-        <div class={classes!("app", "sb-app", (!has_column).then_some("sb-no-guide"), hidden)}>
+        <div class={classes!("app", "sb-app", (!has_column).then_some("sb-no-guide"))}>
             <TopBar snapshot={snapshot.clone()} {guide} />
             if has_column { <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} /> }
             if ui.wide {

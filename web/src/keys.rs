@@ -64,7 +64,7 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
         return;
     }
     // The keys of a slider belong to the slider. Space is always Play: a focused button has Enter.
-    let has_scene = snapshot.course.as_ref().is_some_and(|course| course.scene.is_some());
+    let has_scene = snapshot.course.is_some();
     let is_taken = match key.as_str() {
         "ArrowRight" | "ArrowLeft" | "Home" | "End" => range,
         // In a scene lesson, Space presses a focused button as usual, and the slash opens search.
@@ -105,16 +105,8 @@ fn shortcut(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, ui: &UiH
         "+" | "=" => ui.dispatch(Choose::Layout(ui.layout.zoom(1))),
         "-" => ui.dispatch(Choose::Layout(ui.layout.zoom(-1))),
         "x" | "X" => ui.dispatch(Choose::Wide(!ui.wide)),
-        "w" | "W" if snapshot.course.as_ref().is_some_and(|course| course.hides("inspector")) => {
-            lab.say("Why? comes in with a later step of this lesson.");
-        }
         "w" | "W" => ui.dispatch(Choose::Tab(Tab::Why)),
         "b" | "B" => lab.set_background(!snapshot.background),
-        "/" | "e" | "E" | "m" | "M" | "c" | "C"
-            if snapshot.course.as_ref().is_some_and(|course| course.hides("console")) =>
-        {
-            lab.say("Console, events, metrics and Compare are not there in this lesson yet.");
-        }
         "/" => ui.dispatch(Choose::Dock(Some(Dock::Console))),
         "e" | "E" => toggle(ui, Dock::Events),
         "m" | "M" => toggle(ui, Dock::Metrics),

@@ -91,6 +91,7 @@ pub struct Left {
     pub session: String,
     pub step: usize,
     /// The name of that step. Places stored by 0.2.0 have only its index.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub step_name: Option<String>,
     pub stepped: i64,
     /// For each question answered: the answer, and whether it was right.

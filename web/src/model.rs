@@ -242,18 +242,18 @@ pub fn describe(view: &ClusterView) -> String {
         brokers(view).map(|(node, _)| format!("{}: {}", view.name(node.id), broker_words(view, node, &headlines)));
     let partitions = headlines.iter().map(|h| format!("{}: {}", h.partition.name, partition_words(h)));
     let all: Vec<String> = brokers.chain(partitions).collect();
-    format!("{}. {}.", up_words(view, true), all.join(". "))
+    format!("{}. {}.", up_words(view), all.join(". "))
 }
 
 /// `2 of 3 brokers up, 3 of 3 controllers`
-pub fn up_words(view: &ClusterView, with_controllers: bool) -> String {
+pub fn up_words(view: &ClusterView) -> String {
     let up = |node: &&NodeView| node.process != ProcessState::Down;
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
     let (brokers, controllers) =
         (brokers(view).map(|(n, _)| n).filter(up).count(), controllers(view).filter(up).count());
     let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
     let brokers = format!("{brokers} {} up", of(all_brokers, "broker"));
-    if with_controllers { format!("{brokers}, {controllers} {}", of(all_controllers, "controller")) } else { brokers }
+    format!("{brokers}, {controllers} {}", of(all_controllers, "controller"))
 }
 
 #[cfg(test)]

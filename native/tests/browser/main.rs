@@ -3,6 +3,7 @@
 //! These tests are one binary, so the harness is compiled once and all cores stay busy. Run one file with its name as the filter,
 //! as in `--test browser scenes::`. Without chromium or chromedriver they print that they are skipped.
 
+mod learner;
 mod page;
 mod server;
 

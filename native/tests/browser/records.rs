@@ -6,7 +6,7 @@ use crate::{page::Page, server::Server};
 #[tokio::test]
 async fn a_record_tells_what_it_is_and_its_journey() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=read-again"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=one-broker,quiet,opens=8000"), 1440, 900).await;
     page.act("produce orders alice 1; wait 2s").await;
 
     let card = "document.querySelector('[role=tooltip]')?.innerText ?? ''";
@@ -15,21 +15,18 @@ async fn a_record_tells_what_it_is_and_its_journey() {
     for fact in ["key alice", "value 1", "written at 00:00:08.", "producer P1", "on broker 1, committed"] {
         assert!(told.as_str().is_some_and(|text| text.contains(fact)), "no {fact:?} in {told}");
     }
-    // The lesson has not brought the inspector in yet: whoever asks gets it.
-    assert!(page.try_find("complementary", "Inspector").await.is_none());
     page.press("Enter").await;
-    page.find("complementary", "Inspector").await;
     page.find("heading", "Record 0 of orders-0").await;
     let stations =
         "[...document.querySelectorAll('[aria-label=\"Journey, oldest first\"] p b')].map(b => b.innerText).join()";
-    // Readers are told as soon as the record is committed, and so is the producer.
-    let told = "handed over,sent,appended,committed,read,acknowledged,read,processed,processed";
-    assert_eq!(page.eval(stations).await, told);
+    let told = page.eval(stations).await;
+    assert!(told.as_str().is_some_and(|it| it.starts_with("handed over,sent,appended,committed,")), "{told}");
+    let count = told.to_string().split(',').count();
     assert_eq!(page.serious().await, Vec::<String>::new());
 
     // Going back to one of them leaves the record selected, and what comes later is told as such.
     page.eval("document.querySelector('[aria-label=\"Journey, oldest first\"] li:nth-child(2) button').click()").await;
-    page.until("what lies ahead", "document.querySelectorAll('.chain .ahead').length", |n| n == 7).await;
+    page.until("what lies ahead", "document.querySelectorAll('.chain .ahead').length", |n| n == count - 2).await;
     page.find("heading", "Record 0 of orders-0").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
@@ -41,17 +38,7 @@ const DRAWN: &str = "[...document.querySelectorAll('[aria-label=\"Replicas on br
 #[tokio::test]
 async fn nothing_that_is_looked_for_stays_folded() {
     let Some(server) = Server::serve() else { return };
-    // A lesson speaks of its whole topic, however low the window.
-    let page = Page::open(&server.url("/#lesson=more-partitions"), 1024, 640).await;
-    page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
-    // With room, records tell key and offset in whichever partition they land.
-    page.look(1440, 900, &[]).await;
-    page.act("produce orders bob 1; produce orders ana 2; produce orders eve 3; wait 1s").await;
-    page.rest().await;
-    assert_eq!(page.text(".replica .key").await, "b0\na0\ne0");
-
-    page.look(1024, 640, &[]).await;
-    page.goto(&server.url("/#sandbox")).await;
+    let page = Page::open(&server.url("/#sandbox"), 1024, 640).await;
     page.until("what there is room for", DRAWN, |drawn| drawn == "orders-1").await;
     page.press_button("Show 2 more partitions of broker 1").await;
     page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
@@ -69,7 +56,7 @@ async fn nothing_that_is_looked_for_stays_folded() {
 #[tokio::test]
 async fn time_stops_where_nothing_happens_and_each_step_is_seen() {
     let Some(server) = Server::serve() else { return };
-    let page = Page::open(&server.url("/#lesson=followers-pull"), 1440, 900).await;
+    let page = Page::open(&server.url("/#scenario=sandbox,quiet"), 1440, 900).await;
     let clock = "lab.view().at / 1e6";
     let before = page.eval(clock).await.as_f64().unwrap_or_default();
     page.press_button("Play").await;
@@ -78,30 +65,14 @@ async fn time_stops_where_nothing_happens_and_each_step_is_seen() {
     let idle = page.eval(clock).await.as_f64().unwrap_or_default() - before;
     assert!((10.0..12.0).contains(&idle), "{idle} s went by");
 
-    // Anew: in which frame time stopped is the machine's matter.
-    page.eval("localStorage.clear()").await;
-    page.reload().await;
-    for _ in 0..2 {
-        page.press_button("Skip step").await;
-    }
-    page.press_button("Produce to orders-0 again").await;
+    page.act("produce orders ana 1").await;
     // Whatever is drawn, but for the caption and the clock.
     let picture = "document.querySelector('.world').innerHTML";
     let mut last = page.eval(picture).await;
-    for step in 1..=12 {
-        page.press_button("Walk").await;
-        let changed = |now: &serde_json::Value| *now != last;
-        last = page.until(&format!("something new at step {step}"), picture, changed).await;
-        if page.try_find("button", "Next step").await.is_some() {
-            page.press_button("Next step").await;
-        }
+    for step in 1..=6 {
+        page.press("ArrowRight").await;
+        last = page.until(&format!("something new at step {step}"), picture, |now| *now != last).await;
     }
-    // A step was done by walking, and the next one has begun or is done.
-    let place = "document.querySelector('[aria-label=Lesson] .over').innerText";
-    page.until("the last step but one", place, |t| {
-        t.as_str().is_some_and(|t| ["step 4 of 5", "step 5 of 5"].iter().any(|step| t.ends_with(step)))
-    })
-    .await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -14,6 +14,8 @@ use crate::{
     memory::Left,
 };
 
+const RUN: &str = "Run the cluster";
+
 #[derive(Properties, PartialEq)]
 pub(super) struct ActionProps {
     pub course: Rc<CourseView>,
@@ -40,7 +42,7 @@ enum Primary {
 impl Primary {
     fn of(props: &ActionProps, lesson: &Lesson, is_live: bool) -> Self {
         let course = &props.course;
-        let (Some(step), Some(scene)) = (lesson.steps.get(course.step), &course.scene) else { return Self::Next };
+        let (Some(step), scene) = (lesson.steps.get(course.step), &course.scene) else { return Self::Next };
         let label =
             || lesson.words.label(&format!("step.{}", step.name), "button").map(|label| course.variables.fill(label));
         let open = course
@@ -65,11 +67,11 @@ impl Primary {
             (StepKind::Observe, StepPhase::Ready)
                 if !is_live || step.scene.as_ref().is_some_and(|it| !it.lines.is_empty()) =>
             {
-                Self::Run(label().unwrap_or_default())
+                Self::Run(label().unwrap_or_else(|| RUN.into()))
             }
-            (StepKind::Act, StepPhase::Ready) if !course.boss => Self::Wait("Your move"),
+            (StepKind::Act, StepPhase::Ready) if !scene.is_free => Self::Wait("Your move"),
             _ if is_live => Self::Wait("Waiting for the cluster"),
-            _ => Self::Run(if course.boss { "Run the cluster" } else { "Continue" }.into()),
+            _ => Self::Run(if scene.is_free { RUN } else { "Continue" }.into()),
         }
     }
 
@@ -119,7 +121,7 @@ fn restart(lab: &Lab) {
 pub(super) fn ActionBar(props: &ActionProps) -> Html {
     let (lab, course, button) = (use_lab(), &props.course, use_node_ref());
     let hinted = use_state_eq(|| None::<usize>);
-    let phase = course.scene.as_ref().map_or(StepPhase::Done, |scene| scene.phase);
+    let phase = course.scene.phase;
     use_focus_when_lost(&button, (course.step, phase));
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let key = lesson.steps.get(course.step).map(|step| format!("step.{}", step.name)).unwrap_or_default();
@@ -133,7 +135,7 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
         _ => (text("instruction"), "arrow", ""),
     };
     let primary = Primary::of(props, &lesson, lab.is_live());
-    let (step, can_replay) = (course.step, course.scene.as_ref().is_some_and(|scene| scene.can_replay));
+    let (step, can_replay) = (course.step, course.scene.can_replay);
     let quiet = |glyph: &'static str, label: &'static str, press: Box<dyn Fn(&Lab)>| {
         let lab = lab.clone();
         html! { <button class="ui-quiet" aria-label={label} onclick={move |_| press(&lab)}><Glyph name={glyph} /><span>{ label }</span></button> }

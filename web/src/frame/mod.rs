@@ -37,10 +37,8 @@ pub(crate) struct FrameProps {
 pub(crate) fn Frame(props: &FrameProps) -> Html {
     let FrameProps { snapshot, ui } = props;
     let (pointed, group) = (use_state_eq(|| None::<Part>), use_state_eq(|| None::<String>));
-    let Some((course, step)) = snapshot.course.as_ref().and_then(|course| Some((course, course.scene.as_ref()?)))
-    else {
-        return Html::default();
-    };
+    let Some(course) = &snapshot.course else { return Html::default() };
+    let step = &course.scene;
     let onpointerover = Callback::from({
         let pointed = pointed.setter();
         move |event: PointerEvent| pointed.set(part_at(&event))
@@ -51,9 +49,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     });
     let place = pane::place(course);
     let title = html! { <><b class="ls-title">{ &course.title }</b><small>{ place }</small></> };
-    // In an incident, the learner chooses what to look at.
     let subject = match course.about.clone() {
-        _ if course.boss => Subject::new(ui.scene.unwrap_or(step.scene), ui.partition.clone()),
+        _ if step.is_free => Subject::new(ui.scene.unwrap_or(step.scene), ui.partition.clone()),
         about => Subject::new(step.scene, about.unwrap_or_else(|| ui.partition.clone())),
     };
     let chosen = group.iter().map(|name| Part { kind: "group".into(), name: Some(name.clone()) });
@@ -67,7 +64,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
             <SiteHeader section={Section::Course} title={title} />
             <Pane course={course.clone()} playing={snapshot.playing} watching={snapshot.watching} pointed={(*pointed).clone()} />
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
-                if course.boss { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
+                if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
                 <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
                     verbs={step.verbs.clone()} targets={step.targets.clone()} />
                 <Playback snapshot={snapshot.clone()} is_covered={ui.inspecting} />

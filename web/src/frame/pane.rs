@@ -54,7 +54,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
                     { step(&lesson, course, props.pointed.as_ref()) }
                     { offers(&lab, course) }
                 }
-                { goals(&lesson, course, course.boss && !is_summary || is_summary && !course.passed) }
+                { goals(&lesson, course, course.scene.is_free && !is_summary || is_summary && !course.passed) }
             </div>
             <ActionBar course={course.clone()} playing={props.playing} {is_summary} />
         </aside>
@@ -70,7 +70,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     let Some(step) = lesson.steps.get(course.step) else { return Html::default() };
     let (key, words, mut prose) =
         (format!("step.{}", step.name), &lesson.words, Prose::new(&course.variables, pointed));
-    let is_done = course.scene.as_ref().is_some_and(|scene| scene.phase == StepPhase::Done);
+    let is_done = course.scene.phase == StepPhase::Done;
     let aside = words.label(&key, "aside").map(|aside| aside.split_once(" | ").unwrap_or(("Note", aside)));
     let text = prose.paragraphs(words.paragraphs(&key));
     html! {
@@ -87,7 +87,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
 
 /// Buttons for the actions that the scene has no button for.
 fn offers(lab: &Lab, course: &CourseView) -> Html {
-    let offers = course.scene.as_ref().map_or(&[][..], |scene| &scene.offers);
+    let offers = &course.scene.offers;
     let button = |(label, lines): &(String, String)| {
         let (lab, lines) = (lab.clone(), lines.clone());
         html! { <button key={label.as_str()} class="ui-button" onclick={move |_| lab.take_offer(&lines)}><span>{ filled(label) }</span></button> }
@@ -98,13 +98,19 @@ fn offers(lab: &Lab, course: &CourseView) -> Html {
 /// The lesson's goals. The steps lead through them, so they are shown only in an incident and when one was missed.
 fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
-        let label = filled(&course.variables.fill(lesson.words.heading(&format!("goal.{}", goal.name))));
+        let key = format!("goal.{}", goal.name);
+        let label = filled(&course.variables.fill(lesson.words.heading(&key)));
+        // Only goals of lessons without scenes have hints.
+        let hints = lesson.words.items(&key).iter().filter(|_| is_shown && !goal.met);
+        let hints = hints.map(
+            |hint| html! { <details><summary>{ "Hint" }</summary>{ filled(&course.variables.tell(hint)) }</details> },
+        );
         let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
         let is_missed = goal.broken && !goal.met;
         html! {
             <li key={goal.name.clone()} data-met={goal.met.to_string()} class={is_missed.then_some("is-missed")}>
                 <Glyph name={if is_missed { "alert" } else { glyph }} />
-                <span>{ label }if is_missed { <b>{ " Missed in this run. Replay the step to try again." }</b> } else { <span class="hide">{ state }</span> }</span>
+                <span>{ label }if is_missed { <b>{ " Missed in this run. Replay the step to try again." }</b> } else { <span class="hide">{ state }</span> }{ for hints }</span>
             </li>
         }
     };

@@ -31,7 +31,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
     let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
     let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
-    let takeaway = words.paragraphs("takeaway").iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
+    let ending = if lesson.has_scenes() { "takeaway" } else { "done" };
+    let takeaway = words.paragraphs(ending).iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
     let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
     let notes = html! {
         <>
@@ -52,7 +53,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             if !course.boss { { prose.paragraphs(words.paragraphs(&key)) } }
             else if let Some((moves, _)) = course.acts { <p>{ credit(&lesson, moves) }</p> }
             <section class="ls-takeaway" aria-labelledby="takeaway">
-                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ words.heading("takeaway") }</h3>
+                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ course.variables.fill(words.heading(ending)) }</h3>
                 { for takeaway.map(|text| html! { <p>{ text }</p> }) }
             </section>
             if lesson.what_if.is_some() { <WhatIfTable watching={props.watching} /> }

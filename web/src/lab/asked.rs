@@ -277,19 +277,6 @@ impl Lab {
         }
     }
 
-    /// Runs the lesson's cluster again with another value of the setting that it turns, one's own run thin behind it.
-    pub fn turn(&self) {
-        let Some(setting) = self.lesson().and_then(|lesson| lesson.turn.clone()) else { return };
-        // First: else the lesson takes the other run for one's own, and forgets what it has seen of that.
-        self.course(|course, backend| {
-            course.back_to.get_or_insert((current(backend), backend.now()));
-        });
-        if let Err(why) = self.vary(&setting) {
-            self.back_to_my_run();
-            self.say(why);
-        }
-    }
-
     /// Leaves the branch of an answer.
     pub fn back_to_my_run(&self) {
         self.stop_watching();

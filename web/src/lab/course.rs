@@ -6,9 +6,9 @@ use lab_core::{
     goal::{Evidence, Learner, Mishap},
     id::TopicPartition,
     seam::Time,
-    view::{ClusterView, GroupState, GroupView, MemberView, ProcessState},
+    view::ClusterView,
 };
-use lab_lessons::{GoalState, Lesson, Line, Progress, StepKind, Variables};
+use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables};
 
 use super::{
     Lab, State,
@@ -40,12 +40,6 @@ pub struct Course {
     remembered: Option<Taken>,
     /// How much had been done when all goals were met.
     passed_with: Option<usize>,
-    /// The last step that was seen to be done, and since when.
-    fulfilled: Option<(usize, Time)>,
-    /// When what follows from it was last seen to go on.
-    restless: Option<Time>,
-    /// The last step at whose end time has stopped.
-    told: Option<usize>,
     /// What the browser keeps of where one is.
     left: Left,
     pub(super) stepper: Stepper,
@@ -60,41 +54,20 @@ pub struct CourseView {
     pub module: String,
     pub step: usize,
     pub steps: usize,
-    pub step_done: bool,
     pub goals: Vec<GoalState>,
-    pub hints: Vec<String>,
-    /// What does it for who has asked for the third hint.
-    pub help: Option<Result<Vec<Line>, String>>,
     pub passed: bool,
     /// How much was done until then, and how much is enough.
     pub acts: Option<(usize, usize)>,
     pub asked: Option<Asked>,
     /// Once all goals were met: the lesson's questions.
     pub questions: Vec<Offered>,
-    /// Labels, and what they do.
-    pub offers: Vec<(String, Result<Vec<Line>, String>)>,
     /// The partition that the step speaks of.
     pub about: Option<TopicPartition>,
     /// None in an incident: they are to be found.
     pub mishaps: Rc<[Mishap]>,
-    /// Those of one's own run, while another one is shown.
-    pub own_mishaps: Vec<Mishap>,
     pub variables: Variables,
-    pub hidden: Vec<String>,
-    /// The learner has to send records.
-    pub produces: bool,
     pub showing: bool,
-    /// What is shown is the lesson's cluster with another setting.
-    pub turned: bool,
-    /// Present in a scene lesson.
-    pub scene: Option<StepView>,
-}
-
-impl CourseView {
-    /// Whether a part of the page has not come in yet.
-    pub fn hides(&self, region: &str) -> bool {
-        self.hidden.iter().any(|class| class.strip_prefix("no-") == Some(region))
-    }
+    pub scene: StepView,
 }
 
 impl Course {
@@ -133,9 +106,6 @@ impl Course {
             count: 0,
             remembered: None,
             passed_with: None,
-            fulfilled: None,
-            restless: None,
-            told: None,
             left: Left::default(),
             stepper: Stepper::default(),
         }
@@ -192,8 +162,8 @@ impl Course {
         let lesson = self.lesson.clone();
         if let Some(StepKind::Predict(quiz)) = lesson.steps.get(self.progress.step).map(|step| &step.kind)
             && let Some(template) = lesson.quiz(quiz)
-            // The cluster of a scene lesson has moved on by the time that the learner comes back to a question.
-            && !(lesson.has_scenes() && self.progress.evidence.learner.answers.contains_key(quiz))
+            // The cluster has moved on by the time that the learner comes back to a question.
+            && !self.progress.evidence.learner.answers.contains_key(quiz)
         {
             self.ask(backend, template);
         }
@@ -227,13 +197,13 @@ impl Course {
         if branch != self.branch {
             // Another history: what was seen is read again from the beginning, what was answered stays.
             self.branch = branch;
-            let (learner, step, hints, passed) =
-                (self.progress.evidence.learner.clone(), self.progress.step, self.progress.hints, self.progress.passed);
+            let (learner, step, passed) =
+                (self.progress.evidence.learner.clone(), self.progress.step, self.progress.passed);
             self.progress = Progress::begin(&self.lesson, &self.begin);
             self.from = self.begin.events.min(first_parted(backend));
             self.progress.evidence.rewind(&self.begin, self.from);
             self.progress.evidence.learner = learner;
-            (self.progress.step, self.progress.hints, self.progress.passed) = (step, hints, passed);
+            (self.progress.step, self.progress.passed) = (step, passed);
         }
         let seen = self.progress.evidence.seen();
         if view.events < seen {
@@ -250,41 +220,8 @@ impl Course {
         }
     }
 
-    /// Whether time stops now for who reads: the present step has been done, and what follows from it is seen as well.
-    pub(super) fn has_come_to_an_end(&mut self, view: &ClusterView) -> bool {
-        let step = self.progress.step;
-        if self.back_to.is_some() || self.told == Some(step) || !self.progress.step_done(&self.lesson) {
-            return false;
-        }
-        let now = view.at;
-        let since = match self.fulfilled {
-            Some((done, at)) if done == step && at <= now => at,
-            _ => {
-                (self.fulfilled, self.restless) = (Some((step, now)), None);
-                now
-            }
-        };
-        // The last step but one leads to all goals: the last one only explains.
-        let is_missing = step + 2 == self.lesson.steps.len() && !self.progress.passed;
-        if is_missing || view.groups().iter().any(|group| is_shared_anew(group.state) || is_awaited(view, group)) {
-            self.restless = Some(now);
-        }
-        let rests = self.restless.is_none_or(|at| now.ms_since(at) >= REST_MS);
-        let ends = rests || now.ms_since(since) >= FOLLOWS_MS;
-        if ends {
-            self.told = Some(step);
-        }
-        ends
-    }
-
-    /// Whether a part of the page has come in.
-    pub fn shows(&self, region: &str) -> bool {
-        self.progress.shown(&self.lesson).contains(&region)
-    }
-
     pub fn view(&self, backend: &Backend) -> CourseView {
         let (lesson, progress) = (&self.lesson, &self.progress);
-        let shown = progress.shown(lesson);
         let evidence = self.aside.as_ref().map_or(&progress.evidence, |(_, evidence)| evidence);
         let variables = progress.variables(lesson);
         CourseView {
@@ -295,49 +232,22 @@ impl Course {
             module: lesson.module.clone(),
             step: progress.step,
             steps: lesson.steps.len(),
-            step_done: progress.step_done(lesson),
             // What was reached once stays reached, whatever is done afterwards.
             goals: progress
                 .goals(lesson)
                 .into_iter()
                 .map(|goal| GoalState { met: goal.met || progress.passed, ..goal })
                 .collect(),
-            hints: progress.hints(lesson),
-            help: progress.help(lesson),
             acts: self.passed_with.map(|acts| (acts, lesson.par())),
             passed: progress.passed,
             asked: self.asked.clone(),
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
-            offers: progress.offers(lesson),
             about: progress.about(lesson),
             mishaps: if lesson.boss { Rc::default() } else { evidence.mishaps().into() },
-            own_mishaps: if self.aside.is_some() { progress.evidence.mishaps() } else { Vec::new() },
             variables,
-            hidden: lab_lessons::REGIONS.iter().filter(|r| !shown.contains(r)).map(|r| format!("no-{r}")).collect(),
-            produces: lesson.scripts.iter().take(1).flat_map(|it| &it.lines).any(|line| line.starts_with("produce ")),
             showing: self.back_to.is_some(),
-            turned: backend.original().is_some(),
         }
     }
-}
-
-/// Members still hear what they read when their group is stable already.
-const REST_MS: u64 = 300;
-/// What follows from a step is waited for so long.
-const FOLLOWS_MS: u64 = 10_000;
-
-fn is_shared_anew(state: GroupState) -> bool {
-    !matches!(state, GroupState::Unknown | GroupState::Empty | GroupState::Stable | GroupState::Dead)
-}
-
-/// Whether a member has not heard yet what it was given.
-fn is_awaited(view: &ClusterView, group: &GroupView) -> bool {
-    let has_none = |member: &&MemberView| {
-        let mut consumers = view.consumers().filter(|c| c.process == ProcessState::Alive && !c.foreign);
-        let consumer = consumers.find(|c| c.member_id.as_deref() == Some(member.id.as_str()));
-        consumer.is_some_and(|consumer| consumer.positions.is_empty())
-    };
-    group.members.iter().filter(|member| !member.partitions.is_empty()).any(|member| has_none(&member))
 }
 
 /// Events until the shown history went its own way: whoever goes back to before the lesson's beginning may act there, too.
@@ -377,15 +287,10 @@ impl Lab {
         self.change(|state| {
             let State { course: Some(course), backend, playing, .. } = state else { return };
             course.progress.step = step.min(course.lesson.steps.len().saturating_sub(1));
-            course.progress.hints = 0;
             course.stepper.open(course.progress.step, backend.now());
             course.predict(backend);
             // A step begins when it has been read.
             *playing = false;
         });
-    }
-
-    pub fn hint(&self) {
-        self.course(|course, _| course.progress.hints = (course.progress.hints + 1).min(3));
     }
 }

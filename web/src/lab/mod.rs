@@ -202,10 +202,7 @@ impl State {
         let is_flying = self.scene_flight().is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.parked.is_none()) else { return };
         course.observe(&self.backend, view, self.playing);
-        let has_ended = match course.scene_step() {
-            Some(_) => course.complete_step(view.at, self.playing, is_flying),
-            None => self.awaited.is_none() && course.has_come_to_an_end(view),
-        };
+        let has_ended = course.complete_step(view.at, self.playing, is_flying);
         self.playing &= self.awaited.is_some() || !has_ended;
         if !self.playing {
             course.leave_here(&self.backend);

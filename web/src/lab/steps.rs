@@ -62,6 +62,8 @@ pub(crate) struct StepView {
     pub targets: Vec<NodeId>,
     /// The label and lines of each button in the pane.
     pub offers: Vec<(String, String)>,
+    /// Whether the learner chooses the scene and has all its buttons: in an incident, and in a lesson without scenes.
+    pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
 }
@@ -75,16 +77,16 @@ pub(super) struct Parked {
 }
 
 impl Course {
-    pub(super) fn scene_step(&self) -> Option<&SceneStep> {
-        self.lesson.steps.get(self.progress.step)?.scene.as_ref()
+    pub(super) fn scene_step(&self) -> &SceneStep {
+        self.lesson.steps.get(self.progress.step).and_then(|step| step.scene.as_ref()).unwrap_or(SceneStep::PLAIN)
     }
 
     fn kind(&self) -> Option<&StepKind> {
         self.lesson.steps.get(self.progress.step).map(|step| &step.kind)
     }
 
-    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> Option<StepView> {
-        let (scene, step, stepper) = (self.scene_step()?, self.progress.step, &self.stepper);
+    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> StepView {
+        let (scene, step, stepper) = (self.scene_step(), self.progress.step, &self.stepper);
         // After a reload it is not known whether the learner has acted, so the step can be continued either way.
         let may_have_acted = self.kind() == Some(&StepKind::Act) && !stepper.starts.contains_key(&step);
         let phase = match () {
@@ -93,30 +95,35 @@ impl Course {
             () => StepPhase::Ready,
         };
         let is_learners = self.kind() == Some(&StepKind::Act) && phase != StepPhase::Done && self.back_to.is_none();
+        let is_free = self.lesson.boss || !self.lesson.has_scenes();
         let (verbs, offers) = match () {
-            () if self.lesson.boss => (SCENE_VERBS.to_vec(), self.offers(variables)),
+            () if is_free => (SCENE_VERBS.to_vec(), self.offers(variables)),
             () if is_learners => (scene.verbs(), self.offers(variables)),
             () => Default::default(),
         };
         let target = |line: &String| variables.fill(line).split_whitespace().nth(1)?.parse().ok().map(NodeId);
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
-        Some(StepView {
+        StepView {
             scene: scene.scene,
             highlights: self.progress.highlights(&self.lesson, variables),
             verbs,
             targets: scene.lines.iter().filter_map(target).collect(),
             offers,
+            is_free,
             phase,
             can_replay,
-        })
+        }
     }
 
     /// The present step's offers whose values are known.
     fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
-        let offers = self.lesson.words.labels(&key, "offer").zip(&step.offer);
+        let labels = self.lesson.words.items(&key).iter();
+        let offers = labels
+            .filter_map(|item| item.strip_prefix(if step.scene.is_some() { "offer: " } else { "" }))
+            .zip(&step.offer);
         let known = offers.filter(|(label, lines)| variables.knows(label) && variables.knows(lines));
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
@@ -202,8 +209,7 @@ impl Lab {
                     .kind()
                     .is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !course.stepper.has_started));
                 if is_due {
-                    course.stepper.queue =
-                        course.scene_step().map(|step| step.lines.clone()).unwrap_or_default().into();
+                    course.stepper.queue = course.scene_step().lines.clone().into();
                 }
                 course.stepper.has_started = true;
             }

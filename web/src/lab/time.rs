@@ -24,7 +24,7 @@ const AT_ONCE: usize = 200;
 
 impl State {
     pub(super) fn waiting_speed(&self) -> f64 {
-        let step = self.course.as_ref().filter(|_| self.parked.is_none()).and_then(|course| course.scene_step());
+        let step = self.course.as_ref().filter(|_| self.parked.is_none()).map(|course| course.scene_step());
         if self.backend.seed().is_some() { self.speed * f64::from(step.map_or(1, |step| step.speed)) } else { 1.0 }
     }
 
@@ -50,11 +50,10 @@ impl State {
         let mut found = None;
         for _ in 0..PASSED_OVER {
             found = self.backend.step(step, self.background);
-            let (now, view) = (self.backend.now(), self.backend.view());
-            let hides = |region: &str| self.course.as_ref().is_some_and(|course| !course.shows(region));
+            let now = self.backend.now();
             let newest = self.backend.events_since(self.backend.event_count().saturating_sub(AT_ONCE));
             let mut here = newest.iter().filter(|event| event.at == now && !event.kind.is_background());
-            if found.is_none() || self.background || here.any(|event| model::is_seen(event, &view, hides)) {
+            if found.is_none() || self.background || here.any(model::is_seen) {
                 break;
             }
         }

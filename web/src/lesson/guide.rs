@@ -46,8 +46,7 @@ pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(boo
             }
         })
     };
-    let has_task =
-        snapshot.course.is_some() || snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
+    let has_task = snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
     (!has_task).then_some((*is_open, set_open))
 }
 

@@ -1,10 +1,8 @@
-//! The lesson's place. Without a lesson it holds the Sandbox's guide.
+//! The Sandbox's left column: its tour and guide, and the hunt for a hidden fault.
 
 mod attached;
 mod guide;
-mod list;
 mod mystery;
-mod pane;
 mod tour;
 mod words;
 
@@ -19,7 +17,6 @@ use crate::{
     ui::{Choose, Tab},
 };
 pub(crate) use guide::use_guide;
-use pane::Pane;
 use tour::{STEPS, done, missing_topic, perform};
 pub use words::{explained, filled};
 
@@ -36,14 +33,13 @@ pub struct LessonProps {
 pub fn Lesson(props: &LessonProps) -> Html {
     let lab = use_lab();
     let is_fault_hidden = props.snapshot.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
-    match &props.snapshot.course {
-        Some(course) => html! { <Pane course={course.clone()} /> },
-        None if props.snapshot.no_faults.is_some() => html! { <attached::Attached /> },
-        None if is_fault_hidden => html! {
+    match () {
+        () if props.snapshot.no_faults.is_some() => html! { <attached::Attached /> },
+        () if is_fault_hidden => html! {
             <aside class="lesson" aria-label="Lesson"><div class="body"><mystery::FindTheFault snapshot={props.snapshot.clone()} /></div></aside>
         },
-        None if guide::has_tour(&lab, &props.snapshot) => html! { <Tour ..props.clone() /> },
-        None => html! { <guide::Overview snapshot={props.snapshot.clone()} /> },
+        () if guide::has_tour(&lab, &props.snapshot) => html! { <Tour ..props.clone() /> },
+        () => html! { <guide::Overview snapshot={props.snapshot.clone()} /> },
     }
 }
 
@@ -96,7 +92,7 @@ fn Tour(props: &LessonProps) -> Html {
                 if step + 1 < STEPS.len() {
                     <button class={classes!("btn", "tall", met.then_some("main"), (!met).then_some("quiet"))} onclick={go(step + 1)}>{ if met { "Next step" } else { "Skip" } }</button>
                 } else if met {
-                    <list::NextLesson number=0 />
+                    <a class="btn tall main" href="#course">{ "Start the course" }</a>
                     <button class="btn quiet tall" onclick={go(0)}>{ "Restart the tour" }</button>
                 }
                 if step > 0 { <button class="btn quiet tall" onclick={go(step - 1)}>{ "Back" }</button> }

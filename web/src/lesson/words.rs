@@ -1,25 +1,13 @@
 //! The words of a lesson as HTML, with their values.
 
 use lab_lessons::{
-    Inline, Variables,
+    Inline,
     glossary::{self, Piece},
     inline,
 };
 use yew::prelude::*;
 
 const WORD_JOINER: char = '\u{2060}';
-
-/// A heading's content.
-pub fn rich(text: &str, variables: &Variables) -> Html {
-    filled(&variables.fill(text))
-}
-
-/// What of some paragraphs can be said now. Where a word of the glossary comes first it can be asked what it means.
-pub fn told<'a>(paragraphs: &'a [String], variables: &'a Variables) -> impl Iterator<Item = Html> + 'a {
-    let mut known = Vec::new();
-    let said = paragraphs.iter().map(|text| variables.tell(text)).filter(|text| !text.is_empty());
-    said.map(move |text| explained(&text, &mut known))
-}
 
 /// One paragraph whose values are filled in.
 pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {

@@ -41,11 +41,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let view = &snapshot.view;
     let groups = use_groups(snapshot);
-    // Kafka's own topics come after the groups. Where groups are the lesson, nobody should have to look for them.
-    let groups_first = snapshot
-        .course
-        .as_ref()
-        .is_some_and(|course| ["Consumer groups", "Offsets and delivery"].contains(&&*course.module));
+    // Kafka's own topics come after the groups.
     let partitions = |internal: bool| {
         let headlines =
             model::headlines(view).into_iter().filter(move |h| model::is_internal(&h.partition) == internal);
@@ -56,14 +52,9 @@ pub fn Phone(props: &PhoneProps) -> Html {
         })
     };
     let trouble = snapshot.live.as_ref().and_then(|live| live.trouble.clone());
-    // What the sheet holds is asked for by its tabs; what a lesson has not brought in yet does not lie about.
-    let hidden = snapshot.course.iter().flat_map(|course| course.hidden.iter());
-    let hidden: Classes = hidden.filter(|class| ["no-faults", "no-controllers"].contains(&class.as_str())).collect();
-    // A lesson that asks for a record shows where, however many logs there are.
-    let produces = snapshot.course.as_ref().is_some_and(|course| course.produces);
     html! {
         <ContextProvider<Editing> context={Editing::of(snapshot)}>
-        <div class={classes!("app", "sb-app", hidden)}>
+        <div class="app sb-app">
             <TopBar snapshot={snapshot.clone()} is_phone=true />
             <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
                 <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
@@ -72,16 +63,14 @@ pub fn Phone(props: &PhoneProps) -> Html {
                     <Nodes view={view.clone()} />
                     { links(view) }
                     if let Some(trouble) = trouble { <p style="padding:12px 14px" role="status">{ trouble }</p> }
-                    if !groups_first { { for partitions(false) } }
+                    { for partitions(false) }
                     { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }
-                    if groups_first { { for partitions(false) } }
                     { for partitions(true) }
                     { clients(view) }
-                    if !produces { <ProduceForm topic={ui.partition.topic.clone()} /> }
+                    <ProduceForm topic={ui.partition.topic.clone()} />
                     <More snapshot={snapshot.clone()} />
                     <Legend symbols={Symbols::of(view)} />
                 </div>
-                if produces { <ProduceForm topic={ui.partition.topic.clone()} /> }
                 <Mirror view={view.clone()} />
             </main>
             <section class="scrub" role="region" aria-label="Timeline"><ScrubStrip snapshot={snapshot.clone()} /></section>

@@ -2,6 +2,7 @@
 
 use lab_core::{
     id::NodeId,
+    trace::Names,
     view::{Action, ProcessState},
 };
 use yew::prelude::*;
@@ -37,8 +38,9 @@ pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState
             && !(verb == "stop" && name.starts_with("consumer") && cx.verbs.contains(&"remove-consumer"))
     };
     let shown: Vec<_> = buttons.into_iter().filter(|(verb, _, _, applies, _)| *applies && is_allowed(verb)).collect();
-    let kind = |id| (cx.view.node(id).map(|node| node.kind), cx.view.consumers().any(|consumer| consumer.id == id));
-    if shown.is_empty() || !cx.targets.is_empty() && cx.targets.iter().all(|target| kind(*target) != kind(node)) {
+    if shown.is_empty()
+        || !cx.targets.is_empty() && cx.targets.iter().all(|target| cx.view.kind(*target) != cx.view.kind(node))
+    {
         return Html::default();
     }
     let is_single = shown.len() == 1;

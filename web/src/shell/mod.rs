@@ -17,4 +17,4 @@ pub(crate) use health::HealthLine;
 pub use message::Message;
 pub use topbar::TopBar;
 pub(crate) use topbar::share;
-pub use word::{LaterWords, WordCard};
+pub use word::WordCard;

@@ -28,7 +28,7 @@ pub struct TopBarProps {
 #[component]
 pub fn TopBar(props: &TopBarProps) -> Html {
     let (lab, choose, snapshot) = (use_lab(), use_choose(), &props.snapshot);
-    let section = if snapshot.course.is_some() { Section::Course } else { Section::Sandbox };
+    let section = Section::Sandbox;
     let open = |dialog: Dialog| {
         let choose = choose.clone();
         Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(dialog))))
@@ -39,7 +39,7 @@ pub fn TopBar(props: &TopBarProps) -> Html {
             // The guide holds the page's heading while it is open.
             if props.guide.as_ref().is_some_and(|(is_open, _)| !is_open) { <h1 class="hide">{ "Sandbox" }</h1> }
             { lessons_nav(snapshot) }
-            if section == Section::Sandbox { { tool("Build", html! { <Icon name="plus" /> }, open(Dialog::Build)) } }
+            { tool("Build", html! { <Icon name="plus" /> }, open(Dialog::Build)) }
             { tool("Share", html! { <Icon name="share" /> }, Callback::from(move |_| share(&lab))) }
         </>
     };
@@ -50,7 +50,7 @@ pub fn TopBar(props: &TopBarProps) -> Html {
                 <button class="sb-tool" aria-label="Guide" title="Show or hide the guide" aria-expanded={is_open.to_string()}
                     onclick={move |_| set_open.emit(!is_open)}><Glyph name="bulb" /><span>{ "Guide" }</span></button>
             }
-            if section == Section::Sandbox && snapshot.live.is_none() {
+            if snapshot.live.is_none() {
                 <a class="sb-tool" href="#live" aria-label="Live cluster" title="Connect to a live cluster"><Glyph name="pulse" /><span>{ "Live cluster" }</span></a>
             }
             if let Some(seed) = snapshot.seed { <span class="sb-seed">{ "seed " }<span class="mono">{ format!("{seed:X}") }</span></span> }
@@ -73,16 +73,10 @@ fn tool(label: &'static str, icon: Html, onclick: Callback<MouseEvent>) -> Html 
 
 /// What is on screen, and the link to all lessons.
 fn lessons_nav(snapshot: &Snapshot) -> Html {
-    let place = match &snapshot.course {
-        Some(course) => {
-            let title = format!("{} {}", course.number, course.title);
-            let step =
-                if course.boss { "incident".into() } else { format!("step {} of {}", course.step + 1, course.steps) };
-            html! { <><b title={title.clone()}>{ title }</b><span class="sb-step">{ step }</span></> }
-        }
-        None if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },
-        None if snapshot.live.is_some() => html! { <b>{ "Live cluster" }</b> },
-        None => html! { <b class="sb-section">{ "Sandbox" }</b> },
+    let place = match () {
+        () if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },
+        () if snapshot.live.is_some() => html! { <b>{ "Live cluster" }</b> },
+        () => html! { <b class="sb-section">{ "Sandbox" }</b> },
     };
     html! {
         <nav class="sb-place" aria-label="Lessons">

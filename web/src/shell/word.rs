@@ -83,21 +83,6 @@ fn at(event: &Event) -> Option<Explained> {
     Some(Explained { name, also, means, style: format!("left:{left:.0}px;{upright}").into() })
 }
 
-#[derive(Properties, PartialEq)]
-pub struct LaterProps {
-    pub lesson: u32,
-}
-
-/// In a lesson, stage and time line do without what only later lessons explain. What is `plain` is understood without its word.
-#[component]
-pub fn LaterWords(props: &LaterProps) -> Html {
-    let later = glossary::words().iter().filter(|word| !word.is_known_in(props.lesson));
-    let later = later.flat_map(|word| word.forms().chain([word.name]));
-    let later = later.map(|form| format!("[data-word='{form}']")).collect::<Vec<_>>().join(",");
-    let labels = format!(":is(#cluster,.timeline) :is({later}):not(.plain)");
-    html! { <style>{ format!("{labels}{{visibility:hidden}}{labels}:is(tspan,.badge,.legend *){{display:none}}") }</style> }
-}
-
 /// The body of the glossary dialog: every term in alphabetical order, or only those on the stage.
 #[component]
 pub fn Glossary() -> Html {

@@ -3,10 +3,9 @@
 use std::rc::Rc;
 
 use lab_core::trace::{Event, EventKind};
-use lab_lessons::glossary::{self, Piece};
 use yew::prelude::*;
 
-use super::{Legend, Symbols, chip::Chip, shown};
+use super::{Legend, Symbols, chip::Chip};
 use crate::{
     context::{use_choose, use_lab},
     lab::Snapshot,
@@ -26,14 +25,9 @@ pub struct CaptionProps {
 #[component]
 pub fn Caption(props: &CaptionProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
-    let (view, course) = (&props.snapshot.view, props.snapshot.course.as_deref());
-    let is_secret = |event: &Event| event.at < props.snapshot.acts_from && event.kind.is_action();
-    let tells = |event: &Event| shown::tells(view, course, event) && !is_secret(event);
-    // How a lesson's cluster was set up is no news for who begins it.
-    let lesson = lab.lesson().filter(|lesson| course.is_some() && !lesson.boss && !lab.is_live());
-    let begin = lesson.map(|lesson| lesson.begins_at).filter(|begin| *begin <= props.snapshot.now);
+    let view = &props.snapshot.view;
+    let tells = |event: &Event| event.at >= props.snapshot.acts_from || !event.kind.is_action();
     let event = lab.story(|story| story.caption(props.snapshot.now, tells).cloned());
-    let event = event.filter(|event| Some(event.at) >= begin);
     let forgotten = lab.story(|story| story.has_forgotten(props.snapshot.now));
     let words = event.map(|event| {
         let why = {
@@ -46,11 +40,10 @@ pub fn Caption(props: &CaptionProps) -> Html {
             },
             _ => Html::default(),
         };
-        let lesson = course.map(|course| course.number);
         html! {
             <>
                 { chip }
-                <Sentence text={without_uuids(&event.text(view.as_ref()), &event.kind)} {lesson} />
+                { sentence(&without_uuids(&event.text(view.as_ref()), &event.kind)) }
                 <button class="btn low quiet why" onclick={why}>{ "Why?" }</button>
             </>
         }
@@ -96,29 +89,10 @@ fn without_uuids(text: &str, kind: &EventKind) -> String {
     format!("{}{left}{}", &text[..at], without_uuids(&text[at + UUID.len()..], kind))
 }
 
-#[derive(Properties, PartialEq)]
-struct SentenceProps {
-    text: AttrValue,
-    /// Its number.
-    lesson: Option<u32>,
-}
-
-/// "Broker 2 answers broker 3: ..." is bold up to the colon. In a lesson, a word that only a later one explains says what it means
-/// when it is pointed at or touched.
-#[component]
-fn Sentence(props: &SentenceProps) -> Html {
-    let marked = |text: &str| -> Html {
-        let Some(lesson) = props.lesson else { return html! { { text } } };
-        let piece = |piece| match piece {
-            Piece::Word(form, word) if !word.is_known_in(lesson) => {
-                html! { <span class="word plain" data-word={word.name}>{ form }</span> }
-            }
-            Piece::Word(text, _) | Piece::Text(text) => html! { { text } },
-        };
-        glossary::find(text, &mut Vec::new()).into_iter().map(piece).collect()
-    };
-    let (head, rest) = props.text.split_at(props.text.find(": ").map_or(props.text.len(), |colon| colon + 2));
-    html! { <span class="words" title={&props.text}><b>{ marked(head) }</b>{ marked(rest) }</span> }
+/// An event's description, in bold up to its colon.
+fn sentence(text: &str) -> Html {
+    let (head, rest) = text.split_at(text.find(": ").map_or(text.len(), |colon| colon + 2));
+    html! { <span class="words" title={text.to_owned()}><b>{ head }</b>{ rest }</span> }
 }
 
 #[cfg(test)]

@@ -29,7 +29,7 @@ pub(crate) struct Editing {
 
 impl Editing {
     pub(crate) fn of(snapshot: &Snapshot) -> Self {
-        let is_sandbox = snapshot.course.is_none() && snapshot.no_faults.is_none();
+        let is_sandbox = snapshot.no_faults.is_none();
         Self { moves_replicas: is_sandbox, changes_simulation: is_sandbox && snapshot.live.is_none() }
     }
 }

@@ -101,8 +101,6 @@ impl Density {
 pub struct Geometry {
     pub width: f64,
     pub height: f64,
-    /// What is left out at the top: the controllers, until a lesson brings them in.
-    pub above: f64,
     pub density: Density,
     card_width: f64,
     card_gap: f64,
@@ -123,7 +121,7 @@ pub struct Lane {
 
 impl Geometry {
     /// As much as fits into the width and height of `room`, and `wanted` replicas a card. What does not fit even so is scrolled to.
-    pub fn new(view: &ClusterView, groups: &[Group], has_controllers: bool, room: (f64, f64), wanted: usize) -> Self {
+    pub fn new(view: &ClusterView, groups: &[Group], room: (f64, f64), wanted: usize) -> Self {
         let brokers: Vec<_> = model::rack::racks(view).into_iter().flat_map(|rack| rack.brokers).collect();
         let has_racks = view.nodes.iter().any(|node| node.rack.is_some());
         let (rack_header, margins) = if has_racks { (RACK_HEADER, 2.0 * RACK_PADDING) } else { (0.0, 0.0) };
@@ -137,14 +135,12 @@ impl Geometry {
             let readers = groups.iter().map(card).sum::<f64>() + applications + alone;
             density.clients_top() + rack_header + readers.max(CLIENTS_HEIGHT + producers::more_height(view)) + 6.0
         };
-        let above = if has_controllers { 0.0 } else { BROKERS_TOP - TOP };
         let densities = densities(wanted);
-        let fits = densities.into_iter().find(|density| height(density) - above <= room.1);
+        let fits = densities.into_iter().find(|density| height(density) <= room.1);
         let density = fits.unwrap_or(densities[densities.len() - 1]);
         Self {
             width,
             height: height(&density),
-            above,
             density,
             card_width,
             card_gap,

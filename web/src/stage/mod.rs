@@ -26,7 +26,6 @@ mod producers;
 mod rack;
 mod reassign;
 mod scenes;
-mod shown;
 pub mod size;
 mod status;
 pub mod strip;
@@ -87,7 +86,6 @@ pub fn Stage(props: &StageProps) -> Html {
     let scroll = use_node_ref();
     let room = use_size(&scroll);
     let (snapshot, ui) = (&props.snapshot, &props.ui);
-    let is_free = snapshot.course.is_none();
     let onchange = Callback::from({
         let choose = choose.clone();
         move |scene: Option<Scene>| choose.dispatch(Choose::Scene(scene))
@@ -106,7 +104,7 @@ pub fn Stage(props: &StageProps) -> Html {
         <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
             <header>
                 <h2>{ "Cluster" }</h2>
-                <span class="small dim sb-summary">{ model::up_words(&snapshot.view, shown::has_controllers(snapshot.course.as_deref())) }</span>
+                <span class="small dim sb-summary">{ model::up_words(&snapshot.view) }</span>
                 if let Some(live) = &snapshot.live {
                     <span class="badge lead">{ if live.connected { "live" } else { "live, not connected" } }</span>
                 }
@@ -120,7 +118,7 @@ pub fn Stage(props: &StageProps) -> Html {
                                 if ui.layout.zoom(1) == l && ui.layout != l { <Hotkey name="V" /> }</button>
                         }) }
                     </span>
-                    if is_free { <SceneChoice scene={ui.scene} {onchange} /> }
+                    <SceneChoice scene={ui.scene} {onchange} />
                 </span>
             </header>
             <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
@@ -153,14 +151,12 @@ struct BrokersProps {
 #[component]
 fn BrokersLayout(props: &BrokersProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
-    let course = snapshot.course.as_deref();
-    let view = &shown::cluster(&snapshot.view, course);
+    let view = &snapshot.view;
     let groups = use_groups(snapshot);
-    let has_controllers = shown::has_controllers(course);
-    let sessions = if has_controllers { lanes::sessions(view) } else { Vec::new() };
+    let sessions = lanes::sessions(view);
     let headlines = model::headlines(view);
-    let wanted = wanted(&headlines, ui, course.is_some());
-    let geometry = Rc::new(Geometry::new(view, &groups, has_controllers, props.room, wanted));
+    let wanted = if ui.unfolded { headlines.len().min(broker::MOST) } else { 1 };
+    let geometry = Rc::new(Geometry::new(view, &groups, props.room, wanted));
     let lanes = LanesProps { geometry: geometry.clone(), lanes: lanes::connections(view), sessions };
     let lab = use_lab();
     let feet = broker::feet(view, &lab, snapshot.now);
@@ -169,7 +165,7 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
         Selection::Event(event) => Some(event),
         _ => None,
     };
-    let size = format!("width:{}px;height:{}px;margin-top:-{}px", geometry.width, geometry.height, geometry.above);
+    let size = format!("width:{}px;height:{}px", geometry.width, geometry.height);
     let (top, width) = (geometry.clients_top(), geometry.width - CONSUMERS_LEFT);
     html! {
         <div class="world" style={size}>
@@ -216,16 +212,6 @@ fn broker_cards(
         Some(html! { <RackGroup {key} rack={rack.clone()} style={frame.style()}>{ for cards }</RackGroup> })
     };
     model::rack::racks(view).into_iter().filter_map(rack).collect()
-}
-
-/// How many replicas a card has to show: a lesson or a question speaks of the whole topic.
-fn wanted(headlines: &[Headline], ui: &Ui, in_lesson: bool) -> usize {
-    let of_topic = headlines.iter().filter(|h| h.partition.name.topic == ui.partition.topic).count();
-    match (ui.unfolded, in_lesson) {
-        (true, _) => headlines.len().min(broker::MOST),
-        (false, true) => of_topic.clamp(1, broker::MOST / 2),
-        (false, false) => 1,
-    }
 }
 
 #[derive(Properties, PartialEq)]

@@ -1,0 +1,220 @@
+//! A learner who takes any lesson by keyboard, and finds the buttons that its steps call for by role and name.
+
+use lab_core::{
+    id::NodeId,
+    trace::Event,
+    view::{Action, ClusterView},
+};
+use lab_lessons::{Lesson, Line, Progress, Step, StepKind, lesson};
+use serde_json::{Value, json};
+
+use crate::page::Page;
+
+const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
+pub const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
+pub const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
+/// The figures of the what-if table, row by row.
+const FIGURES: &str = "[...document.querySelectorAll('.ls-what-if tbody tr')]\
+    .filter(row => row.querySelector('th') && !row.querySelector('[role=img]'))\
+    .map(row => [...row.querySelectorAll('td')].map(cell => cell.innerText.trim()))";
+
+/// A learner in one lesson.
+pub struct Learner<'a> {
+    page: &'a Page,
+    lesson: Lesson,
+    width: u32,
+    /// The cluster as the lesson found it.
+    start: ClusterView,
+    /// The box of the primary button in the first step.
+    primary_box: Value,
+}
+
+impl<'a> Learner<'a> {
+    pub async fn begin(page: &'a Page, name: &str, width: u32) -> Self {
+        let lesson = lesson(name).expect("a lesson");
+        page.until("the title", "document.querySelector('.ls-place h1')?.textContent", |it| it == &*lesson.words.title)
+            .await;
+        let mut learner = Self { page, lesson, width, start: view(page).await, primary_box: Value::Null };
+        learner.wait_for_step(0).await;
+        page.rest().await;
+        learner.primary_box = bounds(page, PRIMARY).await;
+        learner
+    }
+
+    pub async fn wait_for_step(&self, index: usize) {
+        let steps = self.lesson.steps.len();
+        let place = if self.lesson.boss { "Incident".to_owned() } else { format!("Step {} of {steps}", index + 1) };
+        self.page.until(&format!("{}: {place}", self.lesson.name), PLACE, |text| text == &*place).await;
+    }
+
+    /// Does what the step asks for, until the primary button offers the next one.
+    pub async fn complete(&self, index: usize) {
+        let (page, step) = (self.page, &self.lesson.steps[index]);
+        match step.kind {
+            StepKind::Predict(_) => {
+                page.find("form", "Question").await;
+                let field = "document.querySelector('form[aria-label=Question] :is(input, textarea)')";
+                match page.eval(&format!("{field}?.focus(), {field}?.type")).await.as_str() {
+                    Some("radio" | "checkbox") => page.press(" ").await,
+                    Some(_) => page.press("1").await,
+                    None => {}
+                }
+                page.press_button("Lock in").await;
+            }
+            StepKind::Act => self.act(step).await,
+            StepKind::Observe => {
+                set_speed(page, 16.0).await;
+                // A live cluster gets there by itself.
+                let waits = format!("{PRIMARY}.ariaDisabled === 'true' || {PRIMARY}.innerText.trim() === 'Next'");
+                if page.eval(&waits).await == false {
+                    page.eval(&format!("{PRIMARY}.focus()")).await;
+                    page.press("Enter").await;
+                }
+            }
+            StepKind::Explain => {}
+        }
+        let what = format!("{}: the end of step {}", self.lesson.name, step.name);
+        page.until(&what, &format!("{PRIMARY}.innerText.trim()"), |label| label == "Next").await;
+    }
+
+    /// The lesson's values as of now, evaluated from what the page reports.
+    pub async fn progress(&self) -> Progress {
+        let mut progress = Progress::begin(&self.lesson, &self.start);
+        let both = format!("JSON.stringify([lab.view(), lab.events({})])", progress.evidence.seen());
+        let both = self.page.eval(&both).await;
+        let (view, events): (ClusterView, Vec<Event>) =
+            serde_json::from_str(both.as_str().expect("text")).expect("JSON");
+        progress.observe(&self.lesson, &view, &events);
+        progress
+    }
+
+    /// Presses the button for a step with one action. With several, the first must have a button, and the hint performs all.
+    async fn act(&self, step: &Step) {
+        let (page, lines) = (self.page, &step.scene.as_ref().expect("a scene").lines);
+        let button = self.button_for(step, lines).await;
+        set_speed(page, 16.0).await;
+        if lines.len() == 1 || step.offer.contains(&lines.join("; ")) {
+            return page.press_button(&button).await;
+        }
+        page.find("button", &button).await;
+        page.press_button("Hint").await;
+        page.press_button("Do it for me").await;
+    }
+
+    async fn button_for(&self, step: &Step, lines: &[String]) -> String {
+        let (progress, view) = (self.progress().await, view(self.page).await);
+        let variables = progress.variables(&self.lesson);
+        let key = format!("step.{}", step.name);
+        let offers: Vec<(&str, &String)> = self.lesson.words.labels(&key, "offer").zip(&step.offer).collect();
+        let offer = |text: &str| offers.iter().find(|(_, offer)| variables.fill(offer) == variables.fill(text));
+        if let Some((label, _)) = offer(&lines.join("; ")).or_else(|| offer(&lines[0])) {
+            return variables.fill(label).replace('`', "");
+        }
+        let action = |line: &String| match progress.read_line(&self.lesson, line)? {
+            Ok(Line::Act(action) | Line::Try(action)) => Some(action),
+            _ => None,
+        };
+        let (verb, node) = match lines.iter().find_map(action) {
+            Some(Action::Kill { node }) => ("Kill", node),
+            Some(Action::Stop { node }) => ("Stop", node),
+            Some(Action::Start { node }) => ("Start", node),
+            Some(Action::Pause { node }) => ("Pause", node),
+            Some(Action::Resume { node }) => ("Resume", node),
+            Some(Action::RemoveConsumer { consumer }) => ("Remove", consumer),
+            Some(Action::AddConsumer { consumer }) => {
+                let group = view.consumers().find(|it| Some(it.id) == consumer).and_then(|it| it.group_id.as_ref());
+                let named = format!("Add consumer to {}", group.map_or("", String::as_str));
+                return if self.page.try_find("button", &named).await.is_some() {
+                    named
+                } else {
+                    "Add consumer".into()
+                };
+            }
+            other => panic!("{}: step {} has no button for {other:?}", self.lesson.name, step.name),
+        };
+        format!("{verb} {}", node_name(&view, node))
+    }
+
+    pub async fn next(&self, index: usize) {
+        self.page.press_button("Next").await;
+        self.wait_for_step(index + 1).await;
+    }
+
+    /// Completes the steps before `end`.
+    pub async fn go_to(&self, end: usize) {
+        for index in 0..end {
+            self.complete(index).await;
+            self.next(index).await;
+        }
+    }
+
+    /// What is wrong with the screen: time that plays on, small or overflowing text, a moved primary button, console errors.
+    async fn problems(&self, index: usize) -> Vec<String> {
+        let (page, place) = (self.page, format!("{}-{}-{}", self.lesson.name, self.width, index + 1));
+        let mut found = Vec::new();
+        if page.eval("steady.stands()").await == false {
+            found.push("time plays on after the step has ended".to_owned());
+            page.press_button("Pause").await;
+        }
+        page.rest().await;
+        page.screenshot(&format!("scene-{place}")).await;
+        let illegible = page.eval(&format!("({})({})", include_str!("legible.js"), self.width)).await;
+        found.extend(serde_json::from_value::<Vec<String>>(illegible).expect("a list of texts"));
+        let now = bounds(page, PRIMARY).await;
+        if now != self.primary_box {
+            found.push(format!("the primary button moved from {} to {now}", self.primary_box));
+        }
+        found.extend(page.console_errors().await);
+        if index == self.lesson.steps.len() / 2 {
+            found.extend(page.serious_in_both_themes().await);
+        }
+        found.iter().map(|problem| format!("{place}: {problem}")).collect()
+    }
+
+    /// Takes the whole lesson and returns the problems of all its screens.
+    pub async fn walk(&self) -> Vec<String> {
+        let (page, name, last) = (self.page, &self.lesson.name, self.lesson.steps.len() - 1);
+        let mut problems = Vec::new();
+        for index in 0..last {
+            self.complete(index).await;
+            problems.extend(self.problems(index).await);
+            self.next(index).await;
+        }
+        assert_eq!(page.eval(GOALS).await, vec!["true"; self.lesson.goals.len()].join(","), "{name}");
+        page.find("heading", "Lesson complete").await;
+        let count = self.lesson.what_if.as_ref().map_or(0, |what_if| what_if.figures.len());
+        let rows = page.until("the what-if table", FIGURES, |rows| count == 0 || rows != &json!([])).await;
+        let rows: Vec<[String; 2]> = serde_json::from_value(rows).expect("two columns");
+        assert_eq!(rows.len(), count, "{name}");
+        assert!(rows.iter().flatten().all(|cell| !cell.is_empty() && cell != "–"), "{name}: {rows:?}");
+        problems.extend(self.problems(last).await);
+        problems.extend(page.serious().await.iter().map(|violation| format!("{name}, summary: {violation}")));
+        problems
+    }
+}
+
+pub async fn bounds(page: &Page, element: &str) -> Value {
+    page.eval(&format!("(r => [r.x, r.y, r.width, r.height].map(Math.round))({element}.getBoundingClientRect())")).await
+}
+
+/// Sets the value directly, because a phone hides the control. A live cluster has none.
+pub async fn set_speed(page: &Page, speed: f64) {
+    let change = format!("select.value = '{speed}', select.dispatchEvent(new Event('change', {{ bubbles: true }}))");
+    page.eval(&format!("document.querySelectorAll('select[aria-label=Speed]').forEach(select => ({change}))")).await;
+}
+
+async fn view(page: &Page) -> ClusterView {
+    let text = page.until("a cluster", "JSON.stringify(window.lab?.view() ?? null)", |v| v != "null").await;
+    serde_json::from_str(text.as_str().unwrap_or_default()).expect("a view")
+}
+
+/// A node as the scenes' buttons name it.
+fn node_name(view: &ClusterView, id: NodeId) -> String {
+    let consumer = view.consumers().find(|consumer| consumer.id == id);
+    match (view.node(id), consumer) {
+        (Some(node), _) => format!("{} {id}", if node.broker.is_some() { "broker" } else { "controller" }),
+        (_, Some(it)) if view.applications().any(|app| app.consumer.id == id) => format!("application {}", it.name),
+        (_, Some(it)) => format!("consumer {}", it.name),
+        _ => format!("producer {}", view.producers().find(|producer| producer.id == id).expect("a node").name),
+    }
+}
