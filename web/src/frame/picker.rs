@@ -23,9 +23,11 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
         let onclick = move |_| choose.dispatch(Choose::Scene(Some(scene)));
         html! { <button aria-pressed={(scene == subject.scene).to_string()} {onclick}>{ scene.name() }</button> }
     };
-    let mut groups: Vec<String> = view.consumers().filter_map(|consumer| consumer.group_id.clone()).collect();
-    groups.sort();
-    groups.dedup();
+    // In the scene's order, which draws the progress of the first.
+    let mut groups: Vec<String> = Vec::new();
+    for id in view.consumers().filter_map(|consumer| consumer.group_id.as_ref()) {
+        groups.extend((!groups.contains(id)).then(|| id.clone()));
+    }
     let scenes = Scene::ALL.into_iter().filter(|scene| *scene != Scene::Group || !groups.is_empty());
     let partitions = model::headlines(view).into_iter().map(|headline| headline.partition);
     let mut partitions: Vec<_> = partitions.filter(|it| !model::is_internal(it)).map(|it| it.name).collect();
@@ -47,7 +49,7 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
         <div class="ls-picker">
             <div role="group" aria-label="Scene">{ for scenes.map(tab) }</div>
             if !matches!(subject.scene, Scene::Quorum | Scene::Pipeline) { { select(if is_topic { "Topic" } else { "Partition" }, names, Some(&shown), onpartition) } }
-            if subject.scene == Scene::Group { { select("Group", groups.clone(), props.group.as_ref(), ongroup) } }
+            if subject.scene == Scene::Group { { select("Group", groups.clone(), props.group.as_ref().or(groups.first()), ongroup) } }
         </div>
     }
 }

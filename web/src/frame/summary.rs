@@ -56,7 +56,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
                 <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ course.variables.fill(words.heading(ending)) }</h3>
                 { for takeaway.map(|text| html! { <p>{ text }</p> }) }
             </section>
-            if lesson.what_if.is_some() { <WhatIfTable watching={props.watching} /> }
+            if lesson.what_if.is_some() { <WhatIfTable variables={course.variables.clone()} watching={props.watching} /> }
             if !course.questions.is_empty() {
                 <details><summary>{ "Check your understanding" }</summary>
                     <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />

@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use gloo::timers::callback::Timeout;
-use lab_core::seam::Time;
+use lab_core::{seam::Time, trace::EventKind};
 use lab_lessons::{
-    Lesson, Scene,
+    Lesson, Scene, Variables,
     what_if::{Measured, WhatIf},
 };
 use yew::prelude::*;
@@ -17,6 +17,7 @@ const BEFORE_RUN_MS: u32 = 30;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct WhatIfProps {
+    pub variables: Variables,
     /// The run that the scene shows.
     pub watching: Option<usize>,
 }
@@ -44,7 +45,7 @@ pub(super) fn WhatIfTable(props: &WhatIfProps) -> Html {
         }
         Err(why) => return html! { <p role="alert">{ format!("The comparison could not be run: {why}") }</p> },
     };
-    let label = |name: &str| words.label("what-if", name).unwrap_or_default().to_owned();
+    let label = |name: &str| props.variables.fill(words.label("what-if", name).unwrap_or_default());
     let watch = |run: usize| {
         let (lab, measured, is_shown) = (lab.clone(), runs[run].clone(), props.watching == Some(run));
         let onclick = Callback::from(
@@ -53,20 +54,23 @@ pub(super) fn WhatIfTable(props: &WhatIfProps) -> Html {
         let name = format!("Watch {}", label(&what_if.runs[run].name).replace('`', ""));
         html! { <td><button class="ls-watch" aria-label={name} aria-pressed={is_shown.to_string()} {onclick}><Glyph name="play" />{ "Watch" }</button></td> }
     };
-    let is_of_group =
-        lesson.steps.last().and_then(|step| step.scene.as_ref()).is_some_and(|step| step.scene == Scene::Group);
+    // The bars show revoked partitions, so they would miss those of a killed member.
+    let has = |is_it: fn(&EventKind) -> bool| runs.iter().flat_map(|run| &run.events).any(|event| is_it(&event.kind));
+    let has_bars = has(|kind| matches!(kind, EventKind::PartitionsRevoked { .. }))
+        && !has(|kind| *kind == EventKind::Killed)
+        && lesson.steps.last().and_then(|step| step.scene.as_ref()).is_some_and(|step| step.scene == Scene::Group);
     html! {
         <>
             <table class="ls-what-if">
-                <caption>{ filled(words.heading("what-if")) }</caption>
+                <caption>{ filled(&props.variables.fill(words.heading("what-if"))) }</caption>
                 <thead><tr><td></td>{ for what_if.runs.iter().map(|run| html! { <th scope="col">{ filled(&label(&run.name)) }</th> }) }</tr></thead>
                 <tbody>
-                    if is_of_group { { pause_bars(&runs, lesson.begins_at) } }
+                    if has_bars { { pause_bars(&runs, lesson.begins_at) } }
                     { rows(what_if, &runs, label) }
                     <tr><td></td>{ watch(0) }{ watch(1) }</tr>
                 </tbody>
             </table>
-            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ filled(text) }</p> }) }
+            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ filled(&props.variables.tell(text)) }</p> }) }
         </>
     }
 }

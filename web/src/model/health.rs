@@ -52,7 +52,10 @@ impl Health {
             Cluster::reassignment,
             Cluster::node_down,
         ];
-        checks.iter().find_map(|check| check(&cluster)).unwrap_or_else(|| {
+        // An outage of the partition on screen comes before a worse one elsewhere.
+        let is_of_focus = |health: &Health| health.level == Level::Outage && health.partition.as_ref() == focus;
+        let found = || checks.iter().filter_map(|check| check(&cluster));
+        focus.and_then(|_| found().find(is_of_focus)).or_else(|| found().next()).unwrap_or_else(|| {
             let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };
             Self::new(Level::Healthy, "Healthy", cause)
         })
@@ -72,8 +75,18 @@ pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
     let controller = view.active_controller().filter(|node| runs(node))?;
     let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
     let registration = registrations.iter().find(|it| it.id == broker && !it.fenced && it.fences_at.0 > 0)?;
-    let is_silent = !view.node(broker).is_some_and(runs) || is_cut(view, broker, controller.id);
+    let is_silent =
+        !view.node(broker).is_some_and(runs) || is_cut(view, broker, controller.id) || is_unregistered(view, broker);
     is_silent.then(|| registration.fences_at.ms_since(view.at))
+}
+
+/// Whether a broker was restarted while its previous session is still open, so that the controller rejects it (KIP-631).
+pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
+    let process = view.node(broker).filter(|node| runs(node)).and_then(|node| node.broker.as_ref());
+    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    let mut registrations = active.into_iter().flat_map(|active| &active.brokers);
+    process.is_some_and(|it| it.broker_epoch < 0)
+        && registrations.any(|it| it.id == broker && it.broker_epoch >= 0 && !it.fenced)
 }
 
 /// Whether the link between two nodes is cut in either direction.
@@ -94,11 +107,12 @@ struct Cluster<'a> {
 
 impl Cluster<'_> {
     fn runs(&self, node: NodeId) -> bool {
-        self.view.node(node).is_some_and(runs)
+        self.view.node(node).is_some_and(runs) && !is_unregistered(self.view, node)
     }
 
     fn state(&self, node: NodeId) -> &'static str {
         match self.view.node(node).map(|node| node.process) {
+            _ if is_unregistered(self.view, node) => "not registered",
             Some(ProcessState::Paused) => "paused",
             Some(ProcessState::Alive | ProcessState::Stopping) => "unreachable",
             _ => "down",

@@ -20,7 +20,7 @@ use crate::{
     icon::Glyph,
     model::{
         self, RecordId,
-        health::{count, runs},
+        health::{count, is_unregistered, runs},
     },
     pace,
 };
@@ -87,7 +87,8 @@ impl<'a> Replicas<'a> {
                 rect(card.x + 24.0, card.center().1 - 14.0, 28.0, 28.0),
                 rect(card.x + 9.0, card.y + 5.0, 20.0, 20.0),
             );
-            let class = if runs(node) { "sc-crown" } else { "sc-crown is-failed" };
+            let class =
+                if runs(node) && !is_unregistered(cx.view, node.id) { "sc-crown" } else { "sc-crown is-failed" };
             canvas.mark(cx, "crown", place, class, html! { <Glyph name="crown" /> });
         }
         for flight in cx.flying(Hop::Replicate) {
@@ -140,7 +141,11 @@ impl<'a> Replicas<'a> {
             "sc-card",
             "sc-replica",
             widgets::process_class(node.process),
-            (is_leader && runs(node)).then_some("is-leader")
+            if is_unregistered(cx.view, node.id) {
+                Some("is-paused")
+            } else {
+                (is_leader && runs(node)).then_some("is-leader")
+            }
         );
         let (label, description) = mirror::broker(cx, node);
         canvas.card(
@@ -174,9 +179,10 @@ impl<'a> Replicas<'a> {
         }
         let is_leader = self.partition.leader == node.id.0;
         let role = match log {
+            _ if is_unregistered(cx.view, node.id) => return "Not registered".to_owned(),
             _ if is_leader => "Leader",
-            _ if model::fenced(cx.view, node.id) => "Fenced",
             Some(log) if log.is_leader && runs(node) => "Stale leader",
+            _ if model::fenced(cx.view, node.id) => "Fenced",
             _ if self.partition.isr.contains(&node.id) => "Follower",
             _ => "Out of sync",
         };

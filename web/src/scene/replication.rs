@@ -20,7 +20,7 @@ use crate::{
     icon::Glyph,
     model::{
         self,
-        health::{count, fenced_in_ms, is_cut, runs},
+        health::{count, fenced_in_ms, is_cut, is_unregistered, runs},
     },
     pace,
 };
@@ -116,7 +116,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
     let stub = Wire::through(&[(x, card.bottom()), (x, isr_top)]);
     match replicas.leader().map(|(node, _)| node) {
         None => canvas.broken(cx, "producer", &stub, "x", cx.pick("No leader", "")),
-        Some(node) if node.process == ProcessState::Down => {
+        Some(node) if node.process == ProcessState::Down || is_unregistered(cx.view, node.id) => {
             canvas.broken(cx, "producer", &stub, "x", cx.pick("Connection refused", ""))
         }
         Some(node)

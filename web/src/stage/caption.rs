@@ -65,7 +65,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
     });
     html! {
         <div class={props.class}>
-            { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "What happened here is not told any more: there was too much." } else if begin.is_some() { "The cluster is ready." } else { "Nothing has happened yet." } }</span> }) }
+            { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "Events from this time are no longer kept." } else { "Nothing has happened yet." } }</span> }) }
             if props.legend { <Legend symbols={Symbols::of(view)} /> }
         </div>
     }

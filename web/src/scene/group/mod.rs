@@ -22,7 +22,7 @@ use super::{
     record::{Chip, Look},
     widgets,
 };
-use crate::{icon::Glyph, pace};
+use crate::{icon::Glyph, model::health::runs, pace};
 
 const MAX_PARTITIONS: usize = 12;
 
@@ -156,6 +156,9 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     let beyond = log.high_watermark - axis.offsets().end;
     let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| progress.chip(cx, record.offset, chip));
     let state = match (progress.position, progress.paused_ms) {
+        (Some(_), _) if !cx.view.node(NodeId(log.leader)).is_some_and(runs) => {
+            html! { <small class="sc-status sc-warning"><Glyph name="x" />{ "No leader" }</small> }
+        }
         (Some(_), _) => html! { <small class="sc-status"><Glyph name="play" />{ "Reading" }</small> },
         (None, ms) => {
             html! { <small class="sc-status sc-warning"><Glyph name="pause" />{ ms.map_or_else(|| "No owner".to_owned(), |ms| format!("Paused {}", pace::tenths(ms))) }</small> }
