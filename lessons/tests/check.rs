@@ -243,7 +243,7 @@ fn a_sentence_that_nobody_ever_reads_is_found() {
     let lesson = broken_in(folder("first-record"), "lesson.toml", "read > 0", "read > 100");
     let all = check::check(&lesson, once(1)).troubles.join("\n");
     assert!(
-        all.contains("first-record/en.md:") && all.contains("on no right path this is ever said: Records that"),
+        all.contains("first-record/en.md:") && all.contains("on no right path this is ever said: Consumer A received"),
         "{all}"
     );
 }

@@ -20,13 +20,28 @@ impl<'a> Prose<'a> {
     /// The sentences whose values are known, or nothing if there are none.
     pub(super) fn tell(&mut self, text: &str) -> Option<Html> {
         let text = Some(self.variables.tell(text)).filter(|text| !text.is_empty())?;
-        let piece = |piece| match piece {
+        let mut piece = |piece| match piece {
             Inline::Plain(text) => explained(&text, &mut self.explained),
             Inline::Strong(text) => html! { <b>{ explained(&text, &mut self.explained) }</b> },
             Inline::Code(text) => html! { <code>{ text }</code> },
             Inline::Tie { text, part } => tie(&text, &Part::parse(&part), self.pointed, &mut self.explained),
         };
-        Some(inline(&text).into_iter().map(piece).collect())
+        let mut pieces = inline(&text).into_iter().peekable();
+        let mut html = Vec::new();
+        while let Some(next) = pieces.next() {
+            // A button allows a line break after it, which must not strand a comma or a full stop.
+            let mark = match (&next, pieces.peek_mut()) {
+                (Inline::Tie { .. }, Some(Inline::Plain(rest))) if rest.starts_with(['.', ',', ':', ';']) => {
+                    Some(rest.remove(0))
+                }
+                _ => None,
+            };
+            html.push(match mark {
+                Some(mark) => html! { <span class="ls-unbroken">{ piece(next) }{ mark }</span> },
+                None => piece(next),
+            });
+        }
+        Some(html.into_iter().collect())
     }
 
     pub(super) fn paragraphs(&mut self, texts: &[String]) -> Html {

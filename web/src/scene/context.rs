@@ -91,7 +91,7 @@ impl<'a> Cx<'a> {
     pub(super) fn log(&self, name: &TopicPartition) -> Option<&'a ReplicaView> {
         let of_leader = self.partition(name).and_then(|partition| self.view.replica(NodeId(partition.leader), name));
         let replicas = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(name));
-        of_leader.or_else(|| replicas.max_by_key(|replica| replica.log_end_offset))
+        of_leader.or_else(|| replicas.max_by_key(|replica| (replica.log_end_offset, replica.high_watermark)))
     }
 
     /// The records that are on their way to a log. A log scrolls when they leave, so that their slots are free when they land.

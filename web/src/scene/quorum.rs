@@ -177,7 +177,13 @@ fn draw_voter(
     };
     let is_voter = |peer| voter.voters.contains(&peer);
     links::label(cx, canvas, node.id, rect(card.x + 4.0, card.bottom() - 48.0, card.w - 8.0, 44.0), is_voter);
-    let class = classes!("sc-card", "sc-voter", widgets::process_class(node.process), is_leader.then_some("is-leader"));
+    let class = classes!(
+        "sc-card",
+        "sc-voter",
+        (card.w < 230.0).then_some("is-slim"),
+        widgets::process_class(node.process),
+        is_leader.then_some("is-leader")
+    );
     let description = format!("{}, {role}, epoch {}, {vote}", node.process.name(), voter.epoch).to_lowercase();
     canvas.card(
         cx,

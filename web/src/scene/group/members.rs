@@ -77,6 +77,9 @@ impl Member<'_> {
             (_, None) if group.is_none() && !self.partitions.is_empty() => {
                 ("alert", text("No coordinator", "Alone"), "sc-warning")
             }
+            (_, None) if self.consumer.working_on.is_some() => {
+                ("alert", text("Busy, out of the group", "Out"), "sc-warning")
+            }
             (_, None) => ("clock", text("Joining the group", "Joining"), "sc-active"),
             (_, Some(member)) if member.awaiting_join => ("check", text("Joined, waiting", "Waiting"), "sc-good"),
             (_, Some(member)) if member.awaiting_sync => ("clock", text("Awaiting assignment", "Syncing"), "sc-active"),

@@ -187,10 +187,12 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
 /// The committed offset above the cells, and the position below them.
 fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
     let (cells, has_text) = (axis.origin, card.h >= 66.0 && !cx.is_narrow());
+    // Large records have tags above them.
+    let above = if cells.h > 40.0 { 13.0 } else { 1.0 };
     let x = |offset: i64| cells.x + (offset - axis.first).clamp(0, axis.slots) as f64 * axis.step.0 + cells.w / 2.0;
     let committed = progress.committed.map(|offset| {
         let height = if has_text { 18.0 } else { 9.0 };
-        let style = rect(x(offset) - height / 2.0, cells.y - height - 1.0, if has_text { 150.0 } else { height }, height).style();
+        let style = rect(x(offset) - height / 2.0, cells.y - height - above, if has_text { 150.0 } else { height }, height).style();
         let class = classes!("sc-placed", "sc-bookmark", cx.lit("committed-offset"), (has_text && x(offset) > card.w - 190.0).then_some("is-flipped"));
         html! { <small {class} {style} data-part="committed-offset"><Glyph name="mark" />if has_text { <span>{ "committed " }<b>{ offset }</b></span> }</small> }
     });
