@@ -105,7 +105,7 @@ pub fn lesson(name: &str) -> Result<Lesson, String> {
         return Lesson::read(folder).map_err(|troubles| troubles.first().map_or_else(String::new, ToString::to_string));
     }
     match LIST.iter().any(|entry| entry.name == name) {
-        true => Err(format!("the file of lesson {name:?} did not come")),
+        true => Err(format!("the file of lesson {name:?} was not loaded")),
         false => {
             let names: Vec<&str> = LIST.iter().map(|entry| entry.name).collect();
             Err(format!("there is no lesson {name:?}; there are {}", names.join(", ")))

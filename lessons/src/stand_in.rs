@@ -68,16 +68,16 @@ impl StandIn {
     /// What a learner has to know before the question, in plain words.
     pub fn says(&self, template: &Template) -> String {
         let Session { scenario, seed, .. } = &self.session;
-        let when = if template.at_end { "after the lesson was taken in it" } else { "as it is when the lesson begins" };
+        let when = if template.at_end { "at the end of the lesson" } else { "at the start of the lesson" };
         let same = if self.differs.is_empty() {
             "The lesson's values are those of your cluster.".to_owned()
         } else {
-            let other = |d: &Difference| format!("{} {} and not {}", d.name.replace('_', " "), d.simulated, d.real);
+            let other = |d: &Difference| format!("{} {} instead of {}", d.name.replace('_', " "), d.simulated, d.real);
             let others: Vec<String> = self.differs.iter().map(other).collect();
-            format!("What is not as on your cluster: {}.", others.join("; "))
+            format!("Differences from your cluster: {}.", others.join("; "))
         };
         format!(
-            "Real processes cannot be copied to try this. It is asked of a simulated cluster, the lesson's scenario {scenario} \
+            "A real cluster cannot be forked, so this question uses a simulated cluster: the lesson's scenario {scenario} \
              with seed {seed}, {when}. {same}"
         )
     }
@@ -144,6 +144,6 @@ mod tests {
         let other = Difference { name: "partitions".into(), simulated: "4".into(), real: "50".into() };
         assert_eq!((found.session.seed, found.differs.clone()), (lesson.seed, vec![other]));
         let says = found.says(&lesson.quizzes[0]);
-        assert!(says.contains("What is not as on your cluster: partitions 4 and not 50."), "{says}");
+        assert!(says.contains("Differences from your cluster: partitions 4 instead of 50."), "{says}");
     }
 }

@@ -83,7 +83,7 @@ fn later(lab: &Lab, action: &Action) -> Promise {
 fn read(action: &JsValue, lab: &Lab) -> Result<Action, String> {
     match action.as_string() {
         Some(line) if line.trim_start().starts_with('{') => {
-            serde_json::from_str(&line).map_err(|error| format!("this is not an action: {error}"))
+            serde_json::from_str(&line).map_err(|error| format!("invalid action: {error}"))
         }
         Some(line) => words::parse(&line, &lab.view()),
         None => from_js(action),
@@ -92,7 +92,7 @@ fn read(action: &JsValue, lab: &Lab) -> Result<Action, String> {
 
 fn from_js<T: serde::de::DeserializeOwned>(value: &JsValue) -> Result<T, String> {
     let text = JSON::stringify(value).ok().and_then(|text| text.as_string()).unwrap_or_default();
-    serde_json::from_str(&text).map_err(|error| format!("this cannot be read: {error}"))
+    serde_json::from_str(&text).map_err(|error| format!("cannot parse the input: {error}"))
 }
 
 fn to_js(value: &impl serde::Serialize) -> JsValue {

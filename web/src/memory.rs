@@ -201,7 +201,7 @@ impl Memory {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
         let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
         format!(
-            "{} done, {} begun, {} in interviews",
+            "{} done, {} started, {} in interviews",
             count(passed, "lesson"),
             self.lessons.len() - passed,
             count(self.answers.len(), "answer")

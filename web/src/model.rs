@@ -200,7 +200,7 @@ pub fn list(nodes: &[NodeId], between: &str) -> String {
 /// A number that whoever only asks is not told.
 pub fn known(number: impl Into<i64>) -> String {
     let number = number.into();
-    if number < 0 { "not told".into() } else { number.to_string() }
+    if number < 0 { "unknown".into() } else { number.to_string() }
 }
 
 /// The description of the contract: `leader broker 1, epoch 3, in-sync 1 2 3, high watermark 41, log end 42`.

@@ -19,7 +19,7 @@ consumer ID seek TOPIC-N OFFSET · consumer ID pause TOPIC-N · consumer ID resu
 produce TOPIC [KEY] VALUE · load TOPIC RECORDS_PER_SECOND · topics create NAME [PARTITIONS] [REPLICATION_FACTOR]
 admin grow TOPIC PARTITIONS · admin config TOPIC KEY VALUE · admin delete-topic TOPIC · admin delete-records TOPIC-N OFFSET
 admin reassign TOPIC-N BROKER,BROKER · admin elect TOPIC-N
-wait 5s · until CONDITION: on to the moment at which it holds, as in: until len(t(\"orders\").p(0).isr) == 2";
+wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// What a line of these begins with, for Tab.
 pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
@@ -80,7 +80,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
         let word = rest.get(i).ok_or(&*needs)?;
         // Clients are called by their names on the stage.
         let named = || model::client_names(view).into_iter().find(|(_, name)| name == word).map(|(id, _)| id);
-        let unknown = || format!("{word:?} is not a node id, nor is a client called so; brokers are {}", brokers(view));
+        let unknown = || format!("{word:?} is not a node id or a client name; brokers are {}", brokers(view));
         word.parse().ok().map(NodeId).or_else(named).ok_or_else(unknown)
     };
     let take = |n: usize, action: Action| match rest.get(n) {
@@ -129,7 +129,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
         "admin" => administer(rest, view).map_err(|why| format!("{line:?} {why}")),
         // The rest is said as links and scenarios say it: lose-rack, slow-disk, disk-full.
         other if VERBS.split_whitespace().any(|known| known == other) => read_action(&words.join(" ")),
-        other => Err(format!("there is no command {other:?}; type help for those there are")),
+        other => Err(format!("there is no command {other:?}; type help to list the commands")),
     }
 }
 
@@ -140,12 +140,14 @@ fn administer(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
         let is_known = |id: &&i32| model::brokers(view).any(|(node, _)| node.id.0 == **id);
         if let Some(unknown) = replicas.iter().find(|id| !is_known(id)) {
             return Err(format!(
-                "names broker {unknown}, and there is no broker {unknown}; brokers are {}",
+                "the assignment names broker {unknown}, but there is no broker {unknown}; brokers are {}",
                 brokers(view)
             ));
         }
         if (1..replicas.len()).any(|i| replicas[..i].contains(&replicas[i])) {
-            return Err("names a broker twice, and each holds a partition once".into());
+            return Err(
+                "the assignment names a broker twice, but a broker can hold only one replica of a partition".into()
+            );
         }
     }
     Ok(Action::Admin { command })
@@ -163,7 +165,7 @@ fn produce(topic: &str, key: Option<&str>, value: &str) -> Action {
 
 fn create_topic(rest: &[&str]) -> Result<Action, String> {
     let usage = "topics create NAME [PARTITIONS] [REPLICATION_FACTOR]";
-    let ["create", name, numbers @ ..] = rest else { return Err(format!("here topics can only: {usage}")) };
+    let ["create", name, numbers @ ..] = rest else { return Err(format!("usage: {usage}")) };
     let number = |i: usize, default: i32| match numbers.get(i) {
         None => Ok(default),
         Some(word) => word.parse().map_err(|_| format!("{word:?} is not a number; {usage}")),

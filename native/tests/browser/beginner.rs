@@ -53,7 +53,7 @@ async fn the_stage_explains_its_words() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.act("produce orders coffee").await;
-    assert!(page.text(".caption").await.starts_with("Asked for: "), "an action is confirmed while time is paused");
+    assert!(page.text(".caption").await.starts_with("Requested: "), "an action is confirmed while time is paused");
     // A word is explained under the pointer, by focus and by touch, and in the list of those on the stage.
     for event in ["pointerover", "focusin", "click"] {
         page.press("Escape").await;

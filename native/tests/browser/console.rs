@@ -84,7 +84,7 @@ async fn kafkas_own_tools_on_real_processes() {
     let read = "kafka-console-consumer --topic pays --from-beginning --max-messages 1";
     type_line(&page, read, "Processed a total of 1 messages").await;
     page.find("button", "Run").await;
-    type_line(&page, "until ever(Elected{})", "runs by itself").await;
+    type_line(&page, "until ever(Elected{})", "runs in real time").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -99,18 +99,18 @@ async fn time_runs_until_something_is_the_case() {
     type_line(&page, "until len(t(\"orders\").p(0).isr", "the expression").await;
     // What the cluster may still refuse is not called done.
     type_line(&page, "topics create orders", "already exists").await;
-    type_line(&page, "produce nosuch a b", "asked for").await;
+    type_line(&page, "produce nosuch a b", "Requested").await;
     type_line(&page, "kill 2", "done").await;
-    type_line(&page, "until len(t(\"orders\").p(0).isr) == 2", "time runs until then").await;
+    type_line(&page, "until len(t(\"orders\").p(0).isr) == 2", "running until the condition holds").await;
     page.find("button", "Play").await;
     let ago = "(() => { const shrank = lab.events(0).filter(e => e.kind === 'partition_changed' && \
         /orders.*0/.test(JSON.stringify(e.partition))).at(-1); return lab.view().at - shrank.at; })()";
     let ago = page.eval(ago).await;
     assert!(ago.as_f64().is_some_and(|us| (0.0..=10_000.0).contains(&us)), "{ago} µs after the ISR shrank");
     // What never comes is given up.
-    type_line(&page, "until ever(LogCleaned{topic: orders})", "time runs until then").await;
+    type_line(&page, "until ever(LogCleaned{topic: orders})", "running until the condition holds").await;
     page.until("giving up", "document.body.innerText", |text| {
-        text.as_str().is_some_and(|text| text.contains("did not come within 120 seconds"))
+        text.as_str().is_some_and(|text| text.contains("was not met within 120 seconds"))
     })
     .await;
     page.close().await;

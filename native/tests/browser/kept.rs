@@ -157,7 +157,7 @@ async fn progress_goes_out_and_in_as_a_file() {
     };
     // What is no progress takes nothing away.
     let bad = add("holiday.json", "{\"beach\": true}").await;
-    assert!(bad.contains("holiday.json was not taken") && bad.contains("Nothing has changed"), "{bad}");
+    assert!(bad.contains("holiday.json was not imported") && bad.contains("Nothing has changed"), "{bad}");
     assert_eq!(page.eval("JSON.parse(localStorage['kafka-lab.learner']).lessons.keys.passed").await, true);
 
     // Another browser knows of another lesson, and learns of this one.

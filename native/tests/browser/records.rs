@@ -20,7 +20,7 @@ async fn a_record_tells_what_it_is_and_its_journey() {
     let stations =
         "[...document.querySelectorAll('[aria-label=\"Journey, oldest first\"] p b')].map(b => b.innerText).join()";
     let told = page.eval(stations).await;
-    assert!(told.as_str().is_some_and(|it| it.starts_with("handed over,sent,appended,committed,")), "{told}");
+    assert!(told.as_str().is_some_and(|it| it.starts_with("buffered,sent,appended,committed,")), "{told}");
     let count = told.to_string().split(',').count();
     assert_eq!(page.serious().await, Vec::<String>::new());
 

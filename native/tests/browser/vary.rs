@@ -70,7 +70,7 @@ async fn why_names_who_changed_the_setting() {
     let page = Page::open(&server.url(&format!("/#s={}", session.to_link())), 1440, 900).await;
     page.find("tab", "Why").await.focus().await;
     page.press("Enter").await;
-    let told = "document.querySelector('[aria-label^=\"Who set\"]')?.innerText ?? ''";
+    let told = "document.querySelector('[aria-label^=\"Changes to\"]')?.innerText ?? ''";
     let told = page.until("who changed it", told, |text| text != "").await;
     assert!(told.as_str().is_some_and(|text| text.contains("is now false") && text.contains(line)), "{told}");
     page.screenshot("why-setting").await;
@@ -97,8 +97,8 @@ async fn a_setting_is_tried_on_many_seeds_while_the_page_plays() {
     let told = "document.querySelector('.seeds [role=status]')?.innerText ?? ''";
     let told = page.until("all seeds", told, |text| text != "").await;
     let told = told.as_str().expect("a sentence").to_owned();
-    assert!(told.starts_with("longest time without a leader, ms: as it is,"), "{told}");
-    assert!(told.ends_with("Less on 50 seeds, more on 0."), "{told}");
+    assert!(told.starts_with("longest time without a leader, ms: at baseline,"), "{told}");
+    assert!(told.ends_with("Lower on 50 seeds, higher on 0."), "{told}");
     page.screenshot("vary-seeds").await;
     assert_eq!(page.serious().await, Vec::<String>::new());
 

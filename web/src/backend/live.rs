@@ -103,9 +103,12 @@ impl Live {
 
     pub fn cannot(&self, ability: Ability) -> Option<String> {
         let (word, ours) = match ability {
-            Ability::Rewind => ("rewind", "A real cluster cannot be rewound: its processes have moved on."),
-            Ability::Fork => ("fork", "A real cluster cannot be forked: there is one of it."),
-            Ability::Share => ("share", "A link carries scenario, seed and actions. A real cluster has no seed."),
+            Ability::Rewind => ("rewind", "A real cluster cannot be rewound: only a simulation can."),
+            Ability::Fork => ("fork", "A real cluster cannot be forked: only a simulation can."),
+            Ability::Share => (
+                "share",
+                "A real cluster cannot be shared: a link replays a simulation from its scenario, seed and actions.",
+            ),
             // Those of the newest messages are asked for one by one.
             Ability::Bytes => return None,
             // Whoever runs the cluster says so.

@@ -247,7 +247,7 @@ impl Sim {
             Some((_, at)) => {
                 // Actions of the parent lie before the fork; the first one from there on is what made it another story.
                 let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| said(action));
-                let mut own = own.unwrap_or_else(|| "nothing done yet".into());
+                let mut own = own.unwrap_or_else(|| "no actions yet".into());
                 if let Some((end, _)) = own.char_indices().nth(LONGEST_ACT) {
                     own.replace_range(end.., "…");
                 }

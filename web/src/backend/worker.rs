@@ -57,7 +57,7 @@ pub struct Working {
 impl Working {
     /// Calls `told` with each seed's end as it comes, or with what is wrong.
     pub fn begin(task: &Task, told: impl Fn(Result<Ended, String>) + 'static) -> Result<Self, String> {
-        let worker = start().ok_or("this browser does not let the page work in the background")?;
+        let worker = start().ok_or("this browser does not allow the page to start a web worker")?;
         let (to, task) = (worker.clone(), serde_json::to_string(task).expect("a task is JSON"));
         let listener = EventListener::new(&worker, "message", move |event| match message(event) {
             Some(ended) => told(ended),

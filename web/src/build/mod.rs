@@ -25,8 +25,8 @@ const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
     (&["producer"], "Producers", &["producer"]),
     (&["consumer"], "Consumers", &["consumer"]),
     (&["application"], "Applications", &["application"]),
-    (&["traffic", "load"], "Records that are sent", &["traffic", "load"]),
-    (&["accident"], "What goes wrong", &["accident"]),
+    (&["traffic", "load"], "Traffic", &["traffic", "load"]),
+    (&["accident"], "Injected faults", &["accident"]),
 ];
 
 #[derive(Properties, PartialEq)]
@@ -82,7 +82,7 @@ pub fn Builder(props: &BuilderProps) -> Html {
     html! {
         <div class="build">
             <Starts text={draft.text().to_owned()} onpick={change.clone()} />
-            <fieldset class="parts" disabled={draft.is_behind()} aria-label="What it is made of">
+            <fieldset class="parts" disabled={draft.is_behind()} aria-label="Components">
                 { for SECTIONS.iter().map(|section| self::section(&draft, section, &change)) }
             </fieldset>
             <Text text={draft.text().to_owned()} change={change} />
@@ -169,11 +169,11 @@ fn Starts(props: &StartsProps) -> Html {
     let about = props.text.lines().next().and_then(|line| line.strip_prefix("# ")).filter(|_| is_start);
     html! {
         <div class="begin">
-            <div class="starts" role="group" aria-label="Begin with">
-                <span class="small dim">{ "Begin with" }</span>
+            <div class="starts" role="group" aria-label="Start from">
+                <span class="small dim">{ "Start from" }</span>
                 { for starts().map(start) }
             </div>
-            <p class="mid">{ about.unwrap_or("A cluster of your own.") }</p>
+            <p class="mid">{ about.unwrap_or("A custom cluster.") }</p>
         </div>
     }
 }

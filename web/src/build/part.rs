@@ -77,7 +77,7 @@ fn named(line: &Line, put: &Callback<Put>) -> Html {
         "" => return Html::default(),
         "topic" => "name",
         "traffic" | "load" => "to topic",
-        "accident" => "what happens",
+        "accident" => "fault",
         kind => return html! { <b class="name">{ format!("{kind} {}", line.name) }</b> },
     };
     let onchange = put.reform(|event: Event| Put::Name(event.target_unchecked_into::<HtmlInputElement>().value()));

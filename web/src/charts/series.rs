@@ -243,7 +243,7 @@ impl Chart {
             };
             let top = line.points.iter().max_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or(last);
             let (name, highest) = (line.name, format!("highest {:.0} at {:.1} s", top.1, top.0));
-            let was = self.was(line).map(|was| format!(", {was} in the run before")).unwrap_or_default();
+            let was = self.was(line).map(|was| format!(", {was} in the previous run")).unwrap_or_default();
             format!("{name}: {:.0} at {:.1} s, {:.0} now{was}, {highest}", first.1, first.0, last.1)
         };
         let lines: Vec<String> = self.lines.iter().map(line).collect();

@@ -36,7 +36,7 @@ pub fn Compare(props: &CompareProps) -> Html {
         return html! {
             <div class="compare">
                 <Vary />
-                <p class="mid">{ "There is one history so far. Run it again with another setting, or go back on the time line and do something else there: a second branch begins, the first one stays, and this shows what differs." }</p>
+                <p class="mid">{ "There is only one branch so far. To create a second, run again with another setting, or rewind the timeline and take a different action. This view then shows how the two differ." }</p>
             </div>
         };
     }
@@ -61,26 +61,26 @@ pub fn Compare(props: &CompareProps) -> Html {
         Ok(found) => html! {
             <>
                 <p class="small mid" role="status">{ format!(
-                    "{}; both are looked at {}. {}{}", history(found.parted), pace::seconds(found.at),
+                    "{}; compared at {}. {}{}", history(found.parted), pace::seconds(found.at),
                     played_on(&branches[*left].name, &found.left), played_on(&branches[*right].name, &found.right),
                 ) }</p>
                 <div class="versus">
                     <table>
-                        <caption class="hide">{ "What differs" }</caption>
+                        <caption class="hide">{ "Differences" }</caption>
                         <thead><tr><td></td><td></td><th>{ &branches[*left].name }</th><th>{ &branches[*right].name }</th></tr></thead>
                         <tbody>
                             { for MEASURES.iter().enumerate().map(|(i, measure)| {
                                 let [left, right] = found.outcomes.map(|outcome| (measure.of)(&outcome));
                                 // The first is what people look for, also when it is the same.
                                 if left == right && i > 0 { return Html::default() }
-                                html! { <tr key={measure.name}><td><b>{ "in all" }</b></td><td class="dim">{ measure.name }</td><td>{ left }</td><td>{ right }</td></tr> }
+                                html! { <tr key={measure.name}><td><b>{ "total" }</b></td><td class="dim">{ measure.name }</td><td>{ left }</td><td>{ right }</td></tr> }
                             }) }
                             { for found.differences.iter().map(|d| html! {
                             <tr key={format!("{} {}", d.subject, d.what)}><td><b>{ &d.subject }</b></td><td class="dim">{ d.what }</td><td>{ &d.left }</td><td>{ &d.right }</td></tr>
                             }) }
                         </tbody>
                     </table>
-                    if found.differences.is_empty() { <p class="mid">{ "Nothing differs at this instant." }</p> }
+                    if found.differences.is_empty() { <p class="mid">{ "No differences at this time." }</p> }
                     { only(&branches[*left].name, &found.left) }
                     { only(&branches[*right].name, &found.right) }
                 </div>
@@ -106,15 +106,15 @@ fn first_pair(branches: &[Branch]) -> (usize, usize) {
 
 fn history(parted: Time) -> String {
     match parted {
-        Time::ZERO => "Two runs of one seed".into(),
-        parted => format!("One history until {}", pace::seconds(parted)),
+        Time::ZERO => "Two runs with the same seed".into(),
+        parted => format!("Identical until {}", pace::seconds(parted)),
     }
 }
 
 fn played_on(name: &str, side: &Side) -> String {
     match side.played_on_ms {
         0 => String::new(),
-        ms => format!("To that end {name} was played on by {}.{} s. ", ms / 1000, ms % 1000 / 100),
+        ms => format!("For the comparison, {name} was run for another {}.{} s. ", ms / 1000, ms % 1000 / 100),
     }
 }
 
@@ -126,7 +126,7 @@ fn only(name: &str, side: &Side) -> Html {
     html! {
         <section>
             <h3>{ format!("Only in {name}") }</h3>
-            if side.events.is_empty() { <p class="small dim">{ "nothing of note" }</p> }
+            if side.events.is_empty() { <p class="small dim">{ "no notable events" }</p> }
             <ul class="small">{ for side.events.iter().zip(&side.words).map(line) }</ul>
             if side.more > 0 { <p class="small dim">{ format!("and {} more", side.more) }</p> }
         </section>

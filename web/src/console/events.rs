@@ -39,7 +39,7 @@ pub fn EventList(props: &EventListProps) -> Html {
     });
     let more = match (events.len() == LISTED, wanted.is_empty()) {
         (true, _) => {
-            format!("The newest {LISTED} of these. What is older is found by its words, or by going back in time.")
+            format!("Showing the newest {LISTED}. To find older events, search or rewind.")
         }
         (false, false) => format!("{} of {all} events.", events.len()),
         (false, true) => String::new(),

@@ -63,7 +63,7 @@ pub fn DockBar(props: &DockProps) -> Html {
                 { button(Dock::Metrics, html! { <>{ "Metrics" } <Hotkey name="M" /></> }) }
                 { button(Dock::Compare, html! { <>{ "Compare" } <Hotkey name="C" /></> }) }
                 if !props.snapshot.view.violations.is_empty() {
-                    <span class="badge fault" title={props.snapshot.view.violations.join("; ")}>{ "A PROMISE OF KAFKA IS BROKEN" }</span>
+                    <span class="badge fault" title={props.snapshot.view.violations.join("; ")}>{ "A KAFKA INVARIANT IS VIOLATED" }</span>
                 }
                 if let Some((at, text)) = last {
                     <span class="said mono small dim">{ format!("{}  {text}", crate::pace::seconds(at)) }</span>

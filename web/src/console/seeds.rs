@@ -89,9 +89,9 @@ pub fn Seeds(props: &SeedsProps) -> Html {
             <div class="told">
                 <p class="small">
                     if done < SEEDS {
-                        <><progress max={SEEDS.to_string()} value={done.to_string()} aria-label="Seeds done" />{ format!(" {done} of {SEEDS} seeds. ") }</>
+                        <><progress max={SEEDS.to_string()} value={done.to_string()} aria-label="Seeds completed" />{ format!(" {done} of {SEEDS} seeds. ") }</>
                     }
-                    <label for="measure">{ "Look at " }</label>
+                    <label for="measure">{ "Metric " }</label>
                     <select id="measure" class="field" {onchange}>
                         { for MEASURES.iter().enumerate().map(|(i, measure)| html! {
                             <option key={i} value={i.to_string()} selected={i == which}>{ measure.name }</option>
@@ -126,7 +126,7 @@ fn sentence(ended: &[Ended], measure: &Measure, setting: &str) -> String {
         ended.iter().filter(|(_, [a, b])| better(&(measure.of)(b), &(measure.of)(a))).count()
     };
     format!(
-        "{}: as it is, half of the seeds have at most {}; with {setting}, {}. Less on {} seeds, more on {}.",
+        "{}: at baseline, the median is {}; with {setting}, {}. Lower on {} seeds, higher on {}.",
         measure.name,
         says(0),
         says(1),
@@ -168,7 +168,7 @@ fn plot(ended: &[Ended], measure: &Measure, props: &SeedsProps) -> Html {
     };
     html! {
         <div class="plot">
-            { row(0, "as it is") }
+            { row(0, "baseline") }
             { row(1, &props.setting) }
             <div class="row"><span></span><p class="scale small dim" style={format!("width:{}px", WIDTH - ROOM)}><span>{ "0" }</span><span>{ most }</span></p></div>
         </div>

@@ -18,10 +18,10 @@ use crate::{
 };
 
 const KEPT_LINES: usize = 200;
-const GREETING: &str = "Kafka's own tools are here: try kafka-topics --describe, or type kafka- and press Tab. help lists what \
-                        else there is, such as kill 1 and cut 1 2.";
+const GREETING: &str = "Kafka's command-line tools work here: try kafka-topics --describe, or type kafka- and press Tab. Type help for the lab's own commands, such as kill 1 and cut 1 2.";
 
-const NO_SHELL: &str = "There is no shell here: no pipes and no files. Use the tool's own flags, such as --topic.";
+const NO_SHELL: &str =
+    "This console is not a shell: it has no pipes or files. Use the tool's own flags, such as --topic.";
 
 #[derive(Clone, PartialEq)]
 pub(crate) enum Line {
@@ -41,7 +41,7 @@ fn obey(lab: &Lab, command: &str) -> Line {
             Line::Said("playing".into())
         }
         line if is_wait(line) => match lab.run_on(line) {
-            Ok(()) => Line::Said("time runs until then".into()),
+            Ok(()) => Line::Said("running until the condition holds".into()),
             Err(error) => Line::Refused(error),
         },
         line => match words::parse(line, &lab.view()).and_then(|action| lab.act(&action).map(|()| action)) {
@@ -54,11 +54,13 @@ fn obey(lab: &Lab, command: &str) -> Line {
 /// The response to an accepted command. The cluster handles a request later and may still reject it.
 fn confirmation(lab: &Lab, action: &Action) -> String {
     let Some(request) = model::needs_time(action) else { return "done".into() };
-    let when = if lab.is_live() { "" } else { " It is sent when time runs." };
+    let when = if lab.is_live() { "" } else { " It is sent when the simulation runs." };
     match action {
         Action::AddBroker { .. } => {
             let id = model::brokers(&lab.view()).map(|(node, _)| node.id).max().unwrap_or_default();
-            format!("Started broker {id}. It registers when time runs, and holds no replicas until you reassign one.")
+            format!(
+                "Started broker {id}. It registers when the simulation runs, and holds no replicas until you reassign one."
+            )
         }
         Action::Admin { command: AdminCommand::Reassign { partition, .. } } => format!(
             "Requested {request}.{when} New replicas catch up before old ones are removed. \
@@ -69,7 +71,7 @@ fn confirmation(lab: &Lab, action: &Action) -> String {
             "Requested {request}.{when} To check it, run: kafka-get-offsets --topic {} --time earliest",
             partition.topic
         ),
-        _ => format!("asked for {request}"),
+        _ => format!("Requested {request}."),
     }
 }
 

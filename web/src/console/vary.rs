@@ -28,7 +28,7 @@ pub fn Vary() -> Html {
         Callback::from(move |setting: String| match lab.vary(&setting) {
             Ok(()) => {
                 trouble.set(None);
-                lab.tell(format!("The same seed {}, and the run before it thin behind it.", lab.shown_run()));
+                lab.tell(format!("Showing the same seed {}. Thin lines show the previous run.", lab.shown_run()));
             }
             Err(why) => trouble.set(Some(why)),
         })

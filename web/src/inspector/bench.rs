@@ -108,7 +108,7 @@ fn Links(props: &LinksProps) -> Html {
     });
     html! {
         <section class="block">
-            <h3>{ "Its links" }</h3>
+            <h3>{ "Network links" }</h3>
             <p class="bench">{ for others.map(button) }<button class="btn low" disabled={view.links.is_empty()} onclick={heal}>{ "Heal all" }</button></p>
         </section>
     }

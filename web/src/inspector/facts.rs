@@ -66,7 +66,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Rows {
         let fenced = if model::fenced(view, id) { "yes" } else { "no" };
         rows.push(("fenced", html! { fenced }));
         if let Some((left, silent, _)) = model::countdown(view, id) {
-            rows.push(("last beat", html! { format!("{silent} ms ago") }));
+            rows.push(("heartbeat", html! { format!("{silent} ms ago") }));
             rows.push(("session ends", html! { format!("in {left} ms") }));
         }
     }
@@ -74,7 +74,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Rows {
         rows.push(("role", html! { c.role.name() }));
         rows.push(("quorum epoch", html! { c.epoch }));
         rows.push(("leader", html! { c.leader.map_or_else(|| "unknown".into(), |l| l.to_string()) }));
-        rows.push(("voted for", html! { c.voted_for.map_or_else(|| "nobody".into(), |l| l.to_string()) }));
+        rows.push(("voted for", html! { c.voted_for.map_or_else(|| "none".into(), |l| l.to_string()) }));
         rows.push(("HW, LEO", html! { format!("{}, {}", c.high_watermark, c.log_end_offset) }));
     }
     rows

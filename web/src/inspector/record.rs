@@ -27,11 +27,11 @@ pub fn Journey(props: &JourneyProps) -> Html {
         <>
             { holders(snapshot, id) }
             <section class="why">
-                <h2>{ "Its journey" }</h2>
+                <h2>{ "Lifecycle" }</h2>
                 if stations.is_empty() {
                     <p class="mid" style="margin-top:6px">{ unknown(snapshot) }</p>
                 } else {
-                    <ol class="chain" aria-label="Journey, oldest first">
+                    <ol class="chain" aria-label="Lifecycle, oldest first">
                         { for stations.iter().enumerate().map(|(i, station)| {
                             let text = station.event.text(snapshot.view.as_ref());
                             html! { <Clause key={station.event.id.0} event={station.event.clone()} {text} first={i == 0} what={station.what} is_ahead={station.event.at > snapshot.now} /> }
@@ -46,10 +46,10 @@ pub fn Journey(props: &JourneyProps) -> Html {
 /// Why there is no journey to tell of.
 fn unknown(snapshot: &Snapshot) -> &'static str {
     match (&snapshot.live, &snapshot.no_faults) {
-        (None, _) => "It was written before the oldest event that is kept.",
-        (Some(_), None) => "It was written before this page began to listen.",
+        (None, _) => "The record was written before the oldest retained event.",
+        (Some(_), None) => "The record was written before this page connected.",
         (Some(_), Some(_)) => {
-            "It is not known. Whoever only asks a cluster is told what its logs hold, and not how a record came there."
+            "Unknown. An attached cluster reports what its logs contain, but not how a record got there."
         }
     }
 }
@@ -74,8 +74,8 @@ fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     };
     html! {
         <section class="block">
-            <h3>{ "Who has it" }</h3>
-            <table><thead><tr><th>{ "broker" }</th><th class="n">{ "has it" }</th><th class="n">{ "knows that it is committed" }</th></tr></thead>
+            <h3>{ "Replicas" }</h3>
+            <table><thead><tr><th>{ "broker" }</th><th class="n">{ "has record" }</th><th class="n">{ "sees it as committed" }</th></tr></thead>
                 <tbody>{ for headline.partition.replicas.iter().map(row) }</tbody></table>
         </section>
     }
@@ -86,7 +86,7 @@ pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
     let mut rows = vec![("offset", html! { id.offset })];
     let Some(found) = id.find(view) else {
         let is_held = !id.held(view).is_empty();
-        let why = if is_held { "older than those that are shown" } else { "in no log at this instant" };
+        let why = if is_held { "older than the records shown" } else { "not in any log at this time" };
         rows.push(("record", html! { why }));
         return rows;
     };

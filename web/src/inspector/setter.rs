@@ -16,8 +16,8 @@ impl Setter {
     pub(super) fn html(&self, snapshot: &Snapshot) -> Html {
         html! {
             <section class="why" key={self.key}>
-                <h2>{ format!("Who set {}?", self.key) }</h2>
-                <ol class="chain" aria-label={format!("Who set {}, newest first", self.key)}>
+                <h2>{ format!("What set {}?", self.key) }</h2>
+                <ol class="chain" aria-label={format!("Changes to {}, newest first", self.key)}>
                     { for self.told.iter().enumerate().map(|(i, event)| html! { <Clause key={event.id.0} event={event.clone()} text={event.text(snapshot.view.as_ref())} first={i == 0} /> }) }
                 </ol>
             </section>

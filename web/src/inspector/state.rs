@@ -79,11 +79,11 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
         <>
             if !r.followers.is_empty() {
                 <section class="block">
-                    <h3>{ format!("What broker {} knows of its followers", h.partition.leader) }</h3>
-                    <table><thead><tr><th>{ "follower" }</th><th class="n">{ "holds all below" }</th><th class="n">{ "caught up" }</th></tr></thead>
+                    <h3>{ format!("Follower state on broker {}", h.partition.leader) }</h3>
+                    <table><thead><tr><th>{ "follower" }</th><th class="n">{ "fetch offset" }</th><th class="n">{ "caught up" }</th></tr></thead>
                         <tbody>{ for r.followers.iter().map(|f| html! {
-                            <tr key={f.id.0}><td>{ f.id.0 }</td><td class="n">{ if f.end_offset < 0 { "not asked yet".into() } else { f.end_offset.to_string() } }</td>
-                                <td class="n">{ if f.end_offset < 0 { "–".into() } else if f.lag_ms == 0 { "has it all".into() } else { format!("{} ms ago", f.lag_ms) } }</td></tr>
+                            <tr key={f.id.0}><td>{ f.id.0 }</td><td class="n">{ if f.end_offset < 0 { "no fetch yet".into() } else { f.end_offset.to_string() } }</td>
+                                <td class="n">{ if f.end_offset < 0 { "–".into() } else if f.lag_ms == 0 { "now".into() } else { format!("{} ms ago", f.lag_ms) } }</td></tr>
                         }) }</tbody></table>
                 </section>
             }
@@ -91,13 +91,13 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
                 <h3>{ format!("Leader epochs on broker {}", h.partition.leader) }</h3>
                 <table><thead><tr><th>{ "epoch" }</th><th class="n">{ "starts at" }</th><th class="n">{ "ends at" }</th></tr></thead>
                     <tbody>{ for r.epochs.iter().enumerate().rev().take(6).map(|(i, (epoch, start))| html! {
-                        <tr key={*epoch}><td><b>{ *epoch }</b></td><td class="n">{ if *start < 0 { "not told".into() } else { start.to_string() } }</td>
+                        <tr key={*epoch}><td><b>{ *epoch }</b></td><td class="n">{ if *start < 0 { "unknown".into() } else { start.to_string() } }</td>
                             <td class="n">{ r.epochs.get(i + 1).map_or_else(|| "open".into(), |next| next.1.to_string()) }</td></tr>
                     }) }</tbody></table>
             </section>
             if r.segments.len() > 1 || r.log_start_offset > 0 && !r.segments.is_empty() { { segments(r, h) } }
             if let Some(pending) = &r.pending_isr {
-                <section class="block"><h3>{ "Asked of the controller" }</h3><p class="small mid">{ format!("ISR {{{}}}, not answered yet", model::list(pending, ", ")) }</p></section>
+                <section class="block"><h3>{ "Pending AlterPartition request" }</h3><p class="small mid">{ format!("ISR {{{}}}, no response yet", model::list(pending, ", ")) }</p></section>
             }
         </>
     }
@@ -106,7 +106,7 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
 /// The newest files of the log.
 fn segments(r: &ReplicaView, h: &Headline) -> Html {
     let row = |(i, base): (usize, &i64)| {
-        let last = r.segments.get(i + 1).map_or_else(|| "being written".into(), |next| (next - 1).to_string());
+        let last = r.segments.get(i + 1).map_or_else(|| "active".into(), |next| (next - 1).to_string());
         html! { <tr key={*base}><td>{ *base }</td><td class="n">{ last }</td></tr> }
     };
     html! {
@@ -128,18 +128,18 @@ pub fn until(h: &Headline, leader: Option<&ReplicaView>) -> Html {
     let behind = r.followers.iter().filter(|f| f.end_offset < next && r.isr.contains(&f.id));
     let waiting: Vec<String> = behind
         .map(|f| match f.end_offset {
-            ..0 => format!("broker {} fetches from {next} or beyond (it has not asked yet)", f.id),
-            end => format!("broker {} fetches from {next} or beyond (it holds all below {end})", f.id),
+            ..0 => format!("broker {} fetches from {next} or beyond (it has not fetched yet)", f.id),
+            end => format!("broker {} fetches from {next} or beyond (its log end offset is {end})", f.id),
         })
         .collect();
     let min = h.partition.min_insync_replicas;
     let smaller = r.isr.len() as i32 - waiting.len() as i32;
     let other = if waiting.is_empty() {
-        format!("broker {} hears so with the next fetch of a follower", h.partition.leader)
+        format!("broker {} receives the next fetch from a follower", h.partition.leader)
     } else if smaller >= min {
-        "or it leaves the ISR: after replica.lag.time.max.ms, or sooner if its session ends".to_string()
+        "or it leaves the ISR: after replica.lag.time.max.ms, or sooner if its broker session expires".to_string()
     } else {
-        format!("not by a smaller ISR: {smaller} would be under min {min}")
+        format!("shrinking the ISR would not help: {smaller} is below min {min}")
     };
     html! {
         <section class="block">
@@ -193,7 +193,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Html {
         <>
             if let Some(broker) = &node.broker {
                 <section class="block">
-                    <h3>{ "Replicas it holds, as it sees them" }</h3>
+                    <h3>{ "Replicas, as this broker sees them" }</h3>
                     <table><thead><tr><th>{ "partition" }</th><th>{ "role" }</th><th class="n">{ "epoch" }</th><th class="n">{ "HW" }</th><th class="n">{ "LEO" }</th></tr></thead>
                         <tbody>{ for broker.replicas.iter().map(|r| html! {
                             <tr key={r.name.to_string()}><td>{ r.name.to_string() }</td>
@@ -203,7 +203,7 @@ fn of_node(view: &ClusterView, id: NodeId) -> Html {
                 </section>
                 if !broker.transactions.is_empty() { { transactions(broker) } }
                 <section class="block">
-                    <h3>{ "Requests that wait in it" }</h3>
+                    <h3>{ "Delayed requests (purgatory)" }</h3>
                     if broker.parked.is_empty() { <p class="small dim">{ "none" }</p> }
                     <ul class="small mid">{ for broker.parked.iter().enumerate().map(|(i, text)| html! { <li key={i}>{ text }</li> }) }</ul>
                 </section>
@@ -217,8 +217,8 @@ fn of_node(view: &ClusterView, id: NodeId) -> Html {
                 </section>
                 if let Some(active) = &c.active {
                     <section class="block">
-                        <h3>{ "Brokers it has registered" }</h3>
-                        <table><thead><tr><th>{ "broker" }</th><th class="n">{ "epoch" }</th><th class="n">{ "last beat" }</th><th class="n">{ "state" }</th></tr></thead>
+                        <h3>{ "Registered brokers" }</h3>
+                        <table><thead><tr><th>{ "broker" }</th><th class="n">{ "epoch" }</th><th class="n">{ "heartbeat" }</th><th class="n">{ "state" }</th></tr></thead>
                             <tbody>{ for active.brokers.iter().map(|b| html! {
                                 <tr key={b.id.0}><td>{ b.id.0 }</td><td class="n">{ b.broker_epoch }</td><td class="n">{ format!("{} ms", view.at.ms_since(b.last_heartbeat)) }</td>
                                     <td class="n">{ if b.fenced { "fenced" } else if b.in_controlled_shutdown { "stopping" } else { "live" } }</td></tr>

@@ -32,7 +32,7 @@ pub fn Why(props: &WhyProps) -> Html {
     let lab = use_lab();
     let whole = use_state(|| false);
     let Some((question, start)) = question(&lab, props) else {
-        return html! { <p class="why mid">{ "Nothing has happened to this yet: play on, or pick an event." }</p> };
+        return html! { <p class="why mid">{ "No events for this selection yet. Press Play, or select an event." }</p> };
     };
     let partition = match &props.selection {
         Selection::Partition(partition) => Some(partition.clone()),
@@ -149,11 +149,11 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
     })?;
     let question = match &decided.kind {
         EventKind::BecameLeader { .. } => format!("Why does broker {} lead?", decided.node),
-        EventKind::PartitionChanged { leader, .. } if *leader < 0 => "Why does nobody lead?".into(),
+        EventKind::PartitionChanged { leader, .. } if *leader < 0 => "Why is there no leader?".into(),
         EventKind::PartitionChanged { leader, previous_leader, .. } if leader != previous_leader => {
             format!("Why does broker {leader} lead?")
         }
-        _ => "Why is the ISR as it is?".into(),
+        _ => "Why does the ISR have these members?".into(),
     };
     Some((question, decided))
 }

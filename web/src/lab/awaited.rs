@@ -57,7 +57,7 @@ impl Lab {
     /// Begins to run as fast as the page can until what `line` says: `until EXPRESSION`, or `wait 5s`. Then time stands.
     pub fn run_on(&self, line: &str) -> Result<(), String> {
         if self.is_live() {
-            return Err("the time of a real cluster runs by itself".into());
+            return Err("a real cluster runs in real time, so the page cannot advance its clock".into());
         }
         self.change(|state| {
             state.backend.halted().map_or(Ok(()), Err)?;
@@ -75,7 +75,7 @@ impl Lab {
                     (Some(condition), now.plus_ms(MOST_MS))
                 }
                 Line::Wait(ms) => (None, now.plus_ms(ms)),
-                _ => return Err("write: until CONDITION, or: wait 5s".into()),
+                _ => return Err("usage: until CONDITION, or: wait 5s".into()),
             };
             let mut awaited = Awaited { condition, variables, evidence, last };
             if !awaited.holds(state) {
@@ -113,7 +113,7 @@ impl Lab {
             given_up
         });
         if given_up {
-            self.say(format!("This did not come within {} seconds of the cluster's time.", MOST_MS / 1000));
+            self.say(format!("The condition was not met within {} seconds of simulated time.", MOST_MS / 1000));
         }
         true
     }

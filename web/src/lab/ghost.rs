@@ -99,6 +99,6 @@ impl Lab {
 }
 
 fn is_a_setting(text: &str) -> Result<(), String> {
-    let says = "Write a setting and its value, as in min.insync.replicas=1.";
+    let says = "Enter a setting and its value, as in min.insync.replicas=1.";
     if text.contains('=') { Ok(()) } else { Err(says.into()) }
 }

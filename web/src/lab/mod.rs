@@ -447,7 +447,7 @@ impl Lab {
         let state = self.0.state.borrow();
         match state.backend.cannot(Ability::Bytes) {
             Some(why) => Err(why),
-            None => state.backend.frame(id).ok_or_else(|| "the bytes of this frame are no longer kept".into()),
+            None => state.backend.frame(id).ok_or_else(|| "the bytes of this frame are no longer retained".into()),
         }
     }
 

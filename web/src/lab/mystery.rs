@@ -26,7 +26,7 @@ impl Fault {
 
     pub fn name(self) -> &'static str {
         match self {
-            Self::StandsStill => "stands still: its process is paused",
+            Self::StandsStill => "is unresponsive: its process is paused",
             Self::NoControllers => "cannot reach the controllers",
             Self::NoBrokers => "cannot reach the other brokers",
             Self::SlowNetwork => "has a slow network",
@@ -105,14 +105,14 @@ impl Lab {
             let running: Vec<_> =
                 running.filter(|node| node.process == ProcessState::Alive).map(|node| node.id).collect();
             let Some(broker) = running.get(draw(running.len())).copied() else {
-                return Some("No broker runs that could break. Start one first.");
+                return Some("No broker is running. Start one before injecting a fault.");
             };
             let fault = Fault::ALL[draw(Fault::ALL.len())];
             state.mystery = Some(Mystery { broker, fault, at: state.backend.now(), named: None, missed: None });
             for action in fault.actions(broker, &view) {
                 if state.backend.act(&action).is_err() {
                     state.mystery = None;
-                    return Some("This cluster does not let the page break anything.");
+                    return Some("This cluster does not allow fault injection from the page.");
                 }
             }
             state.story.clear();

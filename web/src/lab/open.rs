@@ -45,7 +45,7 @@ impl Lab {
                 match lab_lessons::lesson(&name).and_then(|lesson| Ok((Sim::lesson(&lesson)?, lesson))) {
                     Ok((sim, lesson)) => return (Self::take(Backend::Sim(Box::new(sim)), lesson), None),
                     Err(why) => {
-                        (sandbox(), Some(format!("This lesson cannot be opened: {why}. Here is the sandbox instead.")))
+                        (sandbox(), Some(format!("This lesson cannot be opened: {why}. Opened the sandbox instead.")))
                     }
                 }
             }
@@ -60,7 +60,7 @@ impl Lab {
                 (
                     sandbox(),
                     Some(format!(
-                        "The address ends in \"#{fragment}\", which means nothing here. Here is the sandbox instead."
+                        "The address ends in \"#{fragment}\", which is not a known page. Opened the sandbox instead."
                     )),
                 )
             }
@@ -81,7 +81,7 @@ impl Lab {
         match lab_lessons::lesson(&name) {
             Ok(lesson) => (Self::live(Some(lesson)), None),
             Err(why) => {
-                let trouble = format!("This lesson cannot be opened: {why}. Here is the cluster without it.");
+                let trouble = format!("This lesson cannot be opened: {why}. Showing the cluster without it.");
                 (Self::live(None), Some(trouble))
             }
         }
@@ -91,7 +91,7 @@ impl Lab {
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
         let trouble = lab.ask_only(path).err();
-        let says = |why| format!("This question cannot be asked: {why}. Here is the sandbox instead.");
+        let says = |why| format!("This question cannot be opened: {why}. Opened the sandbox instead.");
         (lab, trouble.map(says))
     }
 
@@ -163,7 +163,7 @@ impl Lab {
             self.say(error);
         }
         if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
-            self.say(format!("The lesson cannot be taken here: {why}"));
+            self.say(format!("The lesson cannot run on this cluster: {why}"));
         }
         // Several messages of one turn are drawn once.
         if !self.0.pending.replace(true) {

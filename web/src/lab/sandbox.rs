@@ -65,7 +65,7 @@ impl Lab {
         };
         let (lab, message) = opened.unwrap_or_else(|error| {
             let fallback = Self::resume_run(&run::current()).or_else(|_| Self::start_run(SANDBOX));
-            (fallback.expect("the default scenario exists").0, Some(format!("{error}. Here is the sandbox instead.")))
+            (fallback.expect("the default scenario exists").0, Some(format!("{error}. Opened the sandbox instead.")))
         });
         let address = lab.workspace().address.clone().unwrap_or_default();
         run::mark_history(&address);

@@ -14,13 +14,13 @@ pub fn Attached() -> Html {
                 <p class="text">{ "Everything here comes from requests that any Kafka client can send. Each broker reports its own replicas: log end offset, high watermark and newest records." }</p>
                 <p class="text">{ "The page cannot stop, kill, start or add processes. It can do what any client can, such as produce a record or create a topic." }</p>
                 <section>
-                    <h2>{ "What cannot be seen from outside" }</h2>
+                    <h2>{ "Not visible to a client" }</h2>
                     <ul class="text" style="list-style:disc;padding-left:18px">
                         <li>{ "Messages between its processes, and their bytes." }</li>
-                        <li>{ "Causes: of what changed between two looks, only that it changed." }</li>
-                        <li>{ "Broker epochs, partition epochs, sessions, and generations of groups." }</li>
-                        <li>{ "Members of groups of the new protocol (KIP-848), and consumers without a group." }</li>
-                        <li>{ "Records that are not committed yet: consumers are not given them." }</li>
+                        <li>{ "Causes: polling shows what changed, but not why." }</li>
+                        <li>{ "Broker epochs, partition epochs, sessions and group generations." }</li>
+                        <li>{ "Members of groups that use the new consumer protocol (KIP-848), and consumers without a group." }</li>
+                        <li>{ "Records above the high watermark, which consumers cannot fetch." }</li>
                     </ul>
                 </section>
                 <LearnMore />

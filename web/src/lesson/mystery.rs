@@ -40,7 +40,7 @@ pub fn FindTheFault(props: &FindTheFaultProps) -> Html {
             });
             html! {
                 <>
-                    <p class="small" role="status"><b>{ if mystery.is_right() { "Right. " } else { "It was something else. " } }</b>{ solution(mystery) }</p>
+                    <p class="small" role="status"><b>{ if mystery.is_right() { "Correct. " } else { "The fault was a different one. " } }</b>{ solution(mystery) }</p>
                     <button class="btn low" onclick={show}>{ "Show me" }</button>{ " " }
                     <button class="btn low" onclick={again}>{ "Break something else" }</button>
                 </>
@@ -73,9 +73,9 @@ fn Name(props: &FindTheFaultProps) -> Html {
     };
     html! {
         <form class="fault" {onsubmit} aria-label="What is broken?">
-            <p class="small">{ "Something is broken since a moment ago. What is it?" }</p>
+            <p class="small">{ "A fault has just been injected. What is it?" }</p>
             if let Some((broker, fault)) = props.snapshot.mystery.as_ref().and_then(|mystery| mystery.missed) {
-                <p class="small" role="status"><b>{ "No. " }</b>{ format!("It is not so that broker {broker} {}. Look once more: you have a second try.", fault.name()) }</p>
+                <p class="small" role="status"><b>{ "Not quite. " }</b>{ format!("Your answer was that broker {broker} {}. Look again: you have one more try.", fault.name()) }</p>
             }
             <select ref={who} class="field" aria-label="Which broker" required=true>
                 <option value="" selected=true>{ "Which broker?" }</option>

@@ -40,7 +40,7 @@ pub const STEPS: [TourStep; 6] = [
         title: "Watch the election",
         text: "When the session expires, the active controller fences the broker and elects a new leader: the first replica, in order of preference, that is alive and in sync.",
         live: "When the session expires, the active controller fences the broker and elects a new leader: the first replica, in order of preference, that is alive and in sync.",
-        button: "Play on",
+        button: "Continue playing",
     },
     TourStep {
         title: "Ask why",
@@ -138,7 +138,7 @@ pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: 
                     lab.play(false);
                     lab.seek(lab_core::seam::Time(at.0.saturating_sub(1000)));
                 }
-                None => lab.say("Nothing has been killed on this branch yet: there is nothing to go back to."),
+                None => lab.say("Nothing has been killed on this branch yet, so there is no kill to rewind to."),
             }
         }
         5 => {

@@ -31,13 +31,13 @@ impl Memory {
     pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
         let text = text.trim_start_matches('\u{feff}');
         let mark: Mark =
-            serde_json::from_str(text).map_err(|why| format!("it holds no progress of Kafka Lab ({why})"))?;
+            serde_json::from_str(text).map_err(|why| format!("it is not a Kafka Lab progress file ({why})"))?;
         match mark.kafka_lab_progress {
-            None => return Err("it holds something else than progress of Kafka Lab".into()),
+            None => return Err("it is not a Kafka Lab progress file".into()),
             Some(FORM) => {}
             Some(form) => {
                 return Err(format!(
-                    "it is of form {form}, and this page reads form {FORM}: load the page anew, it may be old"
+                    "it has format version {form}, but this page reads version {FORM}: reload the page to update it"
                 ));
             }
         }
@@ -110,9 +110,9 @@ mod tests {
     #[test]
     fn a_wrong_file_says_what_is_wrong() {
         let says = |text: &str| Memory::from_file(text).expect_err("it is wrong");
-        assert!(says("").contains("no progress of Kafka Lab"), "{}", says(""));
-        assert!(says("{}").contains("something else"), "{}", says("{}"));
-        assert!(says(r#"{"kafka_lab_progress": 7}"#).contains("form 7"));
+        assert!(says("").contains("not a Kafka Lab progress file ("), "{}", says(""));
+        assert!(says("{}").ends_with("progress file"), "{}", says("{}"));
+        assert!(says(r#"{"kafka_lab_progress": 7}"#).contains("version 7"));
         assert!(says(r#"{"kafka_lab_progress": 1, "lessons": {"keys": 4}}"#).contains("damaged"));
     }
 }

@@ -132,9 +132,9 @@ impl Reader<'_> {
         let is_shared = members.iter().any(|member| !member.shares.is_empty());
         for member in members.iter_mut().filter(|m| m.words.is_empty() && m.shares.is_empty()) {
             member.words = match state {
-                GroupState::Stable if is_shared => "idle: no partition is left for it",
-                GroupState::Stable => "has no partition yet",
-                _ => "has nothing to read",
+                GroupState::Stable if is_shared => "idle: no partition left to assign",
+                GroupState::Stable => "no partition assigned yet",
+                _ => "nothing assigned",
             }
             .into();
         }
@@ -190,10 +190,10 @@ impl Reader<'_> {
             ProcessState::Down => format!("down; {}", session()),
             ProcessState::Paused => format!("paused; {}", session()),
             ProcessState::Stopping => "leaving".into(),
-            ProcessState::Alive if member.awaiting_join => "joined, waits for the others".into(),
-            ProcessState::Alive if member.awaiting_sync => "waits for its share".into(),
-            ProcessState::Alive if preparing => "has to join again".into(),
-            ProcessState::Alive if has_not_heard => "waits for its share".into(),
+            ProcessState::Alive if member.awaiting_join => "joined, waiting for the others".into(),
+            ProcessState::Alive if member.awaiting_sync => "awaiting assignment".into(),
+            ProcessState::Alive if preparing => "must rejoin".into(),
+            ProcessState::Alive if has_not_heard => "awaiting assignment".into(),
             ProcessState::Alive => String::new(),
         };
         Member {
@@ -215,15 +215,15 @@ impl Reader<'_> {
     /// A consumer that runs, and that the coordinator does not know yet, or any more.
     fn coming(&self, consumer: &ConsumerView) -> Member {
         let out =
-            if self.group.is_some() && consumer.process == ProcessState::Alive { "is out, and reads on" } else { "" };
+            if self.group.is_some() && consumer.process == ProcessState::Alive { "evicted, still reading" } else { "" };
         let share = |p: &lab_core::view::PositionView| self.share(p.name.clone(), p.position, out.into());
         let words = match consumer.process {
             ProcessState::Stopping => "leaving",
             ProcessState::Paused => "paused, and out of the group",
             // It goes on with what it has, and hears later.
-            _ if self.group.is_none() && !consumer.positions.is_empty() => "finds no coordinator",
-            _ if !consumer.positions.is_empty() => "does not know that it is out",
-            _ => "asks to join",
+            _ if self.group.is_none() && !consumer.positions.is_empty() => "cannot find a coordinator",
+            _ if !consumer.positions.is_empty() => "unaware that it was evicted",
+            _ => "requesting to join",
         };
         Member {
             name: consumer.name.clone(),
@@ -289,7 +289,7 @@ impl Reader<'_> {
         let begun = || self.began(id).map(|at| format!(", {}", seconds(self.view.at.ms_since(at)))).unwrap_or_default();
         let Some(group) = self.group else {
             // Of a group that never began nobody has asked.
-            return self.began(id).map_or_else(String::new, |_| "no coordinator answers".into());
+            return self.began(id).map_or_else(String::new, |_| "coordinator unavailable".into());
         };
         match state {
             GroupState::PreparingRebalance => {
@@ -297,14 +297,14 @@ impl Reader<'_> {
                 let late: Vec<String> = late.collect();
                 match late.is_empty() {
                     // group.initial.rebalance.delay.ms: an empty group waits for more to come.
-                    true => format!("waits for more to join{}", begun()),
-                    false => format!("waits for {} to join{}", late.join(", "), begun()),
+                    true => format!("waiting for more members{}", begun()),
+                    false => format!("waiting for {} to join{}", late.join(", "), begun()),
                 }
             }
             GroupState::CompletingRebalance => {
                 let leader = group.members.iter().find(|m| Some(&m.id) == group.leader.as_ref());
-                let leader = leader.map_or_else(|| "its leader".into(), |m| self.name_of(m));
-                format!("{leader} shares out{}", begun())
+                let leader = leader.map_or_else(|| "the group leader".into(), |m| self.name_of(m));
+                format!("{leader} is assigning{}", begun())
             }
             GroupState::Empty => "no members".into(),
             _ => String::new(),

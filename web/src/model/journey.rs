@@ -62,7 +62,7 @@ fn sent(id: &RecordId, story: &[Event], appended: usize, event: impl Fn(EventId)
     let is_record = |event: &&Event| matches!(event.kind, EventKind::RecordBuffered { .. });
     let nth = usize::try_from(last_offset - id.offset).unwrap_or_default();
     let handed_over = earlier.filter(is_record).nth(nth);
-    let handed_over = handed_over.map(|event| Station { what: "handed over", event: event.clone() });
+    let handed_over = handed_over.map(|event| Station { what: "buffered", event: event.clone() });
     handed_over.into_iter().chain([Station { what: "sent", event: batch.clone() }]).collect()
 }
 
@@ -105,10 +105,10 @@ impl Fate<'_> {
                     return None;
                 }
                 let is_it = *leader_epoch == self.id.epoch || !self.replaced;
-                (is_it && self.holders.insert(event.node)).then_some("copied")
+                (is_it && self.holders.insert(event.node)).then_some("replicated")
             }
             EventKind::Truncated { from, to, .. } if (*to..*from).contains(&offset) => {
-                self.holders.remove(&event.node).then_some("cut off")
+                self.holders.remove(&event.node).then_some("truncated")
             }
             EventKind::HighWatermark { from, to, as_leader: true, .. } if (*from..*to).contains(&offset) => {
                 (self.holders.contains(&event.node) && self.seen.insert(String::new())).then_some("committed")
@@ -178,8 +178,8 @@ mod tests {
             event(6, 1001, Some(3), sent(1, 1, 1)),
             event(7, 1, Some(6), appended),
         ];
-        assert_eq!(told(&story, 5, 0), [(1001, "handed over", 1), (1001, "sent", 5), (1, "appended", 7)]);
-        assert_eq!(told(&story, 6, 0), [(1001, "handed over", 2), (1001, "sent", 5), (1, "appended", 7)]);
+        assert_eq!(told(&story, 5, 0), [(1001, "buffered", 1), (1001, "sent", 5), (1, "appended", 7)]);
+        assert_eq!(told(&story, 6, 0), [(1001, "buffered", 2), (1001, "sent", 5), (1, "appended", 7)]);
     }
 
     #[test]
@@ -201,8 +201,8 @@ mod tests {
         let story: Vec<Event> =
             kinds.into_iter().zip(1..).map(|((node, kind), i)| event(i, node, (i == 2).then_some(1), kind)).collect();
         let told = |epoch| told(&story, 3, epoch).into_iter().map(|(node, what, _)| (node, what)).collect::<Vec<_>>();
-        assert_eq!(told(0), [(1001, "sent"), (1, "appended"), (1, "cut off")]);
-        assert_eq!(told(1), [(2, "appended"), (1, "copied"), (2, "committed"), (1101, "read")]);
+        assert_eq!(told(0), [(1001, "sent"), (1, "appended"), (1, "truncated")]);
+        assert_eq!(told(1), [(2, "appended"), (1, "replicated"), (2, "committed"), (1101, "read")]);
         assert!(told(2).is_empty());
     }
 }

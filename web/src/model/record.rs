@@ -94,7 +94,7 @@ fn holders(view: &ClusterView, id: &RecordId) -> String {
     };
     let names: Vec<String> = held.iter().map(name).collect();
     let brokers = match names.as_slice() {
-        [] => return "on no broker any more".into(),
+        [] => return "no longer on any broker".into(),
         [one] => format!("on broker {one}"),
         [most @ .., last] => format!("on brokers {} and {last}", most.join(", ")),
     };

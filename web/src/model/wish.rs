@@ -7,13 +7,13 @@ pub fn needs_time(action: &Action) -> Option<String> {
     Some(match action {
         Action::Produce { topic, key: Some(key), .. } => format!("a record with key {key} for {topic}"),
         Action::Produce { topic, .. } => format!("a record for {topic}"),
-        Action::Load { topic, .. } => format!("many records for {topic}"),
+        Action::Load { topic, .. } => format!("a load of records for {topic}"),
         Action::CreateTopic { topic, .. } => format!("the topic {topic}"),
         Action::Admin { command } => admin_operation(command),
         Action::AddBroker { .. } => "the registration of a new broker".into(),
         Action::AddConsumer { .. } | Action::AnotherConsumer { .. } => "a consumer".into(),
-        Action::RemoveConsumer { .. } => "a consumer's clean end".into(),
-        Action::Stop { node } => format!("the clean stop of {node}"),
+        Action::RemoveConsumer { .. } => "the clean shutdown of a consumer".into(),
+        Action::Stop { node } => format!("the clean shutdown of {node}"),
         _ => return None,
     })
 }

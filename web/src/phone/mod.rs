@@ -175,7 +175,7 @@ fn Bottom(props: &PhoneProps) -> Html {
     };
     html! {
         <section class={classes!("sheet", ui.sheet_up.then_some("up"))} aria-label="Panels">
-            <button class="grab" onclick={pull} aria-label={if ui.sheet_up { "Make the sheet smaller" } else { "Make the sheet larger" }}><i></i></button>
+            <button class="grab" onclick={pull} aria-label={if ui.sheet_up { "Collapse the panel" } else { "Expand the panel" }}><i></i></button>
             <div class="tabs" role="tablist" aria-label="Panels" data-roving="horizontal">{ tab(Sheet::Lesson, "Lesson") }{ tab(Sheet::Inspect, "Inspect") }{ tab(Sheet::Console, "Console") }</div>
             // All three are there, one after the other; the tabs scroll to them.
             <div class="in">

@@ -106,7 +106,7 @@ fn Help() -> Html {
     html! {
         <>
             <dl class="keys">{ for KEYS.iter().map(|(key, what)| html! { <><dt><kbd>{ *key }</kbd></dt><dd>{ *what }</dd></> }) }</dl>
-            <h2>{ "Commands of the console" }</h2>
+            <h2>{ "Console commands" }</h2>
             <p class="mono small" style="white-space:pre-wrap">{ words::HELP }</p>
         </>
     }
@@ -140,8 +140,8 @@ fn SettingsForm(props: &SettingsProps) -> Html {
                     <label key={t.name()}><input type="radio" name="theme" checked={props.settings.theme == t} onchange={theme(t)} />{ t.name() }</label>
                 }) }
             </fieldset>
-            <h2>{ "Movement and keys" }</h2>
-            <label><input type="checkbox" checked={props.settings.less_motion} onchange={change(|s, on| s.less_motion = on)} />{ "Less motion: messages do not travel, their way lights up" }</label>
+            <h2>{ "Motion and keyboard" }</h2>
+            <label><input type="checkbox" checked={props.settings.less_motion} onchange={change(|s, on| s.less_motion = on)} />{ "Reduce motion: highlight a message's path instead of animating it" }</label>
             <label><input type="checkbox" checked={props.settings.shortcuts} onchange={change(|s, on| s.shortcuts = on)} />{ "Single-key shortcuts" }</label>
             if let Some(seed) = props.seed {
                 <h2>{ "Simulation" }</h2>
@@ -169,24 +169,24 @@ fn Fidelity(props: &FidelityProps) -> Html {
                 <table><thead><tr><th>{ "key" }</th><th>{ "here" }</th><th>{ "Kafka's default" }</th></tr></thead>
                     <tbody>{ for view.presets.iter().map(|p| html! { <tr key={p.key.clone()}><td class="mono">{ &p.key }</td><td>{ &p.value }</td><td>{ &p.kafka_default }</td></tr> }) }</tbody></table>
             }
-            <h2>{ "The world" }</h2>
+            <h2>{ "The environment" }</h2>
             <ul class="plain">
                 if live { <li>{ "These are real processes, sockets and files. Nothing is simulated." }</li> } else {
                     <>
-                        <li>{ "Network, disks and clocks are simulated: links of about 4 ms, ordered as TCP is; a disk that keeps what was synced." }</li>
-                        <li>{ "Time is stretched and folded to be watched; the factors are printed beside the clock." }</li>
-                        <li>{ "Computing takes no simulated time." }</li>
+                        <li>{ "The network, disks and clocks are simulated: links have about 4 ms of latency and preserve order, like TCP, and disks keep what was flushed." }</li>
+                        <li>{ "Playback slows down messages and speeds up waiting; the factors are shown beside the clock." }</li>
+                        <li>{ "Computation takes no simulated time." }</li>
                     </>
                 }
             </ul>
             { for fidelity::Area::ALL.into_iter().map(|area| html! {
                 <><h2>{ area.title() }</h2><ul class="plain">{ for fidelity::of_area(area).map(|text| html! { <li>{ text }</li> }) }</ul></>
             }) }
-            <h2>{ "Answers that differ" }</h2>
+            <h2>{ "Responses that differ from Kafka's" }</h2>
             <ul class="plain">{ for fidelity::known_differences().map(|(apis, why)| html! { <li>{ format!("{apis}: {why}") }</li> }) }</ul>
-            <h2>{ "Requests that are answered, with their versions" }</h2>
-            <p class="small">{ "To clients and brokers: " }{ fidelity::served(Listener::Broker).join(", ") }</p>
-            <p class="small">{ "By controllers: " }{ fidelity::served(Listener::Controller).join(", ") }</p>
+            <h2>{ "Supported APIs and versions" }</h2>
+            <p class="small">{ "Brokers: " }{ fidelity::served(Listener::Broker).join(", ") }</p>
+            <p class="small">{ "Controllers: " }{ fidelity::served(Listener::Controller).join(", ") }</p>
         </>
     }
 }

@@ -34,8 +34,8 @@ pub fn OneTab(props: &OneTabProps) -> Html {
     }
     html! {
         <main style="padding:24px">
-            <p role="status" style="margin-bottom:12px">{ "You went on with this in another tab." }</p>
-            <button class="btn tall main" onclick={move |_| is_elsewhere.set(false)}>{ "Go on here" }</button>
+            <p role="status" style="margin-bottom:12px">{ "You continued this run in another tab." }</p>
+            <button class="btn tall main" onclick={move |_| is_elsewhere.set(false)}>{ "Continue here" }</button>
         </main>
     }
 }

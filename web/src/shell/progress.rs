@@ -27,8 +27,8 @@ pub fn Progress() -> Html {
                 let read =
                     if file.size() > MOST_BYTES { Err("it is larger than 5 MB".into()) } else { read(&file).await };
                 said.set(Some(match read.and_then(|text| Memory::import(&text)) {
-                    Ok(says) => format!("Added. There is now: {says}."),
-                    Err(why) => format!("{name} was not taken: {why}. Nothing has changed here."),
+                    Ok(says) => format!("Added. Your progress is now: {says}."),
+                    Err(why) => format!("{name} was not imported: {why}. Nothing has changed."),
                 }));
                 // The same file can be chosen again.
                 input.set_value("");

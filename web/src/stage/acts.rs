@@ -60,16 +60,16 @@ pub fn Acts(props: &ActsProps) -> Html {
         html! { <button key={label.clone()} class={classes!("act", class, word.map(|_| "worded"))} aria-label={label} {title} {onclick}><Icon name={icon} class="s" />{ word }</button> }
     };
     let buttons = match props.process {
-        ProcessState::Down => button("Start", "play", "", "Start it again with its data", Action::Start { node }),
+        ProcessState::Down => button("Start", "play", "", "Restart it with its data", Action::Start { node }),
         process => html! {
             <>
                 if process == ProcessState::Paused {
-                    { button("Resume", "play", "", "Let it run again (SIGCONT)", Action::Resume { node }) }
+                    { button("Resume", "play", "", "Resume the process (SIGCONT)", Action::Resume { node }) }
                 } else {
-                    { button("Pause", "pause", "", "Freeze it without its knowledge (SIGSTOP)", Action::Pause { node }) }
+                    { button("Pause", "pause", "", "Pause the process without warning (SIGSTOP)", Action::Pause { node }) }
                 }
                 if process != ProcessState::Stopping {
-                    { button("Stop", "power", "", "Ask it to stop: it hands over first (SIGTERM)", Action::Stop { node }) }
+                    { button("Stop", "power", "", "Shut down cleanly: it hands over leadership first (SIGTERM)", Action::Stop { node }) }
                 }
                 { button("Kill", "bolt", "fault", "Kill it: no handover (SIGKILL)", Action::Kill { node }) }
             </>

@@ -37,7 +37,7 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
                 <span class="push"></span><Acts node={a.consumer.id} kind="application" process={a.consumer.process} narrow=true />
             </header>
             <p class="micro dim fact"><span data-word="transactional id" title={who.clone()}>{ &who }</span><span class="push">{ ends }</span></p>
-            <p class="micro fact" data-word="outside effect" title="Kafka's transactions end where Kafka ends: what the application does elsewhere is done again when it does a record again">{ payments }</p>
+            <p class="micro fact" data-word="outside effect" title="Kafka's transactions cover only Kafka: an external side effect is repeated when the application reprocesses a record">{ payments }</p>
         </section>
     }
 }
@@ -45,7 +45,7 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
 /// `Done outside of Kafka since its start: 12, 3 of them a second time`
 fn effects(a: &ApplicationView) -> String {
     match a.effects_again {
-        0 => format!("Done outside of Kafka since its start: {}", a.effects),
-        again => format!("Done outside of Kafka since its start: {}, {again} of them a second time", a.effects),
+        0 => format!("External side effects since its start: {}", a.effects),
+        again => format!("External side effects since its start: {}, {again} of them repeated", a.effects),
     }
 }

@@ -114,7 +114,7 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let mut waiting = broker.parked.iter().filter(|parked| parked.starts_with("Produce"));
     if let Some(parked) = waiting.next() {
         let more = waiting.count();
-        return if more > 0 { format!("{parked}, and {more} more wait").into() } else { parked.clone().into() };
+        return if more > 0 { format!("{parked}, and {more} more waiting").into() } else { parked.clone().into() };
     }
     let leads = headlines.iter().filter(|h| h.partition.leader == node.id.0).count();
     let holds = headlines.iter().filter(|h| h.partition.replicas.contains(&node.id)).count();

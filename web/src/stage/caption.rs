@@ -55,17 +55,17 @@ pub fn Caption(props: &CaptionProps) -> Html {
         };
         html! {
             <>
-                <span class="words" role="status"><b>{ "Asked for: " }</b>{ model::together(&props.snapshot.waits) }{ ". It is done when time runs." }</span>
+                <span class="words" role="status"><b>{ "Requested: " }</b>{ model::together(&props.snapshot.waits) }{ ". This completes when the simulation runs." }</span>
                 <button class="btn low" onclick={run}>{ "Let it run" }</button>
             </>
         }
     });
     let idle = props.snapshot.idle.then(|| {
-        html! { <span class="words" role="status"><b>{ "Nothing happens by itself now: " }</b>{ "time stopped. Do something, or press Play to go on waiting." }</span> }
+        html! { <span class="words" role="status"><b>{ "The cluster is idle: " }</b>{ "time stopped. Take an action, or press Play to keep waiting." }</span> }
     });
     html! {
         <div class={props.class}>
-            { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "Events from this time are no longer kept." } else { "Nothing has happened yet." } }</span> }) }
+            { waits.or(idle).or(words).unwrap_or_else(|| html! { <span class="dim">{ if forgotten { "Events from this time are no longer retained." } else { "Nothing has happened yet." } }</span> }) }
             if props.legend { <Legend symbols={Symbols::of(view)} /> }
         </div>
     }

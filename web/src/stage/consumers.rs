@@ -30,7 +30,7 @@ pub fn Consumers(props: &ConsumersProps) -> Html {
     html! {
         <section class="card clients" role="group" aria-label="Consumers" data-lag={total.to_string()} {style}>
             <header><h2>{ "Consumers" }</h2>
-                if !props.consumers.is_empty() && careful.is_empty() { <span class="badge" data-word="consumer group" title="Without a group a consumer reads the partitions that it names itself, and commits nothing">{ "without a group" }</span> }
+                if !props.consumers.is_empty() && careful.is_empty() { <span class="badge" data-word="consumer group" title="Without a group, a consumer assigns its own partitions and commits no offsets">{ "without a group" }</span> }
                 if !careful.is_empty() { <span class="badge line" data-word="transaction">{ format!("{}: read_committed", careful.join(", ")) }</span> }
                 <span class="end micro" style="padding-right:6px;gap:10px">
                     if let Some(first) = props.consumers.first() { <Another like={first.id} /> }
@@ -40,7 +40,7 @@ pub fn Consumers(props: &ConsumersProps) -> Html {
                 <p class="mono" style="padding:0 12px">{ bootstrap }</p>
             } else {
             <table style={format!("margin:2px 12px 0;width:{}px", props.width - 26.0)}>
-                <thead><tr style="height:18px"><td></td><th class="n">{ "read" }</th><td></td><th class="n" data-word="position">{ "position" }</th><th class="n" data-word="high watermark">{ "HW told" }</th><th style="padding-left:14px">{ "left to read" }</th><th class="n" data-word="lag">{ "lag" }</th></tr></thead>
+                <thead><tr style="height:18px"><td></td><th class="n">{ "read" }</th><td></td><th class="n" data-word="position">{ "position" }</th><th class="n" data-word="high watermark">{ "last HW" }</th><th style="padding-left:14px">{ "unread" }</th><th class="n" data-word="lag">{ "lag" }</th></tr></thead>
                 <tbody>{ for props.consumers.iter().map(rows) }</tbody>
             </table>
             }
@@ -63,7 +63,7 @@ fn Another(props: &AnotherProps) -> Html {
     let like = props.like;
     let onclick = Callback::from(move |_: MouseEvent| lab.wish(&Action::AnotherConsumer { like }));
     html! {
-        <button class="act" {onclick} aria-label="Add a consumer" title="Start another consumer that reads the same"><Icon name="plus" class="s" /></button>
+        <button class="act" {onclick} aria-label="Add a consumer" title="Start another consumer of the same partitions"><Icon name="plus" class="s" /></button>
     }
 }
 

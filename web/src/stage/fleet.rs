@@ -119,7 +119,7 @@ pub fn Fleet(props: &FleetProps) -> Html {
             <Quorum view={view.clone()} />
             { links(view) }
             <section class="card" style="padding:8px 12px 10px">
-                <div class="matrix" role="group" aria-label="Replicas: brokers down, partitions across" data-roving="grid">
+                <div class="matrix" role="group" aria-label="Replicas: one row per broker, one column per partition" data-roving="grid">
                     <Heads names={names.clone()} {picked} short={short(view, &headlines)} />
                     { for racks.iter().map(rack) }
                     { lags(view, &groups, &names) }
@@ -285,7 +285,7 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
     let most = lags.iter().copied().max().unwrap_or(0).max(10) as f64;
     let total: i64 = lags.iter().sum();
     html! {
-        <div class="line lags" role="img" aria-label={format!("Consumers lag {total} records behind in all")}>
+        <div class="line lags" role="img" aria-label={format!("Total consumer lag: {total} records")}>
             <span class="who dim">{ format!("consumer lag {total}") }</span>
             { for lags.iter().enumerate().map(|(i, lag)| {
                 let height = (*lag as f64 / most * 20.0).ceil();

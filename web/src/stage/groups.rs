@@ -64,7 +64,7 @@ pub fn GroupCard(props: &GroupProps) -> Html {
     let words = match group.coordinator {
         Some(broker) if calm => format!("generation {}, coordinator broker {broker}", model::known(group.generation)),
         Some(_) => format!("generation {}", model::known(group.generation)),
-        None if calm => "nobody has joined yet".into(),
+        None if calm => "no members yet".into(),
         None => String::new(),
     };
     let class = classes!("card", "clients", "group", props.row.then_some("as-row"));
@@ -88,7 +88,7 @@ pub fn GroupCard(props: &GroupProps) -> Html {
             }
             <ul class="members" aria-label={format!("Members of {}", group.id)}>{ for members }</ul>
             if !props.row {
-                { for group.unread.iter().map(|share| html! { <div key={share.partition.to_string()} class="line unread">{ cells(share, "nobody") }</div> }) }
+                { for group.unread.iter().map(|share| html! { <div key={share.partition.to_string()} class="line unread">{ cells(share, "none") }</div> }) }
             } else if !group.unread.is_empty() {
                 <p class="micro warn unread">{ for group.unread.iter().map(|share| html! { <span key={share.partition.to_string()}>{ format!("{} {}", share.partition, share.words) }</span> }) }</p>
             }
@@ -100,11 +100,11 @@ pub fn GroupCard(props: &GroupProps) -> Html {
 pub fn description(group: &Group) -> String {
     let mut words = vec![group.state.name().to_owned(), format!("generation {}", model::known(group.generation))];
     words.extend(group.coordinator.map(|broker| format!("coordinator broker {broker}")));
-    words.extend((!group.protocol.is_empty()).then(|| format!("shared out by {}", group.protocol)));
+    words.extend((!group.protocol.is_empty()).then(|| format!("assignor {}", group.protocol)));
     words.push(format!("lag {}", count(group.lag)));
     words.push(format!("{} {}", group.members.len(), if group.members.len() == 1 { "member" } else { "members" }));
     words.extend((!group.step.is_empty()).then(|| group.step.clone()));
-    words.extend(group.unread.iter().map(|share| format!("nobody reads {}", share.partition)));
+    words.extend(group.unread.iter().map(|share| format!("no consumer reads {}", share.partition)));
     words.join(", ")
 }
 
@@ -134,7 +134,7 @@ fn Add(props: &AddProps) -> Html {
     let title = if another.is_some() || live {
         "Start another member of this group"
     } else {
-        "Every consumer of this group runs already"
+        "Every consumer of this group is already running"
     };
     let topic = props.group.members.iter().flat_map(|m| &m.shares).chain(&props.group.unread).next();
     let topic = topic.map_or_else(|| "TOPIC".into(), |share| share.partition.topic.to_string());
@@ -144,7 +144,7 @@ fn Add(props: &AddProps) -> Html {
         // A lesson starts its consumers itself.
         if live && lab.lesson().is_none() {
             return lab
-                .say(format!("The consumers of a real cluster are programs of your own. Start one more: {command}"));
+                .say(format!("On a real cluster, consumers are your own programs. To start another, run: {command}"));
         }
         lab.wish(another.as_ref().unwrap_or(&Action::AddConsumer { consumer: None }));
     });

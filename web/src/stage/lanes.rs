@@ -86,7 +86,7 @@ pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
         let (text, fault) = match model::countdown(view, node.id) {
-            Some((0, silent, _)) if quiet => (format!("silent for {}, session over", tenths(silent)), true),
+            Some((0, silent, _)) if quiet => (format!("silent for {}, session expired", tenths(silent)), true),
             Some((left, _, _)) if quiet => (format!("session ends in {}", tenths(left)), true),
             _ if model::fenced(view, node.id) => ("fenced: no session".into(), true),
             _ => (format!("metadata {}", broker.metadata_offset), false),

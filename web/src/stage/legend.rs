@@ -70,7 +70,7 @@ pub(crate) fn Legend(props: &LegendProps) -> Html {
             if symbols.aborted { <span data-word="transaction">{ sample(aborted_mark((0.0, 0.0), (10.0, 12.0))) }{ "aborted" }</span> }
             if symbols.marker { <span data-word="transaction marker"><b>{ "✓ ×" }</b>{ "markers" }</span> }
             if symbols.processing { <span>{ sample(html! { <rect class="at-work" x="1" y="1" width="8" height="10" /> }) }{ "processing" }</span> }
-            { mishap(false, "not done") }{ mishap(true, "done twice") }
+            { mishap(false, "skipped") }{ mishap(true, "duplicate") }
         </section>
     }
 }

@@ -10,7 +10,7 @@ pub fn links(view: &ClusterView) -> Html {
     let words = |link: &LinkView| {
         let (a, b) = (view.name(link.a), view.name(link.b));
         match link.cut {
-            true if link.one_way => format!("Nothing reaches {b} from {a}"),
+            true if link.one_way => format!("{a} cannot reach {b}"),
             true => format!("{a} and {b} cannot reach each other"),
             false => format!("{a} and {b}: {} ms slower", link.extra_ms),
         }

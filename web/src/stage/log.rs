@@ -37,7 +37,7 @@ pub fn Log(props: &LogProps) -> Html {
         let (mut name, mut tells) =
             (format!("{} on broker {}{transaction}", id.name(), strip.broker), record.tells.clone());
         let mishaps = mishaps.iter().filter(|it| it.offset == record.offset && it.partition == strip.partition);
-        let at_work = strip.at_work.contains(&record.offset).then(|| "a consumer works on it".to_owned());
+        let at_work = strip.at_work.contains(&record.offset).then(|| "a consumer is processing it".to_owned());
         for words in mishaps.map(mishap_words).chain(at_work) {
             name += &format!(", {words}");
             tells += &format!("\n{words}");
@@ -65,6 +65,6 @@ pub fn Log(props: &LogProps) -> Html {
 }
 
 fn mishap_words(mishap: &Mishap) -> String {
-    let what = if mishap.is_done_again { "did it twice" } else { "committed it, and has not done it" };
+    let what = if mishap.is_done_again { "processed it twice" } else { "committed its offset without processing it" };
     format!("group {} {what}", mishap.group)
 }

@@ -25,7 +25,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     let class = classes!("member", gone(member).then_some("gone"));
     let who = html! {
         <span class="who"><Pattern name={member.name.clone()} /><span class="of" title={member.name.clone()}>{ &member.name }</span>
-            if member.leads { <span class="badge" data-word="group leader" title="The group's leader: it shares out for all">{ "leader" }</span> }</span>
+            if member.leads { <span class="badge" data-word="group leader" title="The group leader: it assigns partitions to all members">{ "leader" }</span> }</span>
     };
     let buttons = html! { <Acts member={member.clone()} /> };
     let body = if props.row {
@@ -87,7 +87,7 @@ pub fn cells(share: &Share, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
         <>
-            if reader == "nobody" { <span class="warn">{ "nobody" }</span> }
+            if reader == "none" { <span class="warn">{ "none" }</span> }
             <PartitionName share={share.clone()} />
             <span class="n" data-word="committed offset">{ number(share.committed) }</span>
             if share.words.is_empty() { <span class="n">{ number(share.position) }</span><span>{ gauge(share) }</span> }
@@ -190,7 +190,7 @@ fn Acts(props: &ActsProps) -> Html {
             "Remove",
             "power",
             "",
-            "Ask it to stop: it commits its offsets, and leaves the group unless it has a group.instance.id",
+            "Stop it cleanly: it commits its offsets, and leaves the group unless it has a group.instance.id",
             Action::RemoveConsumer { consumer },
         )
     };
@@ -199,15 +199,15 @@ fn Acts(props: &ActsProps) -> Html {
             "Kill",
             "bolt",
             "fault",
-            "Kill it: the group learns of it when its session ends",
+            "Kill it: the coordinator notices when its session times out",
             Action::Kill { node: consumer },
         )
     };
     html! {
         <span class="acts">
             { match member.process {
-                ProcessState::Down => button("Start", "play", "", "Start it again: without a group.instance.id it joins as somebody new", Action::AddConsumer { consumer: Some(consumer) }),
-                ProcessState::Paused => button("Resume", "play", "", "Let it run again (SIGCONT)", Action::Resume { node: consumer }),
+                ProcessState::Down => button("Start", "play", "", "Restart it: without a group.instance.id it joins as a new member", Action::AddConsumer { consumer: Some(consumer) }),
+                ProcessState::Paused => button("Resume", "play", "", "Resume the process (SIGCONT)", Action::Resume { node: consumer }),
                 ProcessState::Stopping => kill(),
                 ProcessState::Alive => html! { <><SlowConsumer {consumer} name={member.name.clone()} processing_ms={member.processing_ms} />{ remove() }{ kill() }</> },
             } }

@@ -111,7 +111,11 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
 
 /// Its card, which also says what its letters stand for.
 fn tells(record: &MetadataRecordView) -> String {
-    let what = if record.mark == "NO" { "NoOp: nothing was decided, and time has passed" } else { &record.text };
+    let what = if record.mark == "NO" {
+        "NoOp: an empty record that advances the log while the cluster is idle"
+    } else {
+        &record.text
+    };
     format!("{}, record {} of the metadata log\n{what}", record.mark, record.offset)
 }
 

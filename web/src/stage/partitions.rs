@@ -325,7 +325,7 @@ fn Little(props: &LittleProps) -> Html {
     let strips = h.partition.replicas.iter().filter_map(|id| model::strip(&props.view, h, *id, 0));
     html! {
         <section class="card" style="padding-bottom:6px">
-            <div class="row"><button class="name" onclick={pick} aria-label={format!("Show {name} large")}>{ name.to_string() }</button>
+            <div class="row"><button class="name" onclick={pick} aria-label={format!("Expand {name}")}>{ name.to_string() }</button>
                 <span class="micro dim push">{ format!("{}, epoch {}", model::isr_words(&h.partition), h.partition.leader_epoch) }</span></div>
             { for strips.map(|strip| html! {
                 <div key={strip.broker.0} style="display:flex;align-items:flex-start;gap:6px;height:25px;padding:0 12px" class="micro">

@@ -74,7 +74,7 @@ fn PowerSwitch(props: &PowerSwitchProps) -> Html {
     let name = rack.name.clone().unwrap_or_default();
     let (text, title) = match rack.is_off {
         true => ("Switch on", "Start every broker and controller in this rack"),
-        false => ("Switch off", "Cut the power of every broker and controller in this rack"),
+        false => ("Switch off", "Cut power to every broker and controller in this rack"),
     };
     let label = format!("{text} rack {name}");
     let onclick = Callback::from(move |_: MouseEvent| match rack.is_off {

@@ -67,7 +67,7 @@ pub fn Marks(props: &MarksProps) -> Html {
     let lab = use_lab();
     let scale = &props.scale;
     let rows = if props.group.is_some() { FIVE } else { FOUR };
-    let mut names = vec![("Acts", 12.0), ("Leader", rows.leader), ("ISR", rows.isr), ("Clients", rows.clients)];
+    let mut names = vec![("Actions", 12.0), ("Leader", rows.leader), ("ISR", rows.isr), ("Clients", rows.clients)];
     if let Some((group, _)) = &props.group {
         names.insert(3, (group.as_str(), rows.group));
     }
@@ -255,7 +255,7 @@ fn behind(ghost: &Ghost, partition: &TopicPartition, scale: &Scale, rows: Rows) 
         let parts = changes.iter().enumerate().map(|(i, (at, text, kind))| {
             let (from, to) = (scale.x(*at), changes.get(i + 1).map_or(end, |next| scale.x(next.0)));
             let class = if *kind == Kind::None { "before none" } else { "before" };
-            html! { <path {class} d={format!("M{from} {}H{}", y + 5.0, (to - 1.5).max(from))}><title>{ format!("the run before: {text}") }</title></path> }
+            html! { <path {class} d={format!("M{from} {}H{}", y + 5.0, (to - 1.5).max(from))}><title>{ format!("previous run: {text}") }</title></path> }
         });
         parts.collect::<Html>()
     };
@@ -282,8 +282,8 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
         let (text, kind) = match (leader, leaders.get(i + 1)) {
-            (None, None) => ("nobody serves".into(), Kind::None),
-            (None, Some((next, _))) => (format!("nobody serves, {} ms", next.ms_since(*at)), Kind::None),
+            (None, None) => ("unavailable".into(), Kind::None),
+            (None, Some((next, _))) => (format!("unavailable, {} ms", next.ms_since(*at)), Kind::None),
             (Some((leader, epoch)), _) => {
                 let epoch = epoch.map(|epoch| format!(", epoch {epoch}")).unwrap_or_default();
                 (format!("broker {leader}{epoch}"), if i == 0 { Kind::Plain } else { Kind::Lead })
@@ -311,7 +311,7 @@ fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> 
     let span = |at: Time, members: &[NodeId], min: Option<usize>| {
         let (names, min) = (model::list(members, " "), min.unwrap_or(now.min).min(now.replicas));
         match members.len() {
-            0 => (at, "nobody".into(), Kind::UnderMin),
+            0 => (at, "empty".into(), Kind::UnderMin),
             size if size < min => (at, format!("{names}, under min {min}"), Kind::UnderMin),
             _ => (at, names, Kind::Ok),
         }

@@ -46,7 +46,7 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
             match serde_json::from_str(&text) {
                 Ok(message) => take(&mut shared.borrow_mut(), message),
                 Err(error) => {
-                    let trouble = format!("The server said something this page does not know: {error}");
+                    let trouble = format!("The server sent a message that this page cannot parse: {error}");
                     shared.borrow_mut().state.trouble = Some(trouble);
                 }
             }
@@ -56,11 +56,11 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
     let on_close = Closure::<dyn Fn(JsValue)>::new(move |_| {
         let mut state = shared.borrow_mut();
         state.state.connected = false;
-        state.state.trouble = Some("The connection to the cluster ended. Reload the page to try again.".into());
+        state.state.trouble = Some("The connection to the cluster was closed. Reload the page to reconnect.".into());
         state.socket = None;
         let waiting = std::mem::take(&mut state.waiting);
         drop(state);
-        let gone = || Err("the connection to the cluster ended before it answered".to_string());
+        let gone = || Err("the connection to the cluster closed before the response arrived".to_string());
         waiting.into_values().for_each(|done| done(gone()));
         changed();
     });

@@ -127,7 +127,7 @@ fn Hex(props: &HexProps) -> Html {
     let more = props.bytes.len().saturating_sub(SHOWN);
     html! {
         <>
-            <div class="hexview" role="img" aria-label={format!("{} bytes; the fields below say what they mean", props.bytes.len())}>{ for rows }</div>
+            <div class="hexview" role="img" aria-label={format!("{} bytes, decoded in the fields below", props.bytes.len())}>{ for rows }</div>
             if more > 0 { <p class="block small dim">{ format!("and {more} more bytes") }</p> }
         </>
     }

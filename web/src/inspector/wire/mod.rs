@@ -64,7 +64,7 @@ pub fn Wire(props: &WireProps) -> Html {
                     <p class="small mid" style="margin-top:4px">{ format!("{} to {}, sent {}, {} bytes. {}", props.snapshot.view.name(facts.from), props.snapshot.view.name(facts.to), pace::seconds(at), facts.bytes, facts.label) }</p>
                     <div class="strip-row" style="padding:0;margin-top:6px">
                         { other_half(&lab, &props.snapshot, chosen, &facts) }
-                        <button class="btn low wide-only" onclick={widen} title="Question and answer, side by side (X)"><Icon name="widen" class="s" />{ "Both, side by side" } <Hotkey name="X" /></button>
+                        <button class="btn low wide-only" onclick={widen} title="Request and response, side by side (X)"><Icon name="widen" class="s" />{ "Both, side by side" } <Hotkey name="X" /></button>
                     </div>
                 </section>
                 { match lab.frame(chosen) {
@@ -72,7 +72,7 @@ pub fn Wire(props: &WireProps) -> Html {
                     Err(why) => html! { <p class="block mid">{ why }</p> },
                 } }
             } else {
-                <p class="block mid">{ "That message belongs to another branch of history." }</p>
+                <p class="block mid">{ "That message belongs to another branch." }</p>
             }
             <section class="block frames">
                 <h3>{ "Messages, newest first" }</h3>
@@ -129,9 +129,9 @@ fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFact
     match other {
         Some(half) => html! { <Other id={half.id} response={facts.response} /> },
         None if facts.response => {
-            html! { <p class="small dim">{ "Its question was background traffic: press B to show it." }</p> }
+            html! { <p class="small dim">{ "Its request was background traffic: press B to show it." }</p> }
         }
-        None => html! { <p class="small dim">{ "Not answered yet." }</p> },
+        None => html! { <p class="small dim">{ "No response yet." }</p> },
     }
 }
 
@@ -147,5 +147,5 @@ fn Other(props: &OtherProps) -> Html {
     let choose = use_choose();
     let id = props.id;
     let onclick = Callback::from(move |_| choose.dispatch(Choose::Frame(id)));
-    html! { <button class="btn low" {onclick}>{ if props.response { "Show its question" } else { "Show its answer" } }</button> }
+    html! { <button class="btn low" {onclick}>{ if props.response { "Show its request" } else { "Show its response" } }</button> }
 }

@@ -75,8 +75,8 @@ pub fn Room(props: &RoomProps) -> Html {
                             <>
                                 <div class="way"><Sequence pair={pair.clone()} view={snapshot.view.clone()} now={snapshot.now} /></div>
                                 <div class="halves">
-                                    { half(&lab, pair.question.as_ref(), "The question was background traffic: press B to show it.") }
-                                    { half(&lab, pair.answer.as_ref(), "There is no answer yet. Press → until there is one.") }
+                                    { half(&lab, pair.question.as_ref(), "The request was background traffic: press B to show it.") }
+                                    { half(&lab, pair.answer.as_ref(), "There is no response yet. Press → until it is sent.") }
                                 </div>
                             </>
                         }

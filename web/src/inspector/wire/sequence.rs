@@ -41,11 +41,11 @@ pub fn Sequence(props: &SequenceProps) -> Html {
             if let (Some(_), Some(ms)) = (question, waited) {
                 <rect x={x(1.0).to_string()} y={(ASKED - 8.0).to_string()} width={(x(2.0) - x(1.0)).to_string()} height="16" rx="3" fill="var(--panel)" stroke="var(--rule-2)" />
                 <text class="t to-mid" x={((x(1.0) + x(2.0)) / 2.0).to_string()} y={(ASKED + 4.0).to_string()}>
-                    { if ms > 0 { format!("held for {ms} ms") } else { "answered at once".to_string() } }</text>
+                    { if ms > 0 { format!("held for {ms} ms") } else { "immediate response".to_string() } }</text>
             }
             if let Some(a) = answer { { flight(a, props.now, (x(2.0), ASKED), (x(3.0), ASKER)) } }
             if question.is_some() && answer.is_none() {
-                <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(ASKED - 7.0).to_string()}>{ "not answered yet" }</text>
+                <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(ASKED - 7.0).to_string()}>{ "no response yet" }</text>
             }
         </svg>
     }
@@ -79,7 +79,7 @@ fn words(pair: &Pair) -> String {
     let say = |half: &Half, what: &str| {
         format!("{what} sent {}, arrives {}", pace::seconds(half.sent_at), pace::seconds(half.facts.arrives_at))
     };
-    let question = pair.question.as_ref().map(|q| say(q, "question")).unwrap_or_else(|| "question not shown".into());
-    let answer = pair.answer.as_ref().map(|a| say(a, "answer")).unwrap_or_else(|| "not answered yet".into());
+    let question = pair.question.as_ref().map(|q| say(q, "request")).unwrap_or_else(|| "request not shown".into());
+    let answer = pair.answer.as_ref().map(|a| say(a, "response")).unwrap_or_else(|| "no response yet".into());
     format!("{question}; {answer}")
 }
