@@ -60,7 +60,7 @@ fn main() {
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
     let code = code + &paths(&course) + &search_data(&root, &course) + &asked(&root);
-    let code = code + &exercises(&root, &course, with_files);
+    let code = code + &exercises(&root, &course, with_files) + &handbook(&root);
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
 }
 
@@ -74,6 +74,14 @@ fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
         }
     }
     format!("pub(crate) const EXERCISES: &[(&str, &str)] = &[\n{rows}];\n")
+}
+
+/// The source of `HANDBOOK`: the name and text of each file in `handbook/`.
+fn handbook(root: &Path) -> String {
+    let entries = fs::read_dir(root.join("handbook")).into_iter().flatten().flatten();
+    let paths = entries.map(|entry| (entry.file_name(), entry.path()));
+    let rows: BTreeSet<String> = paths.map(|(name, path)| format!("({name:?}, include_str!({path:?})),")).collect();
+    format!("pub(crate) const HANDBOOK: &[(&str, &str)] = &[{}];\n", String::from_iter(rows))
 }
 
 /// The source of `PATHS`.

@@ -18,6 +18,7 @@ pub mod exercise;
 mod fill;
 mod fork;
 pub mod glossary;
+pub mod handbook;
 pub mod interview;
 mod library;
 mod line;

@@ -82,6 +82,11 @@ pub(crate) fn use_answers() -> Option<&'static [Answer]> {
     is_settled.then(answers::all)
 }
 
+/// Downloads the JSON file that the page lists under this name.
+pub(crate) async fn download<T: DeserializeOwned>(name: &str) -> Option<T> {
+    file(files().get(name)?).await
+}
+
 fn files() -> BTreeMap<String, String> {
     let document = web_sys::window().and_then(|window| window.document());
     let names =

@@ -63,8 +63,14 @@ fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<()> {
         say("skipped: comparing configuration keys needs a folder with all of Kafka's jars");
         return Ok(());
     }
-    let file = crate::root().join("core/src/config/keys.txt");
-    let program = crate::root().join("core/testdata/configs/Definitions.java");
+    generated_table(folder, "core/testdata/configs/Definitions.java", "core/src/config/keys.txt", renew)?;
+    let (program, table) = ("web/src/site/reference/ClientDefaults.java", "web/src/site/reference/client_defaults.txt");
+    generated_table(folder, program, table, renew)
+}
+
+/// Compares a table with the output of the Java program that generates it from the jars in `folder`.
+fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Result<()> {
+    let (file, program) = (crate::root().join(table), crate::root().join(program));
     let classes = format!("{}/*", folder.display());
     let sh = Shell::new()?;
     let printed = cmd!(sh, "java -cp {classes} {program}").quiet().ignore_stderr().read()? + "\n";
@@ -76,11 +82,15 @@ fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<()> {
     let differences: Vec<String> = lines(&printed).symmetric_difference(&lines(&known)).cloned().collect();
     ensure!(
         differences.is_empty(),
-        "core/src/config/keys.txt differs from Kafka {}; cargo xtask schemas --renew writes it anew:\n  {}",
+        "{table} differs from Kafka {}; cargo xtask schemas --renew writes it anew:\n  {}",
         peer::VERSION,
         differences.join("\n  ")
     );
-    say(&format!("{} configuration keys are as in Apache Kafka {}", known.lines().count() - 2, peer::VERSION));
+    say(&format!(
+        "{} configuration keys of {table} are as in Apache Kafka {}",
+        known.lines().count() - 2,
+        peer::VERSION
+    ));
     Ok(())
 }
 

@@ -8,7 +8,7 @@ const FOCUSED: &str = "document.activeElement.hash ?? document.activeElement.ari
 const HIGHLIGHTED: &str = ".hb-entry[aria-current]";
 const PROGRESS: &str = r#"{"lessons":{"incident-order":{"step":0,"passed":true},"keys":{"step":3,"passed":true},"isr":{"step":2,"passed":false}}}"#;
 
-async fn type_text(page: &Page, text: &str) {
+pub async fn type_text(page: &Page, text: &str) {
     for character in text.chars() {
         page.press(&character.to_string()).await;
     }
@@ -60,9 +60,9 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     assert!(page.try_find("list", "Search results").await.is_none());
 
     page.press("Escape").await;
-    type_text(&page, "outbox").await;
+    type_text(&page, "pulsar").await;
     let status = page.text("[role=search] [role=status]").await;
-    assert!(status.starts_with("No results for “outbox”"), "{status}");
+    assert!(status.starts_with("No results for “pulsar”"), "{status}");
 
     page.press("Escape").await;
     page.press("Escape").await;
@@ -72,7 +72,7 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     assert!(page.text(HIGHLIGHTED).await.starts_with("TOPIC_ALREADY_EXISTS"));
     assert!(page.sees(HIGHLIGHTED).await);
 
-    page.goto(&server.url("/#handbook")).await;
+    page.goto(&server.url("/#handbook=glossary")).await;
     page.find("heading", "Glossary A–Z").await;
     page.find("searchbox", "Search").await;
     page.find("textbox", "Filter").await.focus().await;

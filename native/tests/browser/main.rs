@@ -14,6 +14,7 @@ mod contract;
 mod course;
 mod fit;
 mod groups;
+mod handbook;
 mod home;
 mod hosting;
 mod interview;

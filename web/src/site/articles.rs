@@ -81,7 +81,7 @@ fn entry(article: &Article, props: &ArticleListProps, target: &NodeRef) -> Html 
 }
 
 /// Lets a long identifier wrap after its dots and underscores.
-fn breakable(name: &'static str) -> Html {
+pub(super) fn breakable(name: &str) -> Html {
     name.split_inclusive(['.', '_']).map(|part| html! { <>{ part }<wbr /></> }).collect()
 }
 

@@ -38,9 +38,23 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let name = named(Path::new("answers.json"), answers.as_bytes())?;
     std::fs::write(folder.join(&name), answers)?;
     names.insert("asked.md".into(), name.into());
+    names.insert("handbook/".into(), write_handbook(folder)?.into());
     let (begin, end) = page.rsplit_once("</body>").context("index.html has no </body>")?;
     let names = serde_json::Value::Object(names);
     Ok(format!("{begin}<script type=\"application/json\" id=\"lessons\">{names}</script></body>{end}"))
+}
+
+/// Writes the files of `lessons/handbook` as one JSON object, and returns its file name.
+fn write_handbook(folder: &Path) -> Result<String> {
+    let mut files = std::collections::BTreeMap::new();
+    for entry in std::fs::read_dir(crate::root().join("lessons/handbook"))? {
+        let entry = entry?;
+        files.insert(entry.file_name().to_string_lossy().into_owned(), std::fs::read_to_string(entry.path())?);
+    }
+    let content = json!(files).to_string();
+    let name = named(Path::new("handbook.json"), content.as_bytes())?;
+    std::fs::write(folder.join(&name), content)?;
+    Ok(name)
 }
 
 /// How many bytes are sent until the page is there: itself, and what it names but for the lessons and the rest of the program.

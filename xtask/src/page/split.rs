@@ -74,6 +74,7 @@ const LATER: &[&str] = &[
     "lab_lessons::answers",
     "lab_lessons::cause",
     "lab_lessons::exercise",
+    "lab_lessons::handbook",
     "lab_lessons::interview",
     "lab_lessons::model",
     "lab_lessons::output",

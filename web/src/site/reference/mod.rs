@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use lab_lessons::{Entry, LIST};
 
+pub(super) use settings::short_default;
 pub(crate) use terms::aliases;
 
 /// The most lessons that one article links to.
@@ -51,7 +52,7 @@ impl Chapter {
     pub(super) fn title(self) -> &'static str {
         match self {
             Self::Glossary => "Glossary A–Z",
-            Self::Settings => "Settings",
+            Self::Settings => "All settings",
             Self::Errors => "Errors",
         }
     }
@@ -150,6 +151,9 @@ mod tests {
     fn terms_link_to_lessons_and_print_no_plurals() {
         for name in ["producer", "batch", "leader", "fenced", "sequence%20number"] {
             assert_eq!(article(Chapter::Glossary, name).aliases, [""; 0], "{name}");
+        }
+        for (former, name) in [("cleaner", "log cleaner"), ("exactly%20once", "exactly-once semantics")] {
+            assert_eq!(article(Chapter::Glossary, former).name, name);
         }
         let isr = article(Chapter::Glossary, "isr");
         assert_eq!((isr.name, isr.lessons[0].name), ("in-sync replicas", "isr"));

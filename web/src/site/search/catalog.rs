@@ -1,13 +1,24 @@
 //! Everything that search can find, as items with weighted phrases.
 
-use lab_lessons::{Entry, coverage};
+use lab_lessons::{
+    Entry,
+    answers::Answer,
+    coverage,
+    handbook::{Comparison, Page},
+};
 
 use super::text::{Token, tokens, without_stop_words};
-use crate::site::{Chapter, lesson_address, reference::Article};
+use crate::site::{
+    Chapter,
+    handbook::{answer_address, comparison_address, module_address},
+    lesson_address,
+    reference::Article,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Lesson,
+    Handbook,
     Term,
     Setting,
     Error,
@@ -18,6 +29,7 @@ impl Kind {
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Lesson => "Lesson",
+            Self::Handbook => "Handbook",
             Self::Term => "Term",
             Self::Setting => "Setting",
             Self::Error => "Error",
@@ -29,6 +41,7 @@ impl Kind {
     pub(super) fn weight(self) -> u32 {
         match self {
             Self::Lesson => 100,
+            Self::Handbook => 80,
             Self::Term => 72,
             Self::Setting | Self::Error => 62,
             Self::Question => 66,
@@ -77,14 +90,22 @@ impl Item {
     }
 }
 
-pub(super) fn items(lessons: &[Entry]) -> Vec<Item> {
+pub(super) fn items(lessons: &[Entry], pages: &[Page], answers: &[Answer]) -> Vec<Item> {
     let chapters =
         [(Chapter::Glossary, Kind::Term), (Chapter::Settings, Kind::Setting), (Chapter::Errors, Kind::Error)];
     let articles = chapters
         .into_iter()
         .flat_map(|(chapter, kind)| chapter.articles().iter().map(move |found| article(chapter, kind, found)));
-    let questions = coverage::all().filter_map(|asked| question(&asked, lessons));
-    lessons.iter().map(lesson).chain(articles).chain(questions).collect()
+    let comparisons = pages.iter().flat_map(|page| page.comparisons.iter().map(move |table| comparison(page, table)));
+    let questions = coverage::all().map(|asked| question(&asked, answers));
+    lessons
+        .iter()
+        .map(lesson)
+        .chain(pages.iter().map(module))
+        .chain(comparisons)
+        .chain(articles)
+        .chain(questions)
+        .collect()
 }
 
 fn lesson(lesson: &Entry) -> Item {
@@ -113,12 +134,29 @@ fn article(chapter: Chapter, kind: Kind, article: &Article) -> Item {
         .with(Source::Context, article.definitions.iter().map(|definition| &definition.text))
 }
 
-/// An interview question, if a lesson has a question that covers it.
-fn question(asked: &coverage::Asked, lessons: &[Entry]) -> Option<Item> {
-    let path = asked.first_covered_by()?;
-    let lesson = lessons.iter().find(|lesson| path.split('/').next() == Some(lesson.name))?;
-    let detail = format!("Practice question from “{}”", lesson.title);
-    Some(Item::new(Kind::Question, &asked.text.replace('`', ""), detail, format!("#question={path}")))
+fn module(page: &Page) -> Item {
+    let detail = "Summary, terms, settings and model answers".into();
+    Item::new(Kind::Handbook, &page.module, detail, module_address(&page.module))
+        .with(Source::Context, [&page.summary])
+        .with(Source::Context, page.terms.iter().map(|term| term.name))
+        .with(Source::Context, page.settings.iter().map(|setting| format!("{} {}", setting.name, setting.trade_off)))
+}
+
+fn comparison(page: &Page, table: &Comparison) -> Item {
+    let (detail, address) = (format!("Comparison · {}", page.module), comparison_address(&page.module, &table.name));
+    let rows = table.rows.iter().map(|(heading, cells)| format!("{heading} {}", cells.join(" ")));
+    Item::new(Kind::Handbook, &table.title, detail, address)
+        .with(Source::Keyword, &table.columns)
+        .with(Source::Context, &table.notes)
+        .with(Source::Context, rows)
+}
+
+/// An interview question. Its answer is searched too, once the answers have been downloaded.
+fn question(asked: &coverage::Asked, answers: &[Answer]) -> Item {
+    let answer = answers.iter().find(|answer| answer.id == asked.id);
+    let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);
+    Item::new(Kind::Question, &asked.text.replace('`', ""), "Model answer".into(), answer_address(asked.id))
+        .with(Source::Context, texts)
 }
 
 fn split_camel_case(name: &str) -> String {

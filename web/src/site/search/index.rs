@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use lab_lessons::Entry;
+use lab_lessons::{Entry, answers::Answer, handbook::Page};
 
 use super::{
     MAX_QUERY_CHARS,
@@ -32,14 +32,14 @@ pub(super) struct Hit<'a> {
 }
 
 impl Index {
-    pub(super) fn new(lessons: &[Entry]) -> Self {
+    pub(super) fn new(lessons: &[Entry], pages: &[Page], answers: &[Answer]) -> Self {
         let mut synonyms = Vec::new();
         for [typed, meant] in rows(include_str!("synonyms.txt")) {
             for typed in typed.split(", ") {
                 synonyms.extend(meant.split(", ").map(|meant| (tokens(typed), tokens(meant))));
             }
         }
-        Self { items: catalog::items(lessons), synonyms }
+        Self { items: catalog::items(lessons, pages, answers), synonyms }
     }
 
     /// The best matches, best first.
@@ -141,12 +141,15 @@ fn similarity(token: &Token, phrase: &Phrase) -> u32 {
 mod tests {
     use std::sync::LazyLock;
 
-    use lab_lessons::LIST;
+    use lab_lessons::{LIST, answers, handbook};
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
 
-    static INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST));
+    static INDEX: LazyLock<Index> = LazyLock::new(|| {
+        let answers = answers::parse(include_str!("../../../../lessons/asked.md")).unwrap();
+        Index::new(LIST, &handbook::parse(&handbook::compiled_files()).unwrap(), &answers)
+    });
 
     fn addresses(query: &str) -> Vec<&'static str> {
         INDEX.search(query).iter().map(|hit| hit.item.address.as_str()).collect()
@@ -167,8 +170,6 @@ mod tests {
             ("exactly-once", "#lesson=paid-twice"),
             ("log compaction", "#lesson=last-value"),
             ("at-least-once", "#lesson=commit-after"),
-            ("ZooKeeper against KRaft", "#lesson=kill-the-controller"),
-            ("how many partitions", "#lesson=more-partitions"),
             ("acks=all", "#lesson=acks"),
             ("NotEnoughReplicasException", "#lesson=min-insync"),
             ("duplicate messages", "#lesson=timed-out-and-stored"),
@@ -201,15 +202,26 @@ mod tests {
             ("NOT_LEADER_OR_FOLLOWER", "#handbook=errors/NOT_LEADER_OR_FOLLOWER"),
             ("RecordTooLargeException", "#handbook=errors/MESSAGE_TOO_LARGE"),
             ("commit failed", "#handbook=errors/CommitFailedException"),
-            ("Kafka against RabbitMQ", "#question=read-again/queue"),
+            ("Why is Kafka fast?", "#handbook=answers/Q016"),
+            ("outbox", "#handbook=glossary/transactional-outbox"),
+        ]);
+    }
+
+    #[test]
+    fn comparisons_are_found() {
+        assert_in_top_two(&[
+            ("Kafka against RabbitMQ", "#handbook=topics-and-partitions/rabbitmq"),
+            ("ZooKeeper against KRaft", "#handbook=kraft-controllers/zookeeper"),
+            ("how many partitions", "#handbook=topics-and-partitions/partition-count"),
+            ("dead-letter queue", "#handbook=offsets-and-delivery/dead-letter"),
+            ("DLQ", "#handbook=offsets-and-delivery/dead-letter"),
         ]);
     }
 
     #[test]
     fn a_topic_that_the_course_lacks_finds_nothing() {
         let long = "x".repeat(100_000);
-        let absent =
-            ["dead-letter queue", "DLQ", "schema registry", "outbox", "Kafka Connect", "Kafka Streams", "saga"];
+        let absent = ["Pulsar", "GraphQL", "Terraform"];
         for query in absent.into_iter().chain(["", " ?! ", "<img src=x>", "İßü😀", &long]) {
             assert_eq!(addresses(query), [""; 0], "{query:.40}");
         }

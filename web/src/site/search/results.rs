@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use lab_lessons::LIST;
+use lab_lessons::{LIST, answers};
 use yew::prelude::*;
 
 use super::{
@@ -10,9 +10,17 @@ use super::{
     index::{Hit, Index},
     text::{Token, is_separator},
 };
-use crate::site::counted;
+use crate::{
+    library::use_answers,
+    site::{
+        counted,
+        handbook::{loaded_pages, use_pages},
+    },
+};
 
-static INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST));
+/// Serves until the handbook and the model answers have been downloaded.
+static BASIC_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, &[], &[]));
+static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, loaded_pages(), answers::all()));
 
 #[derive(Properties, PartialEq)]
 pub(super) struct ResultsProps {
@@ -24,7 +32,13 @@ pub(super) struct ResultsProps {
 #[component]
 pub(super) fn Results(props: &ResultsProps) -> Html {
     let query = props.query.trim();
-    let hits = INDEX.search(query);
+    let (pages, answers) = (use_pages(), use_answers());
+    let is_downloaded = matches!((pages, answers), (Some([_, ..]), Some([_, ..])));
+    let hits = match (is_downloaded, query.is_empty()) {
+        (true, _) => FULL_INDEX.search(query),
+        (false, true) => Vec::new(),
+        (false, false) => BASIC_INDEX.search(query),
+    };
     let summary = match hits.len() {
         _ if query.is_empty() => String::new(),
         0 => format!("No results for “{query}”. The course may not cover this topic yet."),

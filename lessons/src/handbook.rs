@@ -1,0 +1,153 @@
+//! The handbook's pages, one per module, read from `handbook/SLUG.md` and `handbook/SLUG.svg`.
+//!
+//! The page downloads these files when it needs them, so they are not part of its first load.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    Entry, LIST, Words, course,
+    glossary::{self, Word},
+};
+
+/// The handbook's page on one module. Texts may contain `code` and **bold** marks.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Page {
+    /// The module's name in `course.toml`.
+    pub module: String,
+    pub summary: String,
+    /// The diagram's SVG markup.
+    pub diagram: String,
+    /// The diagram's text alternative.
+    pub diagram_text: String,
+    pub terms: Vec<&'static Word>,
+    pub settings: Vec<Setting>,
+    pub comparisons: Vec<Comparison>,
+}
+
+/// A setting and its trade-off. Its default is looked up when the page is shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    /// `broker`, `topic`, `producer` or `consumer`.
+    pub scope: String,
+    pub name: String,
+    pub trade_off: String,
+}
+
+/// A table that compares alternatives.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Comparison {
+    /// Its name in the address `#handbook=SLUG/NAME`.
+    pub name: String,
+    pub title: String,
+    /// Paragraphs that precede the table.
+    pub notes: Vec<String>,
+    pub columns: Vec<String>,
+    /// Each row's heading and its cells, one per column.
+    pub rows: Vec<(String, Vec<String>)>,
+    pub lessons: Vec<&'static Entry>,
+}
+
+/// A module's name in addresses and file names: `consumer-groups`.
+pub fn slug(module: &str) -> String {
+    module.to_lowercase().replace(' ', "-")
+}
+
+/// Parses the page of every module from the directory's files, given by file name. An error names the file and the problem.
+pub fn parse(files: &BTreeMap<String, String>) -> Result<Vec<Page>, String> {
+    let read = |module: course::Module| {
+        let slug = slug(&module.name);
+        let file = |extension: &str| {
+            let name = format!("{slug}.{extension}");
+            files.get(&name).ok_or_else(|| format!("handbook/{name} is missing; every module needs it"))
+        };
+        page(&module.name, file("md")?, file("svg")?).map_err(|error| format!("handbook/{slug}.md: {error}"))
+    };
+    course::modules().into_iter().map(read).collect()
+}
+
+/// The files for [`parse`], compiled in. A program that never calls this does not contain them.
+#[inline]
+pub fn compiled_files() -> BTreeMap<String, String> {
+    crate::library::HANDBOOK.iter().map(|(name, text)| ((*name).into(), (*text).into())).collect()
+}
+
+fn page(module: &str, text: &str, diagram: &str) -> Result<Page, String> {
+    let words = Words::read(text);
+    let is_known = |key: &&str| ["diagram", "terms", "settings"].contains(key) || key.starts_with("compare.");
+    if let Some(key) = words.keys().find(|key| !is_known(key)) {
+        return Err(format!("unknown section {key:?}; use diagram, terms, settings or compare.NAME"));
+    }
+    if words.title != module || words.summary.is_empty() || words.heading("diagram").is_empty() {
+        return Err(format!("start with `# {module}`, a summary and `## diagram: TEXT ALTERNATIVE`"));
+    }
+    let term =
+        |name: &String| glossary::word(name).ok_or_else(|| format!("unknown term {name:?}; add it to glossary.md"));
+    let comparisons = words.keys().filter_map(|key| key.strip_prefix("compare."));
+    Ok(Page {
+        module: module.into(),
+        summary: words.summary.clone(),
+        diagram: diagram.into(),
+        diagram_text: words.heading("diagram").into(),
+        terms: words.items("terms").iter().map(term).collect::<Result<_, _>>()?,
+        settings: words.items("settings").iter().map(|item| setting(item)).collect::<Result<_, _>>()?,
+        comparisons: comparisons.map(|name| comparison(&words, name)).collect::<Result<_, _>>()?,
+    })
+}
+
+fn setting(item: &str) -> Result<Setting, String> {
+    let parts = item.split_once(": ").and_then(|(head, trade_off)| Some((head.split_once(' ')?, trade_off)));
+    let ((scope, name), trade_off) = parts.ok_or_else(|| format!("{item:?} is not `SCOPE NAME: TRADE-OFF`"))?;
+    Ok(Setting { scope: scope.into(), name: name.into(), trade_off: trade_off.into() })
+}
+
+fn comparison(words: &Words, name: &str) -> Result<Comparison, String> {
+    let key = format!("compare.{name}");
+    let cells = |line: &str| line.split(" | ").map(String::from).collect::<Vec<_>>();
+    let columns = cells(words.label(&key, "columns").ok_or_else(|| format!("{key} needs `- columns: A | B`"))?);
+    let row = |line: &str| match line.split_once(" | ").map(|(heading, rest)| (heading.to_owned(), cells(rest))) {
+        Some(row) if row.1.len() == columns.len() => Ok(row),
+        _ => Err(format!("the row {line:?} needs a heading and {} cells", columns.len())),
+    };
+    let lesson = |name: &str| {
+        let entry = LIST.iter().find(|entry| entry.name == name);
+        entry.ok_or_else(|| format!("unknown lesson {name:?}; use a name from course.toml"))
+    };
+    Ok(Comparison {
+        name: name.into(),
+        title: words.heading(&key).into(),
+        notes: words.paragraphs(&key).to_vec(),
+        rows: words.labels(&key, "row").map(row).collect::<Result<_, _>>()?,
+        lessons: words.labels(&key, "see").map(lesson).collect::<Result<_, _>>()?,
+        columns,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_module_has_a_complete_page() {
+        let files = compiled_files();
+        let pages = parse(&files).unwrap();
+        assert_eq!(files.len(), 2 * pages.len(), "a file in handbook/ belongs to no module");
+        for page in pages {
+            let is_complete = !page.terms.is_empty() && !page.settings.is_empty() && !page.comparisons.is_empty();
+            assert!(is_complete && page.diagram.starts_with("<svg "), "{}", page.module);
+        }
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        for (section, expected) in [
+            ("terms\n- nonsense", "unknown term \"nonsense\""),
+            ("settings\n- acks", "SCOPE NAME"),
+            ("compare.a: A\n- columns: B\n- see: nonsense", "unknown lesson \"nonsense\""),
+            ("compare.a: A\n- columns: B | C\n- row: D | E", "2 cells"),
+            ("term", "unknown section"),
+        ] {
+            let error = page("M", &format!("# M\nSummary.\n## diagram: Text.\n## {section}"), "").unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+}

@@ -1,0 +1,38 @@
+//! Downloads the handbook's pages on first use.
+
+use std::sync::OnceLock;
+
+use lab_lessons::handbook::{self, Page};
+use wasm_bindgen_futures::spawn_local;
+use yew::prelude::*;
+
+use crate::library;
+
+/// The handbook's entry in the page's list of downloadable files.
+const FILE: &str = "handbook/";
+
+static PAGES: OnceLock<Vec<Page>> = OnceLock::new();
+
+/// The pages in the course's order, or none until they have been downloaded.
+pub(in crate::site) fn loaded_pages() -> &'static [Page] {
+    PAGES.get().map_or(&[], Vec::as_slice)
+}
+
+/// The pages: `None` while they are downloading, and empty if the download failed.
+#[hook]
+pub(in crate::site) fn use_pages() -> Option<&'static [Page]> {
+    let is_settled = use_state_eq(|| PAGES.get().is_some());
+    let settle = is_settled.setter();
+    use_effect_with((), move |()| {
+        spawn_local(async move {
+            if PAGES.get().is_none()
+                && let Some(files) = library::download(FILE).await
+                && let Ok(pages) = handbook::parse(&files)
+            {
+                PAGES.get_or_init(|| pages);
+            }
+            settle.set(true);
+        });
+    });
+    is_settled.then(loaded_pages)
+}

@@ -1,0 +1,63 @@
+//! What all sheets of the handbook share: the heading, notices and inline formatting.
+
+use lab_lessons::{Inline, inline};
+use yew::prelude::*;
+
+use crate::{icon::Glyph, site::show_top};
+
+#[derive(Properties, PartialEq)]
+pub(super) struct SheetProps {
+    pub title: AttrValue,
+    /// Where the sheet belongs, such as "Module 2".
+    #[prop_or_default]
+    pub context: Option<AttrValue>,
+    /// Whether the content scrolls to a linked entry, in which case the sheet does not scroll to its top.
+    #[prop_or_default]
+    pub has_target: bool,
+    /// Whether the address names something that does not exist.
+    #[prop_or_default]
+    pub is_unknown: bool,
+    pub children: Html,
+}
+
+#[component]
+pub(super) fn Sheet(props: &SheetProps) -> Html {
+    let heading = use_node_ref();
+    use_effect_with((props.has_target, heading.clone()), |(has_target, heading)| {
+        if !has_target {
+            show_top(heading);
+        }
+    });
+    let label = ["Handbook"].into_iter().chain(props.context.as_deref()).chain(["Apache Kafka 4.3"]);
+    let print = Callback::from(|_: MouseEvent| drop(gloo::utils::window().print()));
+    html! {
+        <>
+            <div class="hb-head">
+                <div><span class="ui-label">{ Vec::from_iter(label).join(" · ") }</span><h1 tabindex="-1" ref={heading}>{ rich(&props.title) }</h1></div>
+                <button class="ui-button" onclick={print}><Glyph name="print" />{ "Print" }</button>
+            </div>
+            if props.is_unknown { <p class="co-notice" role="alert">{ "This link names an entry that the handbook does not have. Try the search." }</p> }
+            { props.children.clone() }
+        </>
+    }
+}
+
+/// Stands in for content that is still downloading, or whose download failed.
+pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
+    match is_loading {
+        true => html! { <p class="hb-empty" role="status">{ format!("Loading {what}…") }</p> },
+        false => {
+            html! { <p class="co-notice" role="alert">{ format!("Could not download {what}. Check your connection and reload the page.") }</p> }
+        }
+    }
+}
+
+/// Text with its `code` and **bold** marks applied.
+pub(super) fn rich(text: &str) -> Html {
+    let piece = |piece| match piece {
+        Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
+        Inline::Code(text) => html! { <code>{ text }</code> },
+        Inline::Strong(text) => html! { <b>{ text }</b> },
+    };
+    inline(text).into_iter().map(piece).collect()
+}
