@@ -20,6 +20,12 @@ pub struct Reveal {
 pub(crate) const PREMISE_MARK: &str = "premise";
 
 impl Reveal {
+    fn mark(&mut self, name: &str) {
+        if name == PREMISE_MARK {
+            self.premise = Some((self.actions.len(), self.then_ms));
+        }
+    }
+
     /// Removes the question's premise and returns it, if it has one.
     pub fn take_premise(&mut self) -> Option<Self> {
         let (count, then_ms) = self.premise.take()?;
@@ -115,9 +121,7 @@ pub(crate) fn run(
             Line::Mark(name) => {
                 observe(world, evidence);
                 evidence.mark(&name);
-                if name == PREMISE_MARK {
-                    reveal.premise = Some((reveal.actions.len(), reveal.then_ms));
-                }
+                reveal.mark(&name);
             }
             Line::Answer { .. } => return Err(format!("{filled}: questions are not answered in a fork")),
         }

@@ -1,6 +1,7 @@
 //! A question from a lesson, and the cluster that it is about.
 
-use web_sys::Element;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
 
 use super::{Footer, InterviewPageProps, ViewProps, use_heading};
@@ -46,7 +47,13 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
     let Some(Place::Asking { asked, scene: Some((scene, partition)), .. }) = place else { return Html::default() };
     let subject = Subject::new(*scene, partition.as_ref().unwrap_or(&ui.partition).clone());
     let has_events = asked.question.as_ref().is_ok_and(|question| !question.reveal.actions.is_empty());
-    let (toggle, back) = (lab.clone(), lab);
+    let toggle = lab.clone();
+    let back = move |_: MouseEvent| {
+        // This button is about to disappear, so the focus returns to "Show me".
+        let show_me = gloo::utils::document().query_selector(".question .result + button").ok().flatten();
+        show_me.iter().for_each(|button| drop(button.unchecked_ref::<HtmlElement>().focus()));
+        lab.back_to_my_run();
+    };
     let (label, glyph) = if snapshot.playing { ("Pause the cluster", "pause") } else { ("Play the cluster", "play") };
     html! {
         <section class="iv-cluster" id="cluster" tabindex="-1" aria-label="Cluster" ref={section}>
@@ -62,7 +69,7 @@ pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) 
                 <div class="iv-playback">
                     <button class="ui-icon" aria-label={label} title={label} onclick={move |_| toggle.toggle()}><Glyph name={glyph} /></button>
                     <span>{ pace::tenths(snapshot.now.as_ms()) }</span>
-                    <button class="ui-button" onclick={move |_| back.back_to_my_run()}>{ "Back to the question" }</button>
+                    <button class="ui-button" onclick={back}>{ "Back to the question" }</button>
                 </div>
             }
             if ui.inspecting {
