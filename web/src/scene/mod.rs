@@ -42,6 +42,8 @@ use crate::{
 
 /// A scene that has more space than this is magnified instead of spread out.
 const FULL_SIZE: (f64, f64) = (1100.0, 740.0);
+/// Layouts assume at least this width. In less space a scene is cut off.
+const MIN_WIDTH: f64 = 300.0;
 /// Space around a scene for outlines and shadows.
 const MARGIN: f64 = 8.0;
 
@@ -104,7 +106,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             events,
             headlines: model::headlines(view),
             flights,
-            width: (size.0 / zoom - 2.0 * MARGIN).floor(),
+            width: (size.0 / zoom - 2.0 * MARGIN).floor().max(MIN_WIDTH),
             height: (size.1 / zoom - 2.0 * MARGIN).floor(),
             highlights: &props.highlights,
             pointed: props.pointed.as_ref(),

@@ -216,7 +216,7 @@ fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPart
     let owner = members.iter().find_map(|member| Some((member, member.socket(cx, name)?)));
     let wire = Wire::across(
         from,
-        owner.map_or((area.x, from.1.clamp(area.y + 20.0, area.bottom() - 20.0)), |(_, socket)| socket),
+        owner.map_or((area.x, from.1.min(area.bottom() - 20.0).max(area.y + 20.0)), |(_, socket)| socket),
     );
     if !owner.is_some_and(|(member, _)| matches!(member.consumer.process, ProcessState::Alive | ProcessState::Stopping))
     {
