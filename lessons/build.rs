@@ -59,8 +59,29 @@ fn main() {
          /// Name, what leads to it, and lessons.\npub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{modules}];\n"
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
-    let code = code + &paths(&course) + &search_data(&root, &course);
+    let code = code + &paths(&course) + &search_data(&root, &course) + &asked(&root);
+    let code = code + &exercises(&root, &course, with_files) + &handbook(&root);
     fs::write(out.join("library.rs"), code).expect("the build folder can be written");
+}
+
+/// The source of `EXERCISES`.
+fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
+    let mut rows = String::new();
+    for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
+        let path = root.join(name).join("exercise.toml");
+        if with_files && path.is_file() {
+            writeln!(rows, "({name:?}, include_str!({path:?})),").expect("a string accepts writes");
+        }
+    }
+    format!("pub(crate) const EXERCISES: &[(&str, &str)] = &[\n{rows}];\n")
+}
+
+/// The source of `HANDBOOK`: the name and text of each file in `handbook/`.
+fn handbook(root: &Path) -> String {
+    let entries = fs::read_dir(root.join("handbook")).into_iter().flatten().flatten();
+    let paths = entries.map(|entry| (entry.file_name(), entry.path()));
+    let rows: BTreeSet<String> = paths.map(|(name, path)| format!("({name:?}, include_str!({path:?})),")).collect();
+    format!("pub(crate) const HANDBOOK: &[(&str, &str)] = &[{}];\n", String::from_iter(rows))
 }
 
 /// The source of `PATHS`.
@@ -77,6 +98,16 @@ fn paths(course: &Table) -> String {
         .expect("a string accepts writes");
     }
     format!("pub(crate) const PATHS: &[crate::course::LearningPath] = &[\n{rows}];\n")
+}
+
+/// The source of `ASKED`: the interview questions without their answers, which the page downloads separately.
+fn asked(root: &Path) -> String {
+    let file = fs::read_to_string(root.join("asked.md")).unwrap_or_default();
+    let sections = file.split("\n## ").skip(1).filter_map(|section| {
+        let (id, question) = section.lines().next()?.split_once(": ")?;
+        Some((id, section.lines().find_map(|line| line.strip_prefix("- level: "))?, question))
+    });
+    format!("pub(crate) const ASKED: &[(&str, &str, &str)] = &{:?};\n", Vec::from_iter(sections))
 }
 
 /// The source of `KEYWORDS` and `COVERED`, which let the page search lessons whose files it has not fetched.

@@ -3,16 +3,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lab_lessons::{LIST, bring, is_here};
-use serde::Deserialize;
+use lab_lessons::{
+    LIST,
+    answers::{self, Answer},
+    bring, is_here,
+};
+use serde::{Deserialize, de::DeserializeOwned};
 use wasm_bindgen::JsCast;
-use wasm_bindgen_futures::JsFuture;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Response;
+use yew::prelude::*;
 
 use crate::memory::Memory;
 
 /// The element that holds the names of the files, by lesson.
 const NAMES: &str = "lessons";
+/// The entry in that list for the model answers.
+const ANSWERS: &str = "asked.md";
 
 /// What a lesson's file holds.
 #[derive(Deserialize)]
@@ -20,13 +27,14 @@ struct File {
     lesson: String,
     words: String,
     quiz: String,
+    exercise: Option<String>,
 }
 
 /// The lessons that an address is about and that are not here yet.
 pub fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
-    let name = about.unwrap_or_default().split('/').next().unwrap_or_default();
+    let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
     let mut names = BTreeSet::from([name.to_owned()]);
     if address == "interview" {
         // It goes on where it was left.
@@ -41,10 +49,42 @@ pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     let files = files();
     for name in names.into_iter().filter(|name| !is_here(name)) {
         let Some(address) = files.get(name) else { continue };
-        if let Some(File { lesson, words, quiz }) = file(address).await {
+        if let Some(File { lesson, words, quiz, exercise }) = file(address).await {
+            if let Some(text) = exercise {
+                lab_lessons::exercise::bring(name, text);
+            }
             bring(name, [lesson, words, quiz]);
         }
     }
+}
+
+/// Downloads the model answers unless they are loaded already. If that fails, `answers::all()` stays empty.
+pub(crate) async fn fetch_answers() {
+    if answers::all().is_empty()
+        && let Some(address) = files().get(ANSWERS)
+        && let Some(text) = file::<String>(address).await
+    {
+        let _ = answers::load(&text);
+    }
+}
+
+/// The model answers: `None` while they are downloading, and empty if the download failed.
+#[hook]
+pub(crate) fn use_answers() -> Option<&'static [Answer]> {
+    let is_settled = use_state_eq(|| !answers::all().is_empty());
+    let settle = is_settled.setter();
+    use_effect_with((), move |()| {
+        spawn_local(async move {
+            fetch_answers().await;
+            settle.set(true);
+        });
+    });
+    is_settled.then(answers::all)
+}
+
+/// Downloads the JSON file that the page lists under this name.
+pub(crate) async fn download<T: DeserializeOwned>(name: &str) -> Option<T> {
+    file(files().get(name)?).await
 }
 
 fn files() -> BTreeMap<String, String> {
@@ -54,7 +94,7 @@ fn files() -> BTreeMap<String, String> {
     names.and_then(|names| serde_json::from_str(&names).ok()).unwrap_or_default()
 }
 
-async fn file(address: &str) -> Option<File> {
+async fn file<T: DeserializeOwned>(address: &str) -> Option<T> {
     let answer = JsFuture::from(web_sys::window()?.fetch_with_str(address)).await.ok()?;
     let answer: Response = answer.dyn_into().ok().filter(Response::ok)?;
     let text = JsFuture::from(answer.text().ok()?).await.ok()?;

@@ -200,7 +200,7 @@ pub fn list(nodes: &[NodeId], between: &str) -> String {
 /// A number that whoever only asks is not told.
 pub fn known(number: impl Into<i64>) -> String {
     let number = number.into();
-    if number < 0 { "not told".into() } else { number.to_string() }
+    if number < 0 { "unknown".into() } else { number.to_string() }
 }
 
 /// The description of the contract: `leader broker 1, epoch 3, in-sync 1 2 3, high watermark 41, log end 42`.
@@ -242,18 +242,18 @@ pub fn describe(view: &ClusterView) -> String {
         brokers(view).map(|(node, _)| format!("{}: {}", view.name(node.id), broker_words(view, node, &headlines)));
     let partitions = headlines.iter().map(|h| format!("{}: {}", h.partition.name, partition_words(h)));
     let all: Vec<String> = brokers.chain(partitions).collect();
-    format!("{}. {}.", up_words(view, true), all.join(". "))
+    format!("{}. {}.", up_words(view), all.join(". "))
 }
 
 /// `2 of 3 brokers up, 3 of 3 controllers`
-pub fn up_words(view: &ClusterView, with_controllers: bool) -> String {
+pub fn up_words(view: &ClusterView) -> String {
     let up = |node: &&NodeView| node.process != ProcessState::Down;
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
     let (brokers, controllers) =
         (brokers(view).map(|(n, _)| n).filter(up).count(), controllers(view).filter(up).count());
     let of = |all: usize, what: &str| format!("of {all} {what}{}", if all == 1 { "" } else { "s" });
     let brokers = format!("{brokers} {} up", of(all_brokers, "broker"));
-    if with_controllers { format!("{brokers}, {controllers} {}", of(all_controllers, "controller")) } else { brokers }
+    format!("{brokers}, {controllers} {}", of(all_controllers, "controller"))
 }
 
 #[cfg(test)]

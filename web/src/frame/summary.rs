@@ -4,7 +4,11 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use super::{prose::Prose, what_if::WhatIfTable};
+use super::{
+    exercise::{self, ExerciseNote},
+    prose::Prose,
+    what_if::WhatIfTable,
+};
 use crate::{
     context::use_lab,
     icon::Glyph,
@@ -27,24 +31,32 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
     let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
     let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
-    let takeaway = words.paragraphs("takeaway").iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
-    let mut note = |key: &'static str| {
-        html! {
-            <details key={key}><summary>{ words.heading(key) }</summary>{ prose.paragraphs(words.paragraphs(key)) }
-                if key == "for-real" && lesson.native && !lab.is_live() { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on the running cluster" }</a></p> }
-            </details>
-        }
+    let ending = if lesson.has_scenes() { "takeaway" } else { "done" };
+    let takeaway = words.paragraphs(ending).iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
+    let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
+    let notes = html! {
+        <>
+            if words.has("simplified") {
+                <details><summary>{ words.heading("simplified") }</summary>{ prose.paragraphs(words.paragraphs("simplified")) }</details>
+            }
+            if has_exercise || can_go_live || words.has("for-real") {
+                <details><summary>{ exercise::TITLE }</summary>
+                    if has_exercise { <ExerciseNote /> } else { { prose.paragraphs(words.paragraphs("for-real")) } }
+                    if can_go_live { <p><a href={format!("#live&lesson={}", lesson.name)}>{ "Take this lesson on the running cluster" }</a></p> }
+                </details>
+            }
+        </>
     };
-    let notes: Html = ["simplified", "for-real"].into_iter().filter(|key| words.has(key)).map(&mut note).collect();
     html! {
         <div class="ls-summary">
             <h2 aria-live="polite"><Glyph name="done" />{ if course.boss { "Incident solved" } else { words.heading(&key) } }</h2>
             if !course.boss { { prose.paragraphs(words.paragraphs(&key)) } }
+            else if let Some((moves, _)) = course.acts { <p>{ credit(&lesson, moves) }</p> }
             <section class="ls-takeaway" aria-labelledby="takeaway">
-                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ words.heading("takeaway") }</h3>
+                <h3 class="ui-label" id="takeaway"><Glyph name="talk" />{ course.variables.fill(words.heading(ending)) }</h3>
                 { for takeaway.map(|text| html! { <p>{ text }</p> }) }
             </section>
-            if lesson.what_if.is_some() { <WhatIfTable watching={props.watching} /> }
+            if lesson.what_if.is_some() { <WhatIfTable variables={course.variables.clone()} watching={props.watching} /> }
             if !course.questions.is_empty() {
                 <details><summary>{ "Check your understanding" }</summary>
                     <Questions questions={course.questions.clone()} asked={course.asked.as_ref().map(|asked| asked.name.clone())} />
@@ -54,5 +66,15 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
             { notes }
             <details><summary>{ "Sources" }</summary><ul>{ for lesson.sources.iter().map(|source| html! { <li>{ source }</li> }) }</ul></details>
         </div>
+    }
+}
+
+/// Whether an incident was solved in few enough moves to test out of its module.
+fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
+    let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.most_acts());
+    match moves {
+        _ if moves > most => format!("{solved}. Solve it in {most} or fewer to test out of {}.", lesson.module),
+        _ if moves <= lesson.par() => format!("{solved}, the minimum. You have tested out of {}.", lesson.module),
+        _ => format!("{solved}. You have tested out of {}.", lesson.module),
     }
 }

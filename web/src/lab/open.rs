@@ -34,6 +34,9 @@ impl Lab {
         }
         let (backend, trouble) = match fragment.split_once('=') {
             Some(("s" | "scenario", _)) => return Self::open_sandbox(fragment),
+            Some(("lesson", name)) if let Some((name, step)) = name.split_once("&step=") => {
+                return Self::lesson_at(name, step);
+            }
             Some(("lesson", name)) => {
                 let name: String = name.chars().take(40).collect();
                 if let Some(lab) = Self::resume(&name) {
@@ -42,7 +45,7 @@ impl Lab {
                 match lab_lessons::lesson(&name).and_then(|lesson| Ok((Sim::lesson(&lesson)?, lesson))) {
                     Ok((sim, lesson)) => return (Self::take(Backend::Sim(Box::new(sim)), lesson), None),
                     Err(why) => {
-                        (sandbox(), Some(format!("This lesson cannot be opened: {why}. Here is the sandbox instead.")))
+                        (sandbox(), Some(format!("This lesson cannot be opened: {why}. Opened the sandbox instead.")))
                     }
                 }
             }
@@ -57,7 +60,7 @@ impl Lab {
                 (
                     sandbox(),
                     Some(format!(
-                        "The address ends in \"#{fragment}\", which means nothing here. Here is the sandbox instead."
+                        "The address ends in \"#{fragment}\", which is not a known page. Opened the sandbox instead."
                     )),
                 )
             }
@@ -78,7 +81,7 @@ impl Lab {
         match lab_lessons::lesson(&name) {
             Ok(lesson) => (Self::live(Some(lesson)), None),
             Err(why) => {
-                let trouble = format!("This lesson cannot be opened: {why}. Here is the cluster without it.");
+                let trouble = format!("This lesson cannot be opened: {why}. Showing the cluster without it.");
                 (Self::live(None), Some(trouble))
             }
         }
@@ -88,7 +91,7 @@ impl Lab {
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
         let trouble = lab.ask_only(path).err();
-        let says = |why| format!("This question cannot be asked: {why}. Here is the sandbox instead.");
+        let says = |why| format!("This question cannot be opened: {why}. Opened the sandbox instead.");
         (lab, trouble.map(says))
     }
 
@@ -101,6 +104,29 @@ impl Lab {
         let lab = Self::new(backend);
         lab.0.state.borrow_mut().course = Some(course);
         Some(lab)
+    }
+
+    /// A lesson at one of its steps, with the earlier steps performed. If that fails, the lesson opens as usual.
+    fn lesson_at(name: &str, step: &str) -> (Self, Option<String>) {
+        let (address, step): (_, String) = (format!("#lesson={name}"), step.chars().take(40).collect());
+        // A reload then continues where the learner is, and does not return to this step.
+        let _ = gloo::utils::history().replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
+        let Ok(lesson) = lab_lessons::lesson(name) else { return Self::open(&address) };
+        let open = || {
+            let (session, begin) = (lesson.session_before(&step)?, Sim::lesson(&lesson)?.view());
+            Ok::<_, String>((Backend::Sim(Box::new(Sim::session(&session)?)), begin))
+        };
+        match open() {
+            // An incident has one step, and a new seed each time.
+            _ if lesson.boss => Self::open(&address),
+            Err(why) => (Self::open(&address).0, Some(format!("This step cannot be opened: {why}."))),
+            Ok((backend, begin)) => {
+                let course = Course::resume(lesson, &backend, begin, Left { step_name: Some(step), ..Left::default() });
+                let lab = Self::new(backend);
+                lab.0.state.borrow_mut().course = Some(course);
+                (lab, None)
+            }
+        }
     }
 
     /// Begins a lesson.
@@ -137,7 +163,7 @@ impl Lab {
             self.say(error);
         }
         if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
-            self.say(format!("The lesson cannot be taken here: {why}"));
+            self.say(format!("The lesson cannot run on this cluster: {why}"));
         }
         // Several messages of one turn are drawn once.
         if !self.0.pending.replace(true) {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lab_core::{seam::Time, view::Action};
+use lab_core::{id::NodeId, seam::Time, view::Action};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 
 use super::{Lab, State, course::Course};
@@ -58,6 +58,12 @@ pub(crate) struct StepView {
     pub highlights: Vec<Part>,
     /// The verbs that have buttons on the scene.
     pub verbs: Vec<&'static str>,
+    /// The nodes that the expected action is about. Only nodes of their kinds have buttons.
+    pub targets: Vec<NodeId>,
+    /// The label and lines of each button in the pane.
+    pub offers: Vec<(String, String)>,
+    /// Whether the learner chooses the scene and has all its buttons: in an incident, and in a lesson without scenes.
+    pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
 }
@@ -71,16 +77,16 @@ pub(super) struct Parked {
 }
 
 impl Course {
-    pub(super) fn scene_step(&self) -> Option<&SceneStep> {
-        self.lesson.steps.get(self.progress.step)?.scene.as_ref()
+    pub(super) fn scene_step(&self) -> &SceneStep {
+        self.lesson.steps.get(self.progress.step).and_then(|step| step.scene.as_ref()).unwrap_or(SceneStep::PLAIN)
     }
 
     fn kind(&self) -> Option<&StepKind> {
         self.lesson.steps.get(self.progress.step).map(|step| &step.kind)
     }
 
-    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> Option<StepView> {
-        let (scene, step, stepper) = (self.scene_step()?, self.progress.step, &self.stepper);
+    pub(super) fn step_view(&self, variables: &Variables, can_rewind: bool) -> StepView {
+        let (scene, step, stepper) = (self.scene_step(), self.progress.step, &self.stepper);
         // After a reload it is not known whether the learner has acted, so the step can be continued either way.
         let may_have_acted = self.kind() == Some(&StepKind::Act) && !stepper.starts.contains_key(&step);
         let phase = match () {
@@ -88,20 +94,38 @@ impl Course {
             () if stepper.has_started || may_have_acted => StepPhase::Started,
             () => StepPhase::Ready,
         };
-        let verbs = match self.kind() {
-            _ if self.lesson.boss => SCENE_VERBS.to_vec(),
-            Some(StepKind::Act) if phase != StepPhase::Done && self.back_to.is_none() => scene.verbs(),
-            _ => Vec::new(),
+        let is_learners = self.kind() == Some(&StepKind::Act) && phase != StepPhase::Done && self.back_to.is_none();
+        let is_free = self.lesson.boss || !self.lesson.has_scenes();
+        let (verbs, offers) = match () {
+            () if is_free => (SCENE_VERBS.to_vec(), self.offers(variables)),
+            () if is_learners => (scene.verbs(), self.offers(variables)),
+            () => Default::default(),
         };
+        let target = |line: &String| variables.fill(line).split_whitespace().nth(1)?.parse().ok().map(NodeId);
         let is_run = matches!(self.kind(), Some(StepKind::Act | StepKind::Observe));
         let can_replay = can_rewind && is_run && phase != StepPhase::Ready && stepper.starts.contains_key(&step);
-        Some(StepView {
+        StepView {
             scene: scene.scene,
             highlights: self.progress.highlights(&self.lesson, variables),
             verbs,
+            targets: scene.lines.iter().filter_map(target).collect(),
+            offers,
+            is_free,
             phase,
             can_replay,
-        })
+        }
+    }
+
+    /// The present step's offers whose values are known.
+    fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
+        let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
+        let key = format!("step.{}", step.name);
+        let labels = self.lesson.words.items(&key).iter();
+        let offers = labels
+            .filter_map(|item| item.strip_prefix(if step.scene.is_some() { "offer: " } else { "" }))
+            .zip(&step.offer);
+        let known = offers.filter(|(label, lines)| variables.knows(label) && variables.knows(lines));
+        known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
     /// Completes the present step once its goal is met and, while time plays, what is on the wires has landed. Whether it just did.
@@ -185,8 +209,7 @@ impl Lab {
                     .kind()
                     .is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !course.stepper.has_started));
                 if is_due {
-                    course.stepper.queue =
-                        course.scene_step().map(|step| step.lines.clone()).unwrap_or_default().into();
+                    course.stepper.queue = course.scene_step().lines.clone().into();
                 }
                 course.stepper.has_started = true;
             }
@@ -194,6 +217,12 @@ impl Lab {
             state.run_due_actions()
         });
         result.unwrap_or_else(|why| self.say(why));
+    }
+
+    /// Performs the lines of an offer, which are separated by semicolons, and plays on.
+    pub(crate) fn take_offer(&self, lines: &str) {
+        self.course(|course, _| course.stepper.queue.extend(lines.split("; ").map(str::to_owned)));
+        self.start_step(|_| false);
     }
 
     /// A button on a scene: performs the action and plays on, so that its effect is seen.

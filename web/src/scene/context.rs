@@ -3,6 +3,7 @@
 use std::{cell::OnceCell, collections::BTreeMap};
 
 use lab_core::{
+    goal::Mishap,
     id::{NodeId, TopicPartition},
     trace::{Event, EventKind},
     view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
@@ -32,7 +33,11 @@ pub(super) struct Cx<'a> {
     pub pointed: Option<&'a Part>,
     /// The verbs that have buttons.
     pub verbs: &'a [&'static str],
+    /// The nodes that the step's action is about.
+    pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
+    /// Records that a group skipped or processed twice.
+    pub mishaps: &'a [Mishap],
     pub has_motion: bool,
     pub lab: &'a Lab,
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
@@ -54,6 +59,11 @@ impl<'a> Cx<'a> {
     pub(super) fn is_lit(&self, part: &str) -> bool {
         let part = Part::parse(part);
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
+    }
+
+    /// The first highlight of this kind. Unlike pointing, highlighting may change what a scene contains.
+    pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
+        self.highlights.iter().find(|part| part.kind == kind)
     }
 
     /// The class of a part that is lit.
@@ -81,7 +91,7 @@ impl<'a> Cx<'a> {
     pub(super) fn log(&self, name: &TopicPartition) -> Option<&'a ReplicaView> {
         let of_leader = self.partition(name).and_then(|partition| self.view.replica(NodeId(partition.leader), name));
         let replicas = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(name));
-        of_leader.or_else(|| replicas.max_by_key(|replica| replica.log_end_offset))
+        of_leader.or_else(|| replicas.max_by_key(|replica| (replica.log_end_offset, replica.high_watermark)))
     }
 
     /// The records that are on their way to a log. A log scrolls when they leave, so that their slots are free when they land.

@@ -13,7 +13,7 @@ use crate::lab::Build;
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
-/// Writes each lesson into the folder, and their names into the page.
+/// Writes each lesson and the model answers into the folder, and their names into the page.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
     for entry in std::fs::read_dir(crate::root().join("lessons"))? {
@@ -23,16 +23,38 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
         }
         let text =
             |file: &str| std::fs::read_to_string(path.join(file)).with_context(|| format!("{}/{file}", path.display()));
-        let content =
-            json!({ "lesson": text("lesson.toml")?, "words": text("en.md")?, "quiz": text("quiz.toml")? }).to_string();
+        let mut content =
+            json!({ "lesson": text("lesson.toml")?, "words": text("en.md")?, "quiz": text("quiz.toml")? });
+        if path.join("exercise.toml").is_file() {
+            content["exercise"] = text("exercise.toml")?.into();
+        }
+        let content = content.to_string();
         let lesson = path.file_name().and_then(|name| name.to_str()).context("a lesson without a name")?;
         let name = named(Path::new(&format!("lesson-{lesson}.json")), content.as_bytes())?;
         std::fs::write(folder.join(&name), content)?;
         names.insert(lesson.into(), name.into());
     }
+    let answers = json!(std::fs::read_to_string(crate::root().join("lessons/asked.md"))?).to_string();
+    let name = named(Path::new("answers.json"), answers.as_bytes())?;
+    std::fs::write(folder.join(&name), answers)?;
+    names.insert("asked.md".into(), name.into());
+    names.insert("handbook/".into(), write_handbook(folder)?.into());
     let (begin, end) = page.rsplit_once("</body>").context("index.html has no </body>")?;
     let names = serde_json::Value::Object(names);
     Ok(format!("{begin}<script type=\"application/json\" id=\"lessons\">{names}</script></body>{end}"))
+}
+
+/// Writes the files of `lessons/handbook` as one JSON object, and returns its file name.
+fn write_handbook(folder: &Path) -> Result<String> {
+    let mut files = std::collections::BTreeMap::new();
+    for entry in std::fs::read_dir(crate::root().join("lessons/handbook"))? {
+        let entry = entry?;
+        files.insert(entry.file_name().to_string_lossy().into_owned(), std::fs::read_to_string(entry.path())?);
+    }
+    let content = json!(files).to_string();
+    let name = named(Path::new("handbook.json"), content.as_bytes())?;
+    std::fs::write(folder.join(&name), content)?;
+    Ok(name)
 }
 
 /// How many bytes are sent until the page is there: itself, and what it names but for the lessons and the rest of the program.

@@ -1,9 +1,11 @@
 //! The group scene: a topic's partitions wired to the members of a group, under the phases of its latest rebalance.
 
+mod column;
 mod members;
 mod phases;
 
 use lab_core::{
+    goal::Mishap,
     id::{NodeId, TopicPartition},
     trace::EventKind,
     view::{GroupView, ProcessState, ReplicaView},
@@ -11,7 +13,7 @@ use lab_core::{
 use yew::prelude::*;
 
 pub(crate) use self::phases::pauses;
-use self::{members::Member, phases::Phases};
+use self::{column::GroupBox, members::Member, phases::Phases};
 use super::{
     canvas::{Canvas, Card, Line, cargo},
     context::Cx,
@@ -20,14 +22,17 @@ use super::{
     record::{Chip, Look},
     widgets,
 };
-use crate::{icon::Glyph, model, pace};
+use crate::{icon::Glyph, model::health::runs, pace};
 
 const MAX_PARTITIONS: usize = 12;
 
 /// How far the group has come in one partition.
 struct Progress<'a> {
     log: &'a ReplicaView,
+    group: String,
     committed: Option<i64>,
+    /// The record that its owner is processing.
+    working_on: Option<i64>,
     /// The next offset that its owner reads, if it has one that runs.
     position: Option<i64>,
     /// For how long it has had no such owner, if that is known.
@@ -43,52 +48,58 @@ impl Progress<'_> {
     fn unread(&self) -> i64 {
         (self.log.high_watermark - self.next()).max(0)
     }
+
+    /// A record is grey once it has been read and, if that takes time, processed.
+    fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
+        let is_its = |it: &&Mishap| it.offset == offset && it.partition == self.log.name && it.group == self.group;
+        let tag = cx.mishaps.iter().find(is_its).map(|it| if it.is_done_again { "twice" } else { "lost" });
+        match offset {
+            _ if offset >= self.next() => Chip { tag, ..chip }.hollow(offset >= self.log.high_watermark),
+            _ if self.working_on == Some(offset) => Chip { is_lit: true, tag, ..chip },
+            _ if tag.is_some() || self.working_on.is_some_and(|first| first < offset) => {
+                Chip { is_faded: true, tag, ..chip }
+            }
+            _ => Chip { look: Look::Read, tag, ..chip },
+        }
+    }
 }
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
-    let topic = &cx.subject.partition.topic;
-    let summaries = model::group::groups(cx.view, cx.events);
-    let reads = |group: &&model::group::Group| {
-        group
-            .members
-            .iter()
-            .flat_map(|member| &member.shares)
-            .chain(&group.unread)
-            .any(|share| share.partition.topic == *topic)
-    };
-    let Some(summary) = summaries.iter().find(reads).or(summaries.first()) else {
+    let (summaries, views) = (column::groups(cx), cx.view.groups());
+    if summaries.is_empty() {
         return super::empty(cx, canvas, "This scene needs a consumer group, and none is running.");
-    };
-    let groups = cx.view.groups();
-    let group = groups.iter().find(|group| group.id == summary.id);
-    let mut partitions = cx.partitions_of(topic);
+    }
+    let mut partitions = cx.partitions_of(&cx.subject.partition.topic);
     partitions.truncate(MAX_PARTITIONS);
     let (top, legend, gap, number) = cx.pick((62.0, 30.0, 6.0, partitions.len()), (32.0, 0.0, 4.0, partitions.len()));
-    let rows_height =
-        (cx.height - top - legend).clamp(number as f64 * cx.pick(60.0, 54.0), number as f64 * 110.0).max(300.0);
+    let mut boxes: Vec<GroupBox<'_>> = summaries.iter().map(|summary| GroupBox::new(cx, summary, &views)).collect();
+    let wanted = (cx.height - top - legend).clamp(number as f64 * cx.pick(60.0, 54.0), number as f64 * 110.0);
     let (group_width, wire_width) = cx.pick((236.0, (cx.width * 0.17).clamp(70.0, 170.0)), (92.0, 40.0));
-    let rows = rect(0.0, top, cx.width - group_width - wire_width, rows_height.min(number as f64 * 130.0));
-    let area = rect(cx.width - group_width, top, group_width, rows_height);
-    let members = members::members(cx, &summary.id, group, area);
+    let area = column::arrange(cx, &mut boxes, rect(cx.width - group_width, top, group_width, wanted.max(300.0)));
+    let height = area.h.min(number as f64 * 150.0);
+    let rows = rect(0.0, top + (area.h - height) / 2.0, cx.width - group_width - wire_width, height);
+    let focus = &boxes[column::focus(cx, &boxes)];
     let mut unowned = 0;
     for (index, name) in partitions.iter().enumerate() {
-        let Some(progress) = progress(cx, (&summary.id, group), &members, name) else { continue };
+        let Some(progress) = progress(cx, (&focus.summary.id, focus.view), &focus.members, name) else { continue };
         let card = rows.row(index, number, gap);
         unowned += usize::from(progress.position.is_none());
         partition(cx, canvas, &progress, card);
-        wire(cx, canvas, &members, name, card, area);
+        boxes.iter().for_each(|group| wire(cx, canvas, group, name, card, std::ptr::eq(group, focus)));
     }
-    members::draw(cx, canvas, (summary, group), &members, area);
-    if let Some(group) = group.filter(|group| !group.members.is_empty()) {
-        phase_line(
-            cx,
-            canvas,
-            &Phases::of(group, cx.events, unowned),
-            rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0)),
-        );
+    boxes.iter().for_each(|group| members::draw(cx, canvas, group, boxes.len() > 1));
+    column::coordinator(cx, canvas, focus, area);
+    if let Some(group) = focus.view.filter(|group| !group.members.is_empty()) {
+        let line = rect(0.0, 0.0, cx.width, top - cx.pick(12.0, 6.0));
+        phase_line(cx, canvas, &Phases::of(group, cx.events, unowned), line);
     }
     if !cx.is_narrow() {
-        let content = html! { <><i class="is-read"></i>{ "Read" }<i class="key-0"></i>{ "Unread (lag)" }<Glyph name="mark" />{ "Committed offset" }</> };
+        let content = html! {
+            <>
+                if boxes.len() > 1 { <b>{ format!("Progress of {}:", focus.summary.id) }</b> }
+                <i class="is-read"></i>{ "Read" }<i class="key-0"></i>{ "Unread (lag)" }<Glyph name="mark" />{ "Committed offset" }
+            </>
+        };
         canvas.card(cx, Card::new("legend", rect(2.0, area.bottom() + 8.0, cx.width, 22.0), "sc-legend"), content);
     }
     area.bottom() + legend
@@ -117,6 +128,11 @@ fn progress<'a>(
     });
     Some(Progress {
         log: cx.log(name)?,
+        group: id.to_owned(),
+        working_on: reader
+            .and_then(|it| it.working_on.as_ref())
+            .filter(|(it, _)| it == name)
+            .map(|(_, offset)| *offset),
         committed: committed.map(|(_, offset)| *offset),
         position,
         paused_ms: paused_ms.flatten().map(|((), ms)| ms),
@@ -125,8 +141,12 @@ fn progress<'a>(
 
 fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Rect) {
     let (log, next, unread) = (progress.log, progress.next(), progress.unread());
-    let (left, side) =
-        cx.pick((if card.w > 480.0 { 138.0 } else { 116.0 }, if card.h >= 80.0 { 29.0 } else { 24.0 }), (8.0, 20.0));
+    let left = cx.pick(if card.w > 480.0 { 138.0 } else { 116.0 }, 8.0);
+    let side = match card.h {
+        125.0.. => cx.pick(54.0, 30.0),
+        80.0.. => cx.pick(29.0, 24.0),
+        _ => cx.pick(24.0, 20.0),
+    };
     let y = cx.pick((card.h - side) / 2.0, card.h - side - 5.0);
     let cells = rect(left, y, card.w - left - cx.pick(104.0, 40.0), side);
     let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark));
@@ -134,11 +154,11 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     axis.first =
         axis.first.min(next - 2).max(log.log_start_offset).max(log.tail.first().map_or(0, |record| record.offset));
     let beyond = log.high_watermark - axis.offsets().end;
-    let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| match record.offset {
-        offset if offset < next => Chip { look: Look::Read, tag: None, ..chip },
-        offset => chip.hollow(offset >= log.high_watermark),
-    });
+    let records = widgets::log(cx, NodeId(-1), log, &axis, |record, chip| progress.chip(cx, record.offset, chip));
     let state = match (progress.position, progress.paused_ms) {
+        (Some(_), _) if !cx.view.node(NodeId(log.leader)).is_some_and(runs) => {
+            html! { <small class="sc-status sc-warning"><Glyph name="x" />{ "No leader" }</small> }
+        }
         (Some(_), _) => html! { <small class="sc-status"><Glyph name="play" />{ "Reading" }</small> },
         (None, ms) => {
             html! { <small class="sc-status sc-warning"><Glyph name="pause" />{ ms.map_or_else(|| "No owner".to_owned(), |ms| format!("Paused {}", pace::tenths(ms))) }</small> }
@@ -167,10 +187,12 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
 /// The committed offset above the cells, and the position below them.
 fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
     let (cells, has_text) = (axis.origin, card.h >= 66.0 && !cx.is_narrow());
+    // Large records have tags above them.
+    let above = if cells.h > 40.0 { 13.0 } else { 1.0 };
     let x = |offset: i64| cells.x + (offset - axis.first).clamp(0, axis.slots) as f64 * axis.step.0 + cells.w / 2.0;
     let committed = progress.committed.map(|offset| {
         let height = if has_text { 18.0 } else { 9.0 };
-        let style = rect(x(offset) - height / 2.0, cells.y - height - 1.0, if has_text { 150.0 } else { height }, height).style();
+        let style = rect(x(offset) - height / 2.0, cells.y - height - above, if has_text { 150.0 } else { height }, height).style();
         let class = classes!("sc-placed", "sc-bookmark", cx.lit("committed-offset"), (has_text && x(offset) > card.w - 190.0).then_some("is-flipped"));
         html! { <small {class} {style} data-part="committed-offset"><Glyph name="mark" />if has_text { <span>{ "committed " }<b>{ offset }</b></span> }</small> }
     });
@@ -187,15 +209,23 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-fn wire(cx: &Cx<'_>, canvas: &mut Canvas, members: &[Member<'_>], name: &TopicPartition, card: Rect, group: Rect) {
+/// `is_focus` says that the partitions' cards show this group's progress.
+fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
+    let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);
     let owner = members.iter().find_map(|member| Some((member, member.socket(cx, name)?)));
-    let wire = Wire::across(from, owner.map_or((group.x, from.1), |(_, socket)| socket));
+    let wire = Wire::across(
+        from,
+        owner.map_or((area.x, from.1.min(area.bottom() - 20.0).max(area.y + 20.0)), |(_, socket)| socket),
+    );
     if !owner.is_some_and(|(member, _)| matches!(member.consumer.process, ProcessState::Alive | ProcessState::Stopping))
     {
-        return canvas.broken(cx, &name.to_string(), &wire, "pause", "");
+        if is_focus {
+            canvas.broken(cx, &name.to_string(), &wire, "pause", "");
+        }
+        return;
     }
-    canvas.wire(&wire, Line::Flowing);
+    canvas.wire(&wire, if is_focus { Line::Flowing } else { Line::Idle });
     let is_to_owner = |to: NodeId| {
         owner.is_some_and(|(member, _)| member.consumer.id == to) || cx.view.consumers().all(|it| it.id != to)
     };
