@@ -170,6 +170,7 @@ mod tests {
             ("exactly-once", "#lesson=paid-twice"),
             ("log compaction", "#lesson=last-value"),
             ("at-least-once", "#lesson=commit-after"),
+            ("how many partitions", "#lesson=how-many-partitions"),
             ("acks=all", "#lesson=acks"),
             ("NotEnoughReplicasException", "#lesson=min-insync"),
             ("duplicate messages", "#lesson=timed-out-and-stored"),
@@ -202,7 +203,7 @@ mod tests {
             ("NOT_LEADER_OR_FOLLOWER", "#handbook=errors/NOT_LEADER_OR_FOLLOWER"),
             ("RecordTooLargeException", "#handbook=errors/MESSAGE_TOO_LARGE"),
             ("commit failed", "#handbook=errors/CommitFailedException"),
-            ("Why is Kafka fast?", "#handbook=answers/Q016"),
+            ("When would you not use Kafka?", "#handbook=answers/Q015"),
             ("outbox", "#handbook=glossary/transactional-outbox"),
         ]);
     }
@@ -212,7 +213,6 @@ mod tests {
         assert_in_top_two(&[
             ("Kafka against RabbitMQ", "#handbook=topics-and-partitions/rabbitmq"),
             ("ZooKeeper against KRaft", "#handbook=kraft-controllers/zookeeper"),
-            ("how many partitions", "#handbook=topics-and-partitions/partition-count"),
             ("dead-letter queue", "#handbook=offsets-and-delivery/dead-letter"),
             ("DLQ", "#handbook=offsets-and-delivery/dead-letter"),
         ]);
