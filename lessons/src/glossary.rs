@@ -15,8 +15,8 @@ pub struct Word {
     pub needs_introduction: bool,
 }
 
-/// The heading in `glossary.md` below which terms need no introduction.
-const FURTHER_TERMS: &str = "\n# Further terms\n";
+/// The rule in `glossary.md` below which terms need no introduction.
+const FURTHER_TERMS: &str = "\n---\n";
 
 /// Forms that name a symbol on the stage and are not Kafka terms.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
