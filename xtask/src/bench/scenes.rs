@@ -63,7 +63,9 @@ fn frame_rate(page: &Chromium, scene: &str) -> Result<()> {
 
 fn opening_times(page: &Chromium) -> Result<()> {
     let lessons = page.eval("return Object.keys(JSON.parse(document.getElementById('lessons').textContent))")?;
-    let lessons: Vec<String> = serde_json::from_value(lessons)?;
+    let mut lessons: Vec<String> = serde_json::from_value(lessons)?;
+    // The list also names the files of the handbook and the model answers.
+    lessons.retain(|name| !name.contains(['.', '/']));
     for (kind, names) in [("lesson", lessons), ("question", QUESTIONS.map(String::from).to_vec())] {
         let mut times = Vec::new();
         for name in names {
