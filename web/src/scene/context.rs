@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     lab::Lab,
-    model::{self, RecordId},
+    model::{self, RecordId, health::is_cut},
 };
 
 pub(super) struct Cx<'a> {
@@ -96,7 +96,8 @@ impl<'a> Cx<'a> {
 
     /// The records that are on their way to a log. A log scrolls when they leave, so that their slots are free when they land.
     pub(super) fn incoming(&self, name: &TopicPartition) -> i64 {
-        let flights = self.flying(Hop::Produce).filter(|flight| !flight.is_past && flight.payload.name == *name);
+        let arrives = |flight: &&Flight| !flight.is_past && !is_cut(self.view, flight.frame.from, flight.frame.to);
+        let flights = self.flying(Hop::Produce).filter(arrives).filter(|flight| flight.payload.name == *name);
         flights.map(|flight| i64::from(flight.payload.count)).sum()
     }
 

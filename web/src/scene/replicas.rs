@@ -75,8 +75,8 @@ impl<'a> Replicas<'a> {
         rows.into_iter().for_each(|(node, card)| self.draw_row(cx, canvas, node, card));
         for (node, card) in &self.rows {
             let place = cx.pick(
-                rect(card.x + 212.0, card.y - 13.0, card.w - 330.0, 24.0),
-                rect(card.x + 40.0, card.bottom() - 14.0, card.w - 48.0, 20.0),
+                rect(card.x + 212.0, card.y - 3.0, card.w - 330.0, 24.0),
+                rect(card.x + 40.0, card.bottom() - 21.0, card.w - 48.0, 20.0),
             );
             // A link between the leader and a follower is labelled once, at the follower.
             let is_leader = node.id.0 == self.partition.leader;
