@@ -152,7 +152,7 @@ impl Memory {
     pub fn warn_if_unsaved() -> Option<String> {
         thread_local!(static HAS_WARNED: Cell<bool> = const { Cell::new(false) });
         let warning = "This browser's storage is blocked or full, so your progress lasts until you leave this page. \
-                       To keep it, use \"Save as a file\" in Settings.";
+                       To keep it, use \"Save as a file\" in Settings (in a lesson, under Inspect).";
         (!Self::persists() && !HAS_WARNED.replace(true)).then(|| warning.into())
     }
 

@@ -53,11 +53,19 @@ async fn until_shown(page: &Page, expression: &str, text: &str) -> String {
 /// What "Save as a file" downloads. Leaves the settings open.
 async fn saved_file(page: &Page) -> Value {
     if page.try_find("dialog", "Settings").await.is_none() {
-        page.press_button("Settings").await;
+        open_settings(page).await;
     }
     let link = page.find("link", "Save as a file").await;
     let text = link.call("function() { return decodeURIComponent(this.href.split(',')[1]); }").await;
     serde_json::from_str(text.as_str().expect("text")).expect("JSON")
+}
+
+/// In a lesson, the button is among the tools.
+async fn open_settings(page: &Page) {
+    if page.try_find("button", "Settings").await.is_none() {
+        page.press_button("Inspect").await;
+    }
+    page.press_button("Settings").await;
 }
 
 async fn store(page: &Page, key: &str, text: &str) {
@@ -117,6 +125,19 @@ async fn works_below_a_path_on_plain_http_with_storage_blocked() {
     page.close().await;
 }
 
+/// Whether `saved` has everything in `old`. Objects may have gained fields.
+fn includes(saved: &Value, old: &Value) -> bool {
+    match (saved, old) {
+        (Value::Object(saved), Value::Object(old)) => {
+            old.iter().all(|(field, old)| saved.get(field).is_some_and(|saved| includes(saved, old)))
+        }
+        (Value::Array(saved), Value::Array(old)) => {
+            saved.len() == old.len() && saved.iter().zip(old).all(|(saved, old)| includes(saved, old))
+        }
+        _ => saved == old,
+    }
+}
+
 /// The fixtures are described in `web/testdata/README.md`.
 #[tokio::test]
 async fn progress_of_releases_opens_whole() {
@@ -128,12 +149,12 @@ async fn progress_of_releases_opens_whole() {
     let has_all_of = async |text: &str| {
         let saved = saved_file(&page).await;
         for (field, value) in serde_json::from_str::<Value>(text).expect("JSON").as_object().expect("an object") {
-            assert_eq!(&saved[field], value, "{field}");
+            assert!(includes(&saved[field], value), "{field}: {} lacks some of {value}", saved[field]);
         }
         assert_eq!(saved["unreadable"], Value::Null);
     };
 
-    page.press_button("Settings").await;
+    open_settings(&page).await;
     page.choose_file("input[type=file]", &fixtures.join("0.2.0-file.json")).await;
     until_shown(&page, "document.querySelector('.dialog').innerText", "Added.").await;
     has_all_of(&read("0.2.0-file.json")).await;
@@ -189,7 +210,7 @@ async fn unreadable_progress_erases_nothing() {
     let file = directory.path().join("progress.json");
     let text = json!({ "kafka_lab_progress": 1, "places": places, "answers": [answer(-1.0)] }).to_string();
     std::fs::write(&file, text).expect("it is written");
-    page.press_button("Settings").await;
+    open_settings(&page).await;
     page.choose_file("input[type=file]", &file).await;
     let dialog = until_shown(&page, "document.querySelector('.dialog').innerText", "the limits: answers[0]").await;
     assert!(dialog.contains("storage is blocked or full"), "{dialog}");

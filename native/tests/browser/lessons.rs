@@ -14,9 +14,9 @@ async fn an_incident_is_investigated_and_solved() {
     let progress = learner.progress().await;
     let fact = |name| progress.fact(name).expect("a fact").to_string();
 
-    page.press_button("quorum").await;
+    page.press_button("Quorum").await;
     page.find("group", "Controller 101").await;
-    page.press_button("replication").await;
+    page.press_button("Replication").await;
     page.find("combobox", "Partition").await.focus().await;
     if fact("stalled") == "1" {
         page.press("ArrowDown").await;

@@ -18,14 +18,15 @@ async fn a_record_tells_what_it_is_and_its_journey() {
     page.press("Enter").await;
     page.find("heading", "Record 0 of orders-0").await;
     let stations =
-        "[...document.querySelectorAll('[aria-label=\"Journey, oldest first\"] p b')].map(b => b.innerText).join()";
+        "[...document.querySelectorAll('[aria-label=\"Lifecycle, oldest first\"] p b')].map(b => b.innerText).join()";
     let told = page.eval(stations).await;
     assert!(told.as_str().is_some_and(|it| it.starts_with("buffered,sent,appended,committed,")), "{told}");
     let count = told.to_string().split(',').count();
     assert_eq!(page.serious().await, Vec::<String>::new());
 
     // Going back to one of them leaves the record selected, and what comes later is told as such.
-    page.eval("document.querySelector('[aria-label=\"Journey, oldest first\"] li:nth-child(2) button').click()").await;
+    page.eval("document.querySelector('[aria-label=\"Lifecycle, oldest first\"] li:nth-child(2) button').click()")
+        .await;
     page.until("what lies ahead", "document.querySelectorAll('.chain .ahead').length", |n| n == count - 2).await;
     page.find("heading", "Record 0 of orders-0").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());

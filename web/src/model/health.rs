@@ -53,7 +53,7 @@ impl Health {
             Cluster::node_down,
         ];
         // An outage of the partition on screen comes before a worse one elsewhere.
-        let is_of_focus = |health: &Health| health.level == Level::Outage && health.partition.as_ref() == focus;
+        let is_of_focus = |health: &Self| health.level == Level::Outage && health.partition.as_ref() == focus;
         let found = || checks.iter().filter_map(|check| check(&cluster));
         focus.and_then(|_| found().find(is_of_focus)).or_else(|| found().next()).unwrap_or_else(|| {
             let cause = if cluster.partitions.is_empty() { "no topic exists yet" } else { "all replicas are in sync" };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use lab_core::{
     id::NodeId,
     trace::{EventKind, QuorumRole},
-    view::{BrokerView, ControllerView, NodeView},
+    view::{BrokerView, ControllerView, NodeView, ProcessState},
     wire::api::ApiKey,
 };
 use yew::prelude::*;
@@ -121,6 +121,19 @@ fn record(cx: &Cx<'_>, offset: i64, (name, detail): (&str, &str), is_committed: 
     html! { <li key={offset} {class}><i>{ offset }</i><b>{ name.to_owned() }</b>if !cx.is_narrow() { <span>{ detail.to_owned() }</span> }</li> }
 }
 
+fn role(cx: &Cx<'_>, node: &NodeView, voter: &ControllerView) -> &'static str {
+    match voter.role {
+        _ if node.process == ProcessState::Paused => "Paused",
+        _ if !runs(node) => "Down",
+        QuorumRole::Leader => cx.pick("Active controller", "Active"),
+        QuorumRole::Follower => "Follower",
+        QuorumRole::Prospective => "Prospective",
+        QuorumRole::Candidate => "Candidate",
+        QuorumRole::Unattached => "Unattached",
+        QuorumRole::Resigned => "Resigned",
+    }
+}
+
 fn draw_voter(
     cx: &Cx<'_>,
     canvas: &mut Canvas,
@@ -129,21 +142,7 @@ fn draw_voter(
     card: Rect,
 ) {
     let is_leader = voter.role == QuorumRole::Leader && runs(node);
-    let role = match voter.role {
-        _ if !runs(node) => {
-            if node.process.name() == "paused" {
-                "Paused"
-            } else {
-                "Down"
-            }
-        }
-        QuorumRole::Leader => cx.pick("Active controller", "Active"),
-        QuorumRole::Follower => "Follower",
-        QuorumRole::Prospective => "Prospective",
-        QuorumRole::Candidate => "Candidate",
-        QuorumRole::Unattached => "Unattached",
-        QuorumRole::Resigned => "Resigned",
-    };
+    let role = role(cx, node, voter);
     let vote = match (voter.role, voter.voted_for) {
         (QuorumRole::Prospective, _) => format!("Pre-votes: {}", voter.votes.len()),
         (QuorumRole::Candidate, _) => format!("Votes: {} of {}", voter.votes.len(), voter.voters.len()),
