@@ -12,8 +12,8 @@ mod typed;
 pub use self::{
     action::Action,
     clients::{
-        ApplicationPhase, ApplicationView, ClientView, ConnectedClient, ConsumerView, ProducerView, TransactionPhase,
-        Who,
+        ApplicationPhase, ApplicationView, ClientView, ConnectedClient, ConsumerView, PoolView, ProducerView,
+        TransactionPhase, Who,
     },
     records::PendingBatch,
     reduce::Headline,

@@ -22,7 +22,7 @@ pub const PRODUCER_SETTINGS: [&str; 14] = [
 ];
 
 /// Names that [`ConsumerConfig::set`] knows. The last three are the lab's own and of a simulated application.
-pub const CONSUMER_SETTINGS: [&str; 19] = [
+pub const CONSUMER_SETTINGS: [&str; 21] = [
     "auto.commit.interval.ms",
     "auto.offset.reset",
     "default.api.timeout.ms",
@@ -42,7 +42,11 @@ pub const CONSUMER_SETTINGS: [&str; 19] = [
     "processing",
     "commit",
     "subscribe",
+    "workers",
+    "slow-value",
 ];
+
+const MAX_WORKERS: usize = 64;
 
 impl ProducerConfig {
     /// One of [`PRODUCER_SETTINGS`] as [`Self::set`] reads it. Without a value: it is none of them, or nothing is said.
@@ -124,6 +128,8 @@ impl ConsumerConfig {
             "session.timeout.ms" => self.session_timeout_ms.to_string(),
             "subscribe" => self.topics.join(","),
             "processing" => application.processing_ms.to_string(),
+            "workers" => application.workers.max(1).to_string(),
+            "slow-value" => application.slow_value.unwrap_or_default(),
             "commit" if self.enable_auto_commit && application.commits == OffsetCommits::Never => "auto".into(),
             "commit" => application.commits.name().into(),
             _ => String::new(),
@@ -133,8 +139,9 @@ impl ConsumerConfig {
     /// Sets one of [`CONSUMER_SETTINGS`]. The error says what may stand there.
     ///
     /// `subscribe`: topics with commas between them. `processing`: milliseconds of work on a record. `commit`: when the
-    /// application commits offsets, `auto`, `never`, `before`, `after`, `async` or `on-revoke`; all but the first turn
-    /// `enable.auto.commit` off.
+    /// application commits offsets, `auto`, `never`, `before`, `after`, `async`, `on-revoke`, `highest` or `lowest`; all but
+    /// the first turn `enable.auto.commit` off. `workers`: how many records it processes at once. `slow-value`: records with
+    /// this value take ten times as long.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: {wanted} is wanted");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
@@ -172,8 +179,13 @@ impl ConsumerConfig {
             "session.timeout.ms" => self.session_timeout_ms = number()?.clamp(1, i32::MAX as u64),
             "subscribe" => self.topics = value.split(',').map(|topic| topic.trim().into()).collect(),
             "processing" => self.simulated_application().processing_ms = number()?,
+            "workers" => {
+                let workers = value.parse().ok().filter(|workers| (1..=MAX_WORKERS).contains(workers));
+                self.simulated_application().workers = workers.ok_or_else(|| wrong("a number from 1 to 64"))?;
+            }
+            "slow-value" => self.simulated_application().slow_value = Some(value.into()).filter(|_| !value.is_empty()),
             "commit" => {
-                let wanted = "auto, never, before, after, async or on-revoke";
+                let wanted = "auto, never, before, after, highest, lowest, async or on-revoke";
                 let by_hand = OffsetCommits::parse(value);
                 self.enable_auto_commit = value == "auto";
                 self.simulated_application().commits = match by_hand {
@@ -256,6 +268,7 @@ mod tests {
         assert_eq!(config.auto_offset_reset, OffsetReset::ByDuration(300_000));
         for (name, value, why) in [
             ("commit", "often", "on-revoke is wanted"),
+            ("workers", "0", "from 1 to 64"),
             ("max.poll.records", "x", "a number is wanted"),
             ("auto.offset.reset", "by_duration:soon", "by_duration:PT1H30M is wanted"),
             ("acks", "all", "known are auto.commit.interval.ms"),

@@ -210,6 +210,17 @@ pub struct ConsumerView {
     pub unprocessed: u64,
     /// How long its application works on each record. One that takes no time tells nothing of being done with it.
     pub processing_ms: u64,
+    /// Its worker pool, if it processes several records at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pool: Option<PoolView>,
+}
+
+/// The worker pool of a simulated consumer.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct PoolView {
+    pub workers: usize,
+    /// Records that were polled and are not finished. The first `workers` of them are in progress.
+    pub unfinished: Vec<(TopicPartition, i64)>,
 }
 
 /// A client of the cluster: all connections with one `client.id` from one host.

@@ -4,16 +4,15 @@
 //!
 //! As in Java, whatever concerns the group happens inside `poll()`, but for the heartbeats.
 
-use std::collections::VecDeque;
-
 use serde::{Deserialize, Serialize};
 
-use super::{Consumer, FetchedRecord};
+use super::{Consumer, FetchedRecord, pool::Pool};
 use crate::{
     client::group::{Membership, Poll},
     id::TopicPartition,
     seam::Ctx,
     trace::EventKind,
+    view::PoolView,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -21,6 +20,16 @@ pub struct PollingConfig {
     /// How long it works on each record.
     pub processing_ms: u64,
     pub commits: OffsetCommits,
+    /// How many records it processes at once. 0 is the same as 1.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub workers: usize,
+    /// Records with this value take ten times as long.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slow_value: Option<String>,
+}
+
+fn is_zero(number: &usize) -> bool {
+    *number == 0
 }
 
 /// When the application commits offsets itself. It should, when `enable.auto.commit` is off.
@@ -37,6 +46,10 @@ pub enum OffsetCommits {
     Async,
     /// Only in that listener.
     OnRevoke,
+    /// `commitAsync` past the highest finished record, whenever one finishes. With several workers, a crash loses records.
+    Highest,
+    /// `commitAsync` of the lowest unfinished offset, whenever a record finishes.
+    Lowest,
 }
 
 impl OffsetCommits {
@@ -48,6 +61,8 @@ impl OffsetCommits {
             "after" => Self::After,
             "async" => Self::Async,
             "on-revoke" => Self::OnRevoke,
+            "highest" => Self::Highest,
+            "lowest" => Self::Lowest,
             _ => return None,
         })
     }
@@ -59,6 +74,8 @@ impl OffsetCommits {
             Self::After => "after",
             Self::Async => "async",
             Self::OnRevoke => "on-revoke",
+            Self::Highest => "highest",
+            Self::Lowest => "lowest",
         }
     }
 
@@ -70,8 +87,7 @@ impl OffsetCommits {
 #[derive(Clone, Debug)]
 pub(super) struct Application {
     config: PollingConfig,
-    /// Given to it and not worked off.
-    given: VecDeque<(TopicPartition, i64)>,
+    pool: Pool,
     doing: Doing,
     polled_ms: u64,
 }
@@ -82,13 +98,13 @@ enum Doing {
     Polling,
     /// It waits for the answer to its `commitSync`.
     Committing,
-    /// It will be done with the first record at this time.
+    /// The next record will be finished at this time.
     Working { done_ms: u64 },
 }
 
 impl Application {
     pub(super) fn new(config: PollingConfig) -> Self {
-        Self { config, given: VecDeque::new(), doing: Doing::Polling, polled_ms: 0 }
+        Self { config, pool: Pool::default(), doing: Doing::Polling, polled_ms: 0 }
     }
 
     pub(super) fn set_processing_ms(&mut self, processing_ms: u64) {
@@ -103,9 +119,15 @@ impl Application {
         if self.doing == Doing::Polling { Poll::Inside } else { Poll::Outside { since_ms: self.polled_ms } }
     }
 
-    /// What it works on, and how many records it was given and has not worked off.
+    /// The first record in progress, and how many records are unfinished.
     pub(super) fn work(&self) -> (Option<&(TopicPartition, i64)>, u64) {
-        (self.given.front(), self.given.len() as u64)
+        (self.pool.unfinished().next(), self.pool.unfinished().len() as u64)
+    }
+
+    /// The state of its worker pool, if it has more than one worker.
+    pub(super) fn pool_view(&self) -> Option<PoolView> {
+        let workers = self.config.workers;
+        (workers > 1).then(|| PoolView { workers, unfinished: self.pool.unfinished().cloned().collect() })
     }
 
     pub(super) fn deadline_ms(&self) -> Option<u64> {
@@ -114,10 +136,8 @@ impl Application {
 
     /// With the next record, or if there is none, to the next poll.
     fn go_on(&mut self, now_ms: u64) {
-        self.doing = match self.given.front() {
-            Some(_) => Doing::Working { done_ms: now_ms + self.config.processing_ms },
-            None => Doing::Polling,
-        };
+        let next = self.pool.start_records(&self.config, now_ms);
+        self.doing = next.map_or(Doing::Polling, |done_ms| Doing::Working { done_ms });
     }
 }
 
@@ -129,17 +149,17 @@ impl Consumer {
         if application.doing == Doing::Committing && !waits {
             application.go_on(ctx.ms());
         }
-        let mut worked_off = false;
+        let (mut worked_off, mut has_finished_one) = (false, false);
         while let Doing::Working { done_ms } = application.doing
             && done_ms <= ctx.ms()
         {
-            let (partition, offset) = application.given.pop_front().expect("it works on something");
+            let (partition, offset) = application.pool.finish_record(done_ms);
             // Whoever takes no time over a record tells nothing by it.
             if application.config.processing_ms > 0 {
                 ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
             }
             application.go_on(done_ms);
-            worked_off = application.doing == Doing::Polling;
+            (worked_off, has_finished_one) = (application.doing == Doing::Polling, true);
         }
         match application.config.commits {
             OffsetCommits::After if worked_off => {
@@ -147,6 +167,17 @@ impl Consumer {
                 self.commit_by_hand(ctx, true);
             }
             OffsetCommits::Async if worked_off => self.commit_by_hand(ctx, false),
+            commits @ (OffsetCommits::Highest | OffsetCommits::Lowest) if has_finished_one => {
+                let pool = &application.pool;
+                let offsets = if commits == OffsetCommits::Highest {
+                    pool.past_highest_finished()
+                } else {
+                    pool.lowest_unfinished()
+                };
+                if let Some(membership) = &mut self.membership {
+                    membership.commit_by_hand(ctx, offsets, false);
+                }
+            }
             _ => {}
         }
     }
@@ -165,7 +196,7 @@ impl Consumer {
         let records = self.hand_out(ctx);
         let Some(application) = self.application.as_mut().filter(|_| !records.is_empty()) else { return false };
         application.polled_ms = ctx.ms();
-        application.given.extend(records.iter().map(|r| (r.partition.clone(), r.offset)));
+        application.pool.submit(&records, application.config.slow_value.as_deref());
         if application.config.commits == OffsetCommits::Before {
             application.doing = Doing::Committing;
             self.commit_by_hand(ctx, true);

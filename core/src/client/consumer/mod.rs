@@ -9,6 +9,7 @@ mod assignment;
 mod command;
 mod fetch;
 mod list_offsets;
+mod pool;
 mod position;
 #[cfg(test)]
 mod tests;
@@ -200,6 +201,7 @@ impl Consumer {
             generation: self.membership.as_ref().map_or(-1, Membership::generation),
             working_on: work.0.cloned(),
             unprocessed: work.1,
+            pool: self.application.as_ref().and_then(Application::pool_view),
             processing_ms: self.application.as_ref().map_or(0, Application::processing_ms),
             last_error: self
                 .failed

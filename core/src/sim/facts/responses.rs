@@ -112,7 +112,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
             if counted.worth_showing {
                 told.shown_end = counted.end;
             }
-            let name = TopicPartition::new(&topic_name(names, &topic.topic, topic.topic_id), p.partition_index);
+            let name = TopicPartition::new(topic_name(names, &topic.topic, topic.topic_id), p.partition_index);
             let (part, mut is_news) = partition_part(&name.to_string(), p, &counted, passes);
             if counted.worth_showing {
                 payloads.push(Payload {

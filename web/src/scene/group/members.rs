@@ -87,6 +87,10 @@ impl Member<'_> {
                 ("clock", text("Busy, has not rejoined", "Busy"), "sc-warning")
             }
             _ if is_joining => ("clock", text("Has not rejoined", "Not yet"), "sc-active"),
+            _ if let Some(pool) = self.consumer.pool.as_ref().filter(|pool| !pool.unfinished.is_empty()) => {
+                let busy = pool.unfinished.len().min(pool.workers);
+                ("pulse", text(&format!("{busy} of {} workers busy", pool.workers), "Busy"), "")
+            }
             _ if let Some((_, offset)) = &self.consumer.working_on => {
                 ("pulse", text(&format!("Processing offset {offset}"), "Busy"), "")
             }

@@ -8,7 +8,7 @@ use lab_core::{
     goal::Mishap,
     id::{NodeId, TopicPartition},
     trace::EventKind,
-    view::{GroupView, ProcessState, ReplicaView},
+    view::{GroupView, PoolView, ProcessState, ReplicaView},
 };
 use yew::prelude::*;
 
@@ -33,6 +33,8 @@ struct Progress<'a> {
     committed: Option<i64>,
     /// The record that its owner is processing.
     working_on: Option<i64>,
+    /// Its owner's worker pool.
+    pool: Option<&'a PoolView>,
     /// The next offset that its owner reads, if it has one that runs.
     position: Option<i64>,
     /// For how long it has had no such owner, if that is known.
@@ -53,8 +55,15 @@ impl Progress<'_> {
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
         let is_its = |it: &&Mishap| it.offset == offset && it.partition == self.log.name && it.group == self.group;
         let tag = cx.mishaps.iter().find(is_its).map(|it| if it.is_done_again { "twice" } else { "lost" });
+        let task =
+            |pool: &PoolView| pool.unfinished.iter().position(|(name, it)| *name == self.log.name && *it == offset);
         match offset {
             _ if offset >= self.next() => Chip { tag, ..chip }.hollow(offset >= self.log.high_watermark),
+            _ if let Some(pool) = self.pool => match task(pool) {
+                Some(index) if index < pool.workers => Chip { is_lit: true, tag, ..chip },
+                None if tag.is_none() => Chip { look: Look::Read, ..chip },
+                _ => Chip { is_faded: true, tag, ..chip },
+            },
             _ if self.working_on == Some(offset) => Chip { is_lit: true, tag, ..chip },
             _ if tag.is_some() || self.working_on.is_some_and(|first| first < offset) => {
                 Chip { is_faded: true, tag, ..chip }
@@ -108,7 +117,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
 fn progress<'a>(
     cx: &Cx<'a>,
     (id, group): (&str, Option<&GroupView>),
-    members: &[Member<'_>],
+    members: &[Member<'a>],
     name: &TopicPartition,
 ) -> Option<Progress<'a>> {
     let committed = group.and_then(|group| group.committed.iter().find(|(partition, _)| partition == name));
@@ -133,6 +142,7 @@ fn progress<'a>(
             .and_then(|it| it.working_on.as_ref())
             .filter(|(it, _)| it == name)
             .map(|(_, offset)| *offset),
+        pool: reader.and_then(|it| it.pool.as_ref()),
         committed: committed.map(|(_, offset)| *offset),
         position,
         paused_ms: paused_ms.flatten().map(|((), ms)| ms),
