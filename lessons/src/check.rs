@@ -97,7 +97,7 @@ pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario))
                 check.all_follow_ups_ask_anew();
             }
         }
-        Err(error) => check.report("start", "", error, "write another scenario"),
+        Err(error) => check.report("start", "", error, "fix the scenario under [start]"),
     }
     report.asked = check.asked;
     report.troubles = check.found.into_values().map(|trouble| trouble.to_string()).collect();

@@ -105,7 +105,7 @@ pub(crate) fn run(
                         break;
                     }
                     if waited >= UNTIL_MS {
-                        return Err(format!("{filled}: not within {} s", UNTIL_MS / 1000));
+                        return Err(format!("{filled}: timed out after {} s", UNTIL_MS / 1000));
                     }
                     if let Some(look) = &mut look {
                         look(world, evidence);
@@ -123,7 +123,7 @@ pub(crate) fn run(
                 evidence.mark(&name);
                 reveal.mark(&name);
             }
-            Line::Answer { .. } => return Err(format!("{filled}: questions are not answered in a fork")),
+            Line::Answer { .. } => return Err(format!("{filled}: `answer` is allowed only in a lesson's scripts")),
         }
         observe(world, evidence);
         if let Some(look) = &mut look {

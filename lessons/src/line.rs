@@ -31,7 +31,7 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
     match verb {
         "wait" => Ok(Line::Wait(duration_ms(rest)?)),
         "until" => Expr::parse(rest, variables).map(Line::Until).map_err(|error| error.to_string()),
-        "step" => rest.parse().map(Line::Step).map_err(|_| format!("{rest:?} is no number of events")),
+        "step" => rest.parse().map(Line::Step).map_err(|_| format!("{rest:?} is not a number of events")),
         "mark" if !rest.is_empty() => Ok(Line::Mark(rest.into())),
         "answer" => match words[..] {
             [quiz, "right"] => Ok(Line::Answer { quiz: quiz.into(), right: true }),
@@ -61,8 +61,10 @@ fn produce(words: &[&str]) -> Result<Action, String> {
         match word.split_once('=').ok_or(usage)? {
             ("key", text) => key = Some(text.to_string()),
             ("value", text) => value = text.to_string(),
-            ("partition", n) => partition = Some(n.parse().map_err(|_| format!("{n:?} is no partition"))?),
-            ("producer", n) => producer = Some(NodeId(n.parse().map_err(|_| format!("{n:?} is no producer"))?)),
+            ("partition", n) => partition = Some(n.parse().map_err(|_| format!("{n:?} is not a partition number"))?),
+            ("producer", n) => {
+                producer = Some(NodeId(n.parse().map_err(|_| format!("{n:?} is not a producer's node id"))?))
+            }
             _ => return Err(usage.into()),
         }
     }
@@ -76,5 +78,5 @@ pub(crate) fn duration_ms(text: &str) -> Result<u64, String> {
         (None, Some(s)) => number(s).map(|s| s * 1000),
         _ => None,
     };
-    ms.ok_or_else(|| format!("{text:?} is no time: write 5s or 300ms"))
+    ms.ok_or_else(|| format!("{text:?} is not a duration: write 5s or 300ms"))
 }

@@ -202,7 +202,7 @@ fn toml_of<T: serde::de::DeserializeOwned>(source: &Source<'_>) -> Result<T, Tro
         let at = error.span().map_or(0, |span| span.start);
         let problem = error.message().lines().collect::<Vec<_>>().join(" ");
         let cure =
-            if source.text.is_empty() { "write this file" } else { "see lessons/README.md for what a file holds" };
+            if source.text.is_empty() { "create this file" } else { "see lessons/README.md for the file format" };
         source.trouble(at, problem, cure)
     })
 }

@@ -143,9 +143,9 @@ pub(crate) fn drawn(
     let mut variables = facts.clone();
     for (name, list) in &template.draw {
         let list = list.eval(&variables.scope(before)).map_err(|error| error.to_string())?;
-        let Value::List(items) = list else { return Err(format!("{name} is drawn from what is no list").into()) };
+        let Value::List(items) = list else { return Err(format!("`draw.{name}` is not a list").into()) };
         if items.is_empty() {
-            return Err(format!("there is nothing to draw {name} from").into());
+            return Err(format!("`draw.{name}` is an empty list").into());
         }
         let drawn = items[random::index(rng, items.len())].clone();
         variables.0.insert(name.clone(), drawn);
@@ -169,13 +169,13 @@ fn offers(
     };
     let right_value = template.answer.as_ref().map(|answer| value_of(answer, after)).transpose()?;
     if right_value == Some(Value::None) {
-        return Err("the answer is not known".to_owned().into());
+        return Err("`answer` has no value".to_owned().into());
     }
     if let (Some(computed), Some(expects)) = (&right_value, &template.expects)
         && let expected = value_of(expects, before)?
         && expected != *computed
     {
-        return Err(format!("the answer is {computed}, and its words explain {expected}").into());
+        return Err(format!("the answer is {computed}, but `expects` is {expected}").into());
     }
     let mut offers = Vec::new();
     if let Some(value) = &right_value {
@@ -183,7 +183,7 @@ fn offers(
     }
     if let Some(among) = &template.among {
         let Value::List(all) = value_of(among, before)? else {
-            return Err("what may be pressed is no list".to_owned().into());
+            return Err("`among` is not a list".to_owned().into());
         };
         for value in all.iter().filter(|value| Some(*value) != right_value.as_ref()) {
             offers.push(offer("other", Some(value), false, "")?);
@@ -234,7 +234,8 @@ fn offer(
     right: bool,
     because: &str,
 ) -> Result<Offer, String> {
-    let (text, why) = label(&lesson.words, key, name).ok_or_else(|| format!("{key} has no words for {name:?}"))?;
+    let (text, why) =
+        label(&lesson.words, key, name).ok_or_else(|| format!("{key} has no text for option {name:?}"))?;
     let mut variables = variables.clone();
     if let Some(value) = value {
         variables.0.insert("value".into(), value.clone());

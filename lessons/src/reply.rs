@@ -123,7 +123,7 @@ impl Question {
         } else if right == 0 || right > 1 && !self.kind.takes_several() || wrong == 0 {
             let [right, wrong] = [true, false].map(names);
             return Err(format!(
-                "it does not have one right option and others that are wrong: right [{right}], wrong [{wrong}]"
+                "the question needs one right option and at least one wrong one: right [{right}], wrong [{wrong}]"
             ));
         }
         if matches!(self.kind, Kind::Number | Kind::Stage) && self.options.iter().any(|offer| offer.number.is_none()) {
@@ -131,7 +131,7 @@ impl Question {
         }
         let texts = self.options.iter().flat_map(|offer| [&offer.text, &offer.why]).chain([&self.stem]);
         match texts.into_iter().find(|text| text.contains('…')) {
-            Some(text) => Err(format!("a value is not known in: {text}")),
+            Some(text) => Err(format!("a value is missing in: {text}")),
             None => Ok(()),
         }
     }

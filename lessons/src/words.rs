@@ -189,7 +189,7 @@ pub(crate) fn loose_numbers(source: &Source<'_>) -> Vec<Trouble> {
                 let cure = "name the value under [facts] or [live] and write {its_name}, or spell it out as a word";
                 found.push(source.at_line(
                     number + 1,
-                    format!("{word:?} is a number that may contradict the state"),
+                    format!("{word:?} is a hard-coded number that may contradict the cluster's state"),
                     cure,
                 ));
             }

@@ -83,7 +83,7 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
     // File, what is written, what is written instead, what the line is found by, the sentence.
     let cases = [
         ("lesson.toml", "minutes = 8", "minuts = 8", "minuts", "unknown field `minuts`"),
-        ("lesson.toml", "minutes = 8", "minutes = 80", "minutes = 80", "one to ten minutes"),
+        ("lesson.toml", "minutes = 8", "minutes = 80", "minutes = 80", "must be from 1 to 10"),
         ("lesson.toml", "\"sandbox\"", "\"sandbx\"", "sandbx", "no scenario \"sandbx\""),
         (
             "lesson.toml",
@@ -101,7 +101,7 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
         ),
         ("lesson.toml", "done = 'ever(Killed{})'", "done = 'ever(Kiled{})'", "Kiled", "did you mean \"Killed\""),
         ("lesson.toml", "quiz = \"next-leader\"", "quiz = \"next\"", "quiz = \"next\"", "no question \"next\""),
-        ("lesson.toml", "show = [\"inspector\"]", "show = [\"inspectr\"]", "inspectr", "no part \"inspectr\""),
+        ("lesson.toml", "show = [\"inspector\"]", "show = [\"inspectr\"]", "inspectr", "no region \"inspectr\""),
         ("lesson.toml", "fails = \"stopped\"", "fails = \"stoped\"", "stoped", "no goal \"stoped\""),
         ("lesson.toml", "\"wait 15s\"]", "\"wait 15\"]", "wait 15\"]", "write 5s or 300ms"),
         (
@@ -112,7 +112,7 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
             "\"leadr\" is not defined",
         ),
         ("lesson.toml", "kind = \"observe\"", "kind = \"look\"", "\"look\"", "predict, act, observe, explain"),
-        ("en.md", "## step.wait:", "## step.weit:", "", "no words for step.wait"),
+        ("en.md", "## step.wait:", "## step.weit:", "", "no section step.wait"),
         ("en.md", "session of {session_s} seconds", "session of 9 seconds", "session of 9", "spell it out as a word"),
         ("en.md", "in leader epoch {now_epoch}", "in leader epoch {epok}", "", "{epok} in step.predict is not defined"),
         (
@@ -122,7 +122,7 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
             "## step.predict",
             "epoch\" is used before it is introduced",
         ),
-        ("en.md", "- lowest:", "- lowst:", "## quiz.next-leader", "option \"lowest\" has no words"),
+        ("en.md", "- lowest:", "- lowst:", "## quiz.next-leader", "option \"lowest\" has no text"),
         (
             "en.md",
             "3. Press Kill broker {leader}, then",
@@ -137,11 +137,11 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
             "## quiz.next-leader.follow:",
             "## quiz.next-leader.folow:",
             "",
-            "no words for quiz.next-leader.follow",
+            "no section quiz.next-leader.follow",
         ),
-        ("en.md", "## quiz.gap.when:", "## quiz.gap.wen:", "", "no words for quiz.gap.when"),
+        ("en.md", "## quiz.gap.when:", "## quiz.gap.wen:", "", "no section quiz.gap.when"),
         ("quiz.toml", "kind = \"many\"", "kind = \"some\"", "kind = \"some\"", "write one of one, many, number"),
-        ("quiz.toml", "kind = \"many\"", "kind = \"order\"", "name = \"leader-epoch\"", "say when it happened"),
+        ("quiz.toml", "kind = \"many\"", "kind = \"order\"", "name = \"leader-epoch\"", "give it only a time"),
         ("quiz.toml", "right = [\"kept\"]", "right = [\"keep\"]", "\"keep\"", "no option \"keep\""),
         (
             "quiz.toml",
@@ -172,7 +172,12 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
 fn a_lesson_that_promises_what_does_not_happen_is_broken() {
     let cases = [
         // A right script that no longer does it.
-        ("lesson.toml", "\"wait 12s\", \"kill {leader}\", \"wait 13s\"]", "\"wait 12s\"]", "a right script misses"),
+        (
+            "lesson.toml",
+            "\"wait 12s\", \"kill {leader}\", \"wait 13s\"]",
+            "\"wait 12s\"]",
+            "a right script leaves goals unmet",
+        ),
         // A wrong script that does.
         (
             "lesson.toml",
@@ -181,15 +186,15 @@ fn a_lesson_that_promises_what_does_not_happen_is_broken() {
             "a wrong script meets every goal",
         ),
         // A wrong script that gets another goal's hint.
-        ("lesson.toml", "fails = \"stopped\"", "fails = \"compared\"", "it gets the hint of stopped"),
+        ("lesson.toml", "fails = \"stopped\"", "fails = \"compared\"", "the first unmet goal is stopped"),
         // A question with two right answers, and one whose answer is not Kafka's.
         (
             "quiz.toml",
             "holds = 'never(LeaderElected{topic: orders, partition: p})'",
             "holds = 'ever(LeaderElected{topic: orders, partition: p})'",
-            "it does not have one right option",
+            "needs one right option",
         ),
-        ("quiz.toml", "text = \"Broker 2\"", "text = \"Broker 3\"", "where Apache Kafka says"),
+        ("quiz.toml", "text = \"Broker 2\"", "text = \"Broker 3\"", "but Apache Kafka's pinned answer is"),
     ];
     for (file, from, to, sentence) in cases {
         let report = check::check(&broken_in(with_two_questions(), file, from, to), once(1));
@@ -205,7 +210,7 @@ fn a_wrong_engine_is_noticed() {
         scenario.node_config.broker_session_timeout_ms = 300_000;
     });
     let all = patient.troubles.join("\n");
-    assert!(all.contains("a right script misses") || all.contains("not within"), "{all}");
+    assert!(all.contains("a right script leaves goals unmet") || all.contains("timed out after"), "{all}");
     // One copy of each record: the leader's death is the partition's.
     let alone = check::check_in(&with_two_questions(), once(1), |scenario| scenario.topics[0].replication_factor = 1);
     assert!(alone.troubles.iter().any(|trouble| trouble.contains("script")), "{:?}", alone.troubles);
@@ -218,7 +223,7 @@ fn a_question_that_is_false_at_some_moment_is_found() {
     let at_the_beginning = check::check(&lesson, once(1));
     assert_eq!(at_the_beginning.troubles, Vec::<String>::new());
     let later = check::check(&lesson, Effort { seeds: 1, moments: 8 }).troubles.join("\n");
-    assert!(later.contains("it does not have one right option") && later.contains("seed 1, script"), "{later}");
+    assert!(later.contains("needs one right option") && later.contains("seed 1, script"), "{later}");
 }
 
 #[test]
@@ -226,7 +231,7 @@ fn an_answer_that_its_words_do_not_explain_is_found() {
     let expects = "expects = 't(\"orders\").p(0).leo'";
     let lesson = broken_in(folder("first-record"), "quiz.toml", expects, "expects = '77'");
     let all = check::check(&lesson, once(1)).troubles.join("\n");
-    assert!(all.contains("and its words explain 77"), "{all}");
+    assert!(all.contains("but `expects` is 77"), "{all}");
 }
 
 /// Here it is the right one, which is missed.
@@ -235,17 +240,15 @@ fn an_option_whose_claim_is_false_is_not_offered() {
     let option = "name = \"together\"\n";
     let lesson = broken_in(folder("keys"), "quiz.toml", option, &format!("{option}claims = 'count == 4'\n"));
     let all = check::check(&lesson, once(1)).troubles.join("\n");
-    assert!(all.contains("it does not have one right option"), "{all}");
+    assert!(all.contains("needs one right option"), "{all}");
 }
 
 #[test]
 fn a_sentence_that_nobody_ever_reads_is_found() {
     let lesson = broken_in(folder("first-record"), "lesson.toml", "read > 0", "read > 100");
     let all = check::check(&lesson, once(1)).troubles.join("\n");
-    assert!(
-        all.contains("first-record/en.md:") && all.contains("on no right path this is ever said: Consumer A received"),
-        "{all}"
-    );
+    let expected = ["first-record/en.md:", "this sentence is never shown", "Consumer A"];
+    assert!(all.lines().any(|line| expected.iter().all(|&part| line.contains(part))), "{all}");
 }
 
 /// Somebody who was asked already is not asked the same again.
@@ -260,5 +263,5 @@ fn a_follow_up_that_changes_nothing_is_found() {
         "## quiz.gap.follow: And with `min.insync.replicas=1`?\n\n## quiz.acked:",
     );
     let all = check::check(&lesson, once(1)).troubles.join("\n");
-    assert!(all.contains("its follow-up has the same words"), "{all}");
+    assert!(all.contains("the follow-up has the same text"), "{all}");
 }

@@ -18,7 +18,7 @@ impl Check<'_> {
         reading.lesson(lesson);
         for (key, word, text) in reading.early {
             let problem = format!("{word:?} is used before it is introduced: {text}");
-            let cure = format!("explain it in a step, where it first stands as **{word}**, or do without it");
+            let cure = format!("define it as **{word}** in a step before this use, or avoid the term");
             self.report(&format!("words.{key}"), "", problem, cure);
         }
     }

@@ -41,7 +41,7 @@ impl Check<'_> {
             world.run_until(lesson.begins_at);
             let progress = Progress::begin(lesson, &world.view());
             let mut moments = Moments::new(lesson, &progress, seed, self.moments / 4);
-            moments.path("nothing done");
+            moments.path("idle run");
             idle(&world, &progress, |world, evidence| moments.see(world, evidence));
             let moments = moments.into_kept();
             let begin = Moment { when: "at the beginning".into(), world, progress };
@@ -75,12 +75,12 @@ impl Check<'_> {
         let lesson = self.lesson;
         let again = |t: &&Template| t.follow.is_some() && !self.anew.contains(&t.name);
         for template in lesson.quizzes.iter().filter(again).collect::<Vec<_>>() {
-            let problem = "its follow-up has the same words and the same answer on every seed";
+            let problem = "the follow-up has the same text and answer as the question on every seed";
             self.report(
                 &format!("quiz.{}", template.name),
                 "",
                 problem,
-                "follow with another setting, or leave it away",
+                "change the setting in `follow`, or remove `follow`",
             );
         }
     }
@@ -105,9 +105,9 @@ impl Check<'_> {
     /// Where interviews ask it a question can be asked.
     fn at_home(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
-            let problem = format!("it cannot be asked where an interview asks it: {why}");
+            let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
             let when = format!("{cluster}, {}", home.when);
-            self.report(&format!("quiz.{}", template.name), &when, problem, "change its when, or where it is asked");
+            self.report(&format!("quiz.{}", template.name), &when, problem, "change its `when` or `at`");
         }
     }
 
@@ -130,7 +130,12 @@ impl Check<'_> {
             }
             Err(Unasked::NotNow(why)) => return Err(why),
             Err(Unasked::Unclear(why)) => {
-                self.report(&format!("quiz.{}", template.name), &when, why, "mend it, or say when it can be asked");
+                self.report(
+                    &format!("quiz.{}", template.name),
+                    &when,
+                    why,
+                    "fix the question, or restrict it with `when`",
+                );
             }
         }
         self.asked += 1;
@@ -144,13 +149,13 @@ impl Check<'_> {
             self.report(
                 &key,
                 when,
-                "its right answer is judged wrong",
-                "two options are one: mend their words or values",
+                "the correct answer is graded as wrong",
+                "give each option a distinct text and value",
             );
         }
         if let Some(wrong) = question.wrong().into_iter().find(|wrong| question.is_right(wrong)) {
-            let problem = format!("the wrong answer {wrong:?} is judged right");
-            self.report(&key, when, problem, "two options are one: mend their words or values");
+            let problem = format!("the wrong answer {wrong:?} is graded as correct");
+            self.report(&key, when, problem, "give each option a distinct text and value");
         }
     }
 
@@ -178,11 +183,15 @@ impl Check<'_> {
         }
         let text = question.options.iter().find(|o| o.right).map_or("", |o| o.text.as_str());
         let problem = match &pinned.text {
-            _ if right != wanted => format!("computed {right:?} where Apache Kafka says {wanted:?}"),
-            Some(wanted) if text != wanted => format!("computed {text:?} where Apache Kafka says {wanted:?}"),
+            _ if right != wanted => {
+                format!("the simulator computed {right:?}, but Apache Kafka's pinned answer is {wanted:?}")
+            }
+            Some(wanted) if text != wanted => {
+                format!("the simulator computed {text:?}, but Apache Kafka's pinned answer is {wanted:?}")
+            }
             _ => return,
         };
-        self.report(&key, when, problem, "the engine is wrong, or the pinned case is");
+        self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
     /// Whether each case that Kafka answered came up.
@@ -194,8 +203,8 @@ impl Check<'_> {
     pub(super) fn pinned_were_met(&mut self, seeds: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             if self.pinned[i] == 0 && matches!(template.answered_by, AnsweredBy::Kafka(_)) {
-                let problem = format!("the pinned case came up on none of {seeds} seeds");
-                let cure = "describe it more widely in where, or use more seeds";
+                let problem = format!("the pinned case did not occur on any of {seeds} seeds");
+                let cure = "broaden its `where` condition, or use more seeds";
                 self.report(&format!("quiz.{}", template.name), "", problem, cure);
             }
         }

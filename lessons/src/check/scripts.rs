@@ -31,17 +31,17 @@ impl Check<'_> {
         let on = format!("seed {seed}");
         for (name, _) in &lesson.facts {
             if progress.fact(name).is_none_or(|value| value.is_none()) {
-                let problem = format!("the fact {name} is not known at the start");
-                self.report("facts", &on, problem, "begin later, or ask another way");
+                let problem = format!("the fact {name} has no value at the start");
+                self.report("facts", &on, problem, "start later, or change its expression");
             }
         }
         progress.observe(lesson, &world.view(), []);
         if progress.passed {
-            let problem = "the goals are met before anything was done";
-            self.report("goal", &on, problem, "ask for something that the learner does");
+            let problem = "the goals are already met at the start";
+            self.report("goal", &on, problem, "add a goal that requires an action");
         }
         let mut moments = Moments::new(lesson, &progress, seed, self.moments);
-        moments.path("nothing done");
+        moments.path("idle run");
         idle(&world, &progress, |world, evidence| moments.see(world, evidence));
         let mut end = None;
         for script in &lesson.scripts {
@@ -78,14 +78,14 @@ impl Check<'_> {
             }
         };
         if let Err(why) = perform(lesson, &script.lines, &mut world, &mut progress, seed, look) {
-            self.report(&key, &on, why, "mend the script");
+            self.report(&key, &on, why, "fix the script");
             return None;
         }
         let goals = progress.goals(lesson);
         let unmet: Vec<&str> = goals.iter().filter(|goal| !goal.met).map(|goal| goal.name.as_str()).collect();
         if let Some(goal) = goals.iter().find(|goal| goal.broken && (goal.met || script.fails.is_none())) {
-            let problem = format!("the goal {} is said to be out of reach, and it is not", goal.name);
-            self.report(&key, &on, problem, "mend what `broken` asks");
+            let problem = format!("goal {} is marked as broken although it can be met", goal.name);
+            self.report(&key, &on, problem, "narrow its `broken` condition");
         }
         match (&script.fails, unmet.first()) {
             (None, None) => {
@@ -94,20 +94,20 @@ impl Check<'_> {
                     step.done.is_some() && !here.step_done(lesson)
                 });
                 if let Some((_, step)) = undone {
-                    let problem = format!("all goals are met and step {} is not done", step.name);
-                    self.report(&key, &on, problem, "let the step ask for what the goals ask for");
+                    let problem = format!("all goals are met, but step {} is not done", step.name);
+                    self.report(&key, &on, problem, "make its `done` condition match the goals");
                 }
             }
             (None, Some(_)) => {
-                let problem = format!("a right script misses {}", unmet.join(", "));
-                self.report(&key, &on, problem, "mend the script or the goal, or the engine");
+                let problem = format!("a right script leaves goals unmet: {}", unmet.join(", "));
+                self.report(&key, &on, problem, "fix the script, the goal or the simulator");
             }
             (Some(fails), None) => {
                 self.report(&key, &on, "a wrong script meets every goal", format!("make goal {fails} stricter"));
             }
             (Some(fails), Some(first)) if fails != first => {
-                let problem = format!("it gets the hint of {first} and not of {fails}");
-                self.report(&key, &on, problem, "change the order of the goals, or what fails");
+                let problem = format!("the first unmet goal is {first}, but `fails` names {fails}");
+                self.report(&key, &on, problem, "reorder the goals, or change `fails`");
             }
             _ => {}
         }
@@ -141,7 +141,9 @@ fn perform(
             let question = quiz::ask(lesson, template, &facts, &progress.evidence, world, seed)
                 .map_err(|why| format!("{quiz} cannot be asked: {why}"))?;
             let chosen = question.options.iter().find(|offer| offer.right == right);
-            let text = chosen.map(|offer| offer.text.clone()).ok_or_else(|| format!("{quiz} has no such option"))?;
+            let text = chosen
+                .map(|offer| offer.text.clone())
+                .ok_or_else(|| format!("question {quiz} has no option for this answer"))?;
             progress.answered(&quiz, &text, right);
             continue;
         }

@@ -37,8 +37,10 @@ impl Unsaid {
 impl Check<'_> {
     pub(super) fn all_was_said(&mut self) {
         for (key, sentence) in std::mem::take(&mut self.unsaid).0 {
-            let problem = format!("on no right path this is ever said: {sentence}");
-            self.report(&format!("words.{key}"), "", problem, "its values are never known together");
+            let problem = format!(
+                "this sentence is never shown, because no right script sets all its values at once: {sentence}"
+            );
+            self.report(&format!("words.{key}"), "", problem, "split the sentence, or fix its values under [live]");
         }
     }
 }

@@ -13,7 +13,7 @@ impl Reader<'_> {
     /// The words that go with something: there, short enough, and with values that are known.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
-            self.report(source, of, format!("en.md has no words for {key}"), format!("write a section ## {key}: ..."));
+            self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
             return;
         }
         let line = self.words.line(key);
@@ -27,14 +27,14 @@ impl Reader<'_> {
             .map(String::from)
             .collect();
         if count > MAX_WORDS {
-            let problem = format!("{key} has {count} words, more than fit beside a cluster");
-            self.troubles.push(self.english.at_line(line, problem, "keep it to 60"));
+            let problem = format!("{key} has {count} words, but the limit is {MAX_WORDS}");
+            self.troubles.push(self.english.at_line(line, problem, "shorten it to about 60"));
         }
         for text in texts {
             for hole in holes(&text) {
                 if !names.iter().any(|name| name == hole) {
                     let problem = format!("the value {{{hole}}} in {key} is not defined");
-                    let cure = format!("define it under [facts] or [live]; there are {}", names.join(", "));
+                    let cure = format!("define it under [facts] or [live], or use one of {}", names.join(", "));
                     self.troubles.push(self.english.at_line(line, problem, cure));
                 }
             }
@@ -63,8 +63,8 @@ impl Reader<'_> {
                 let line = self.words.line(&key);
                 self.troubles.push(self.english.at_line(
                     line,
-                    format!("nothing is called {key}"),
-                    format!("there are {all}"),
+                    format!("the section {key} is not used"),
+                    format!("remove it, or rename it to one of {all}"),
                 ));
             }
         }
@@ -88,7 +88,7 @@ impl Reader<'_> {
             }
         };
         want(!sources.is_empty(), "no source is given", "write sources = [\"class, KIP or command\", ...]");
-        want((1..=10).contains(&minutes), "a lesson takes one to ten minutes", "split it");
+        want((1..=10).contains(&minutes), "`minutes` must be from 1 to 10", "correct it, or split the lesson");
         let right = scripts.iter().filter(|s| s.fails.is_none()).count();
         want(right >= 2, "there are fewer than two right scripts", "write two ways to reach the goals");
         want(

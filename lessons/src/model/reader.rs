@@ -41,7 +41,7 @@ impl<'a> Reader<'a> {
         if let Some(at) = &raw.start.at {
             match duration_ms(at.get_ref()) {
                 Ok(ms) => begins_at = Time::from_ms(ms),
-                Err(error) => self.report(source, at, error, "as in at = \"15s\""),
+                Err(error) => self.report(source, at, error, "for example, at = \"15s\""),
             }
         }
         let facts = self.definitions(source, &raw.facts, &[]);
@@ -59,8 +59,8 @@ impl<'a> Reader<'a> {
             self.section(source, &step.name, &key, &names);
             let count = self.words.items(&key).len();
             if count != step.offer.len() && scene.is_none() {
-                let problem = format!("the step offers {} buttons and the words have {count} labels", step.offer.len());
-                self.report(source, &step.name, problem, format!("write one \"- label\" a button under ## {key}"));
+                let problem = format!("the step has {} offers, but en.md has {count} labels", step.offer.len());
+                self.report(source, &step.name, problem, format!("write one \"- label\" per offer under ## {key}"));
             }
             for line in &step.offer {
                 self.line(source, line, &names, &quiz_names);
@@ -72,22 +72,22 @@ impl<'a> Reader<'a> {
                 "observe" => StepKind::Observe,
                 "explain" => StepKind::Explain,
                 other => {
-                    let problem = format!("a step cannot {other:?}");
+                    let problem = format!("unknown step kind {other:?}");
                     self.report(source, &step.kind, problem, format!("write one of {}", known.join(", ")));
                     StepKind::Explain
                 }
             };
             match (&kind, &step.quiz, &step.done) {
                 (StepKind::Predict(_), None, _) => {
-                    self.report(source, &step.name, "nothing is predicted here", "name a question: quiz = \"...\"");
+                    self.report(source, &step.name, "the predict step has no question", "add quiz = \"NAME\"");
                 }
                 (StepKind::Predict(_), Some(quiz), _) if !quiz_names.contains(quiz.get_ref()) => {
                     let known = quiz_names.iter().cloned().collect::<Vec<_>>().join(", ");
                     let problem = format!("quiz.toml has no question {:?}", quiz.get_ref());
-                    self.report(source, quiz, problem, format!("it has {known}"));
+                    self.report(source, quiz, problem, format!("use one of {known}"));
                 }
                 (StepKind::Act | StepKind::Observe, _, None) => {
-                    let problem = "nobody can tell when this step is done";
+                    let problem = "the step has no completion condition";
                     self.report(source, &step.name, problem, "write done = 'ever(...)'");
                 }
                 _ => {}
@@ -112,7 +112,7 @@ impl<'a> Reader<'a> {
                 let line = self.words.line(&key);
                 let problem = format!("the goal has {} hints", self.words.items(&key).len());
                 let cure = if raw.boss {
-                    "leave them away: nobody helps in an incident"
+                    "remove them: an incident has no hints"
                 } else if has_scenes {
                     "remove them, and give the step a \"- hint: ...\""
                 } else {
@@ -136,7 +136,7 @@ impl<'a> Reader<'a> {
                 if !goal_names.contains(fails.get_ref()) {
                     let problem = format!("there is no goal {:?}", fails.get_ref());
                     let known = goal_names.iter().cloned().collect::<Vec<_>>().join(", ");
-                    self.report(source, fails, problem, format!("the goals are {known}"));
+                    self.report(source, fails, problem, format!("use one of {known}"));
                 }
             } else if let Some(first) = script.lines.first() {
                 place(format!("script.{}", script.name), &source, first);
@@ -155,7 +155,7 @@ impl<'a> Reader<'a> {
         if let Some(turn) = &raw.turn {
             self.section(source, turn, "turn", &names);
             if let Err(error) = Scenario::parse(&format!("{scenario},{}", turn.get_ref())) {
-                self.report(source, turn, error, "write one of those");
+                self.report(source, turn, error, "fix the setting");
             }
         }
         let what_if = raw.what_if.as_ref().and_then(|what_if| {
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
         });
         if has_scenes && steps.last().is_some_and(|last| last.kind != StepKind::Explain) && !raw.boss {
             let cure = "add a last step with kind = \"explain\"";
-            self.troubles.push(source.at_line(1, "a scene lesson ends with its summary card", cure));
+            self.troubles.push(source.at_line(1, "the lesson does not end with a summary", cure));
         }
         let show = self.regions(&raw.show);
         let mut sections = vec![if has_scenes { "takeaway" } else { "done" }];
@@ -176,8 +176,8 @@ impl<'a> Reader<'a> {
         scripts.extend((has_scenes && !raw.boss).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
-            let cure = "add it there where it is taught";
-            self.troubles.push(source.at_line(1, "lessons/course.toml does not have this lesson", cure));
+            let cure = "add it to a module, in teaching order";
+            self.troubles.push(source.at_line(1, "lessons/course.toml does not list this lesson", cure));
             Default::default()
         });
         Lesson {
@@ -269,10 +269,15 @@ impl<'a> Reader<'a> {
             match line::read(piece, &names) {
                 Ok(Line::Answer { quiz, .. }) if !quizzes.contains(&quiz) => {
                     let known = quizzes.iter().cloned().collect::<Vec<_>>().join(", ");
-                    self.report(source, text, format!("quiz.toml has no question {quiz:?}"), format!("it has {known}"));
+                    self.report(
+                        source,
+                        text,
+                        format!("quiz.toml has no question {quiz:?}"),
+                        format!("use one of {known}"),
+                    );
                 }
                 Ok(_) => {}
-                Err(why) => self.report(source, text, why, "see lessons/README.md for the words of a script"),
+                Err(why) => self.report(source, text, why, "see \"Scripts\" in lessons/README.md"),
             }
         }
     }
@@ -281,7 +286,7 @@ impl<'a> Reader<'a> {
         let unknown = holes(text.get_ref()).into_iter().find(|hole| !names.iter().any(|name| name == hole));
         if let Some(hole) = unknown {
             let problem = format!("{hole:?} is not defined");
-            self.report(source, text, problem, format!("the names here are {}", names.join(", ")));
+            self.report(source, text, problem, format!("define it, or use one of {}", names.join(", ")));
         }
         unknown.is_none()
     }
@@ -289,8 +294,8 @@ impl<'a> Reader<'a> {
     pub(super) fn regions(&mut self, raw: &[Text]) -> Vec<String> {
         for region in raw {
             if !REGIONS.contains(&region.get_ref().as_str()) {
-                let problem = format!("the page has no part {:?}", region.get_ref());
-                self.report(self.lesson, region, problem, format!("write some of {}", REGIONS.join(", ")));
+                let problem = format!("the page has no region {:?}", region.get_ref());
+                self.report(self.lesson, region, problem, format!("choose from {}", REGIONS.join(", ")));
             }
         }
         raw.iter().map(|region| region.get_ref().clone()).collect()

@@ -93,7 +93,7 @@ impl Reader<'_> {
                 self.lesson,
                 line,
                 "this text is not on exactly one line of the snippet",
-                "quote more of the line to light",
+                "quote a unique part of the line to highlight",
             );
             return None;
         };

@@ -40,8 +40,8 @@ impl Reader<'_> {
         // Any value is "the answer": that Kafka chose this option says nothing.
         if raw.answer.is_some() && raw.expects.is_none() && raw.pinned.as_ref().is_some_and(|case| case.text.is_none())
         {
-            let cure = "write expects = 'what its words say', or the text of the pinned case";
-            self.report(source, &raw.name, "nothing says what its answer has to be", cure);
+            let cure = "add expects = 'EXPRESSION', or `text` under [quiz.pinned]";
+            self.report(source, &raw.name, "the computed answer has no expected value", cure);
         }
         let key = format!("quiz.{}", raw.name.get_ref());
         let mut with_value = names.clone();
@@ -58,8 +58,8 @@ impl Reader<'_> {
         for label in labels {
             if self.words.has(&key) && crate::quiz::label(&self.words, &key, label).is_none() {
                 let line = self.words.line(&key);
-                let problem = format!("option {label:?} has no words");
-                let cure = format!("write an item \"- {label}: what it says | why it is right or wrong\"");
+                let problem = format!("option {label:?} has no text");
+                let cure = format!("add the line \"- {label}: option text | why it is right or wrong\"");
                 self.troubles.push(self.english.at_line(line, problem, cure));
             }
         }
@@ -67,7 +67,7 @@ impl Reader<'_> {
         let among = raw.among.as_ref().and_then(|among| self.expr(source, among, &names));
         let output = raw.output.as_ref().and_then(|line| {
             let read = Command::read(line.get_ref());
-            read.map_err(|cure| self.report(source, line, "nobody knows what this prints", cure)).ok()
+            read.map_err(|cure| self.report(source, line, "`output` does not support this command", cure)).ok()
         });
         for option in raw.options {
             self.one_of_three(&option, kind, raw.answer.is_some());
@@ -82,7 +82,7 @@ impl Reader<'_> {
             Some("end") => true,
             Some(other) => {
                 let at = raw.at.as_ref()?;
-                self.report(source, at, format!("a question cannot be asked at {other:?}"), "write start or end");
+                self.report(source, at, format!("invalid `at` value {other:?}"), "write start or end");
                 false
             }
         };
@@ -92,24 +92,29 @@ impl Reader<'_> {
         if let Some(follow) = &raw.follow {
             self.section(source, follow, &follow_key(raw.name.get_ref()), &[]);
             if let Err(error) = Scenario::parse(&format!("{scenario},{}", follow.get_ref())) {
-                self.report(source, follow, error, "write one of those");
+                self.report(source, follow, error, "fix the setting in `follow`");
             }
             if at_end {
-                let cure = "ask it at the start, or leave follow away";
-                self.report(source, follow, "what was done in a lesson cannot be done in another cluster", cure);
+                let cure = "ask it at the start, or remove `follow`";
+                self.report(source, follow, "a question with at = \"end\" cannot have a follow-up", cure);
             }
         }
         for id in raw.covers.iter().chain(&raw.touches) {
             if coverage::asked(id.get_ref()).is_none() {
-                self.report(source, id, format!("nobody asks {}", id.get_ref()), "lessons/asked.md has the ids");
+                self.report(
+                    source,
+                    id,
+                    format!("unknown question id {}", id.get_ref()),
+                    "use an id from lessons/asked.md",
+                );
             }
         }
         let answered_by = match (raw.pinned, raw.source) {
             (Some(pinned), None) => AnsweredBy::Kafka(self.pinned(pinned, &names, &options)?),
             (None, Some(text)) if raw.lines.is_empty() => AnsweredBy::Source(text),
             _ => {
-                let problem = "it has not exactly one of [quiz.pinned] and source";
-                let cure = "pin what Apache Kafka answered; only what no cluster can answer has a source, and no do";
+                let problem = "the question needs either [quiz.pinned], or `source` without `do`";
+                let cure = "pin Apache Kafka's answer, or give a source if no cluster can answer it";
                 self.report(source, &raw.name, problem, cure);
                 return None;
             }
@@ -143,7 +148,7 @@ impl Reader<'_> {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
             if !known {
                 let problem = format!("there is no option {:?}", right.get_ref());
-                self.report(self.quiz, right, problem, "name an option, or answer");
+                self.report(self.quiz, right, problem, "use an option's name, or \"answer\"");
             }
         }
         Some(Pinned {
@@ -160,19 +165,19 @@ impl Reader<'_> {
         let Some(name) = &raw.kind else { return Kind::default() };
         let Some(kind) = Kind::named(name.get_ref()) else {
             let known = Kind::ALL.map(|(name, _)| name).join(", ");
-            self.report(self.quiz, name, "nobody can answer like that", format!("write one of {known}"));
+            self.report(self.quiz, name, "unknown question kind", format!("write one of {known}"));
             return Kind::default();
         };
         let (has, cure) = match kind {
-            Kind::Number => (raw.answer.is_some(), "write answer = '...', a number"),
+            Kind::Number => (raw.answer.is_some(), "add a numeric answer = '...'"),
             Kind::Stage => {
-                (raw.answer.is_some() && raw.among.is_some(), "write answer = '...' and among = '...', nodes")
+                (raw.answer.is_some() && raw.among.is_some(), "add answer = 'NODE' and among = 'LIST OF NODES'")
             }
-            Kind::Order => (raw.answer.is_none(), "leave answer away: each option says at what time it happened"),
+            Kind::Order => (raw.answer.is_none(), "remove `answer`, and give each option an `at` time"),
             Kind::One | Kind::Many | Kind::Words => (true, ""),
         };
         if !has {
-            self.report(self.quiz, name, "the question has not what this kind needs", cure);
+            self.report(self.quiz, name, "the question's keys do not match its kind", cure);
         }
         kind
     }
@@ -181,12 +186,12 @@ impl Reader<'_> {
     fn one_of_three(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
-            Kind::Order => (given == [false, false, true], "say when it happened: at = 'first(...).at_us'"),
-            _ if has_answer => (!given[2] && given[0] != given[1], "give it a value"),
-            _ => (given == [false, true, false], "say when it holds"),
+            Kind::Order => (given == [false, false, true], "give it only a time: at = 'first(...).at_us'"),
+            _ if has_answer => (!given[2] && given[0] != given[1], "give it either `value` or `holds`"),
+            _ => (given == [false, true, false], "give it only a `holds` condition"),
         };
         if !wanted {
-            self.report(self.quiz, &option.name, "the option has not exactly one of value, holds and at", cure);
+            self.report(self.quiz, &option.name, "the option's keys do not match the question's kind", cure);
         }
     }
 }

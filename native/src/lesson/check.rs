@@ -78,7 +78,7 @@ impl Folder {
     pub(super) fn new(name: &str) -> Outcome<Self> {
         let unique = format!("kafka-lab-lesson-{name}-{}-{:x}", std::process::id(), crate::node::random_u64());
         let path = std::env::temp_dir().join(unique);
-        std::fs::create_dir(&path).doing(|| format!("cannot make the folder {}", path.display()))?;
+        std::fs::create_dir(&path).doing(|| format!("cannot create the directory {}", path.display()))?;
         Ok(Self(path))
     }
 }
@@ -166,7 +166,7 @@ impl<'a> Pupil<'a> {
             pupil.perform(text).await.map_err(|why| format!("{text}: {why}"))?;
         }
         let reached = pupil.until(|pupil| pupil.unmet().is_empty()).await;
-        if reached { Ok(()) } else { Err(format!("a right script misses {}", pupil.unmet().join(", "))) }
+        if reached { Ok(()) } else { Err(format!("a right script leaves goals unmet: {}", pupil.unmet().join(", "))) }
     }
 
     fn unmet(&self) -> Vec<String> {
@@ -194,7 +194,7 @@ impl<'a> Pupil<'a> {
                 let holds =
                     |pupil: &Self| pupil.progress.variables(pupil.lesson).holds(&condition, &pupil.progress.evidence);
                 if !self.until(holds).await {
-                    return Err(format!("not within {} s", UNTIL.as_secs()));
+                    return Err(format!("timed out after {} s", UNTIL.as_secs()));
                 }
             }
             Line::Step(count) => self.progress.evidence.learner.stepped += count,

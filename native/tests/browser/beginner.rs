@@ -112,7 +112,7 @@ async fn a_log_shows_its_segments_and_where_it_starts() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=short-retention"), 1440, 900).await;
     let broker = "document.querySelector('[aria-label=\"Broker 1\"]')?.textContent";
-    page.run_until("the log start offset", broker, |text| text.to_string().contains("begins at ")).await;
+    page.run_until("the log start offset", broker, |text| text.to_string().contains("log start ")).await;
     let segments = "document.querySelectorAll('[aria-label=\"Broker 1\"] .segment').length";
     page.run_until("a segment boundary", segments, |count| count.as_u64() > Some(0)).await;
     page.close().await;

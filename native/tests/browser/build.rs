@@ -42,11 +42,11 @@ async fn a_cluster_is_built_and_has_an_address() {
     page.screenshot("build-form").await;
 
     // No record is so small.
-    choose(&page, "combobox", "Another setting of topic orders", "max.message.bytes").await;
+    choose(&page, "combobox", "Add a setting to topic orders", "max.message.bytes").await;
     choose(&page, "textbox", "max.message.bytes of topic orders", "10").await;
     page.press_button("Start this cluster").await;
     let why = page.until("a refusal", REFUSED, |why| why != "").await;
-    let cure = "Change max.message.bytes=10 of topic orders; by default it is 1048588";
+    let cure = "Change max.message.bytes=10 of topic orders; the default is 1048588";
     assert!(why.as_str().is_some_and(|why| why.contains(cure)), "{why}");
     page.screenshot("build-refused").await;
     choose(&page, "textbox", "max.message.bytes of topic orders", "").await;
@@ -68,12 +68,12 @@ async fn two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
-    page.press_button("Compare with the one on the screen").await;
+    page.press_button("Compare with current cluster").await;
     let why = page.until("a refusal", REFUSED, |why| why != "").await;
-    assert!(why.as_str().is_some_and(|why| why.contains("change something first")), "{why}");
+    assert!(why.as_str().is_some_and(|why| why.contains("change a setting first")), "{why}");
     choose(&page, "combobox", "brokers of the cluster", "4").await;
     choose(&page, "textbox", "broker.rack of broker 4", "d").await;
-    page.press_button("Compare with the one on the screen").await;
+    page.press_button("Compare with current cluster").await;
     page.until("four brokers", BROKERS, |brokers| brokers == 4).await;
     page.rest().await;
     let differs = "document.querySelector('.versus')?.innerText ?? ''";
@@ -91,10 +91,10 @@ async fn a_broken_text_names_line_and_cure() {
     let page = Page::open(&server.url("/#sandbox"), 390, 844).await;
     page.press_button("Build").await;
     page.screenshot("build-phone").await;
-    choose(&page, "textbox", "The same as text", "brokers=2\ntopic orders partition=3").await;
+    choose(&page, "textbox", "Scenario text", "brokers=2\ntopic orders partition=3").await;
     let why = page.until("a refusal", REFUSED, |why| why != "").await;
     assert!(why.as_str().is_some_and(|why| why.starts_with("line 2: ") && why.contains("write partitions")), "{why}");
-    choose(&page, "textbox", "The same as text", "brokers=2\ntopic orders partitions=3").await;
+    choose(&page, "textbox", "Scenario text", "brokers=2\ntopic orders partitions=3").await;
     page.find("combobox", "replication factor of topic orders").await;
     assert_eq!(page.misfits().await, Vec::<String>::new());
     page.screenshot("build-phone-text").await;

@@ -52,13 +52,13 @@ async fn kafkas_own_tools_in_the_console() {
         "",
     )
     .await;
-    page.find("button", "End it").await;
+    page.find("button", "Interrupt").await;
     type_line(&page, "ana:from the console", "from the console").await;
-    page.press_button("End it").await;
+    page.press_button("Interrupt").await;
     page.find("button", "Run").await;
     let read = "kafka-console-consumer --topic orders --from-beginning --formatter-property print.key=true";
     type_line(&page, read, "ana\tfrom the console").await;
-    page.press_button("End it").await;
+    page.press_button("Interrupt").await;
     page.screenshot("console-tools").await;
     assert_eq!(page.serious().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
@@ -77,9 +77,9 @@ async fn kafkas_own_tools_on_real_processes() {
     type_line(&page, "kafka-topics --create --topic pays --partitions 2", "Created topic pays.").await;
     page.find("button", "Run").await;
     type_line(&page, "kafka-console-producer --topic pays", "").await;
-    page.find("button", "End it").await;
+    page.find("button", "Interrupt").await;
     type_line(&page, "from a page", "> from a page").await;
-    page.press_button("End it").await;
+    page.press_button("Interrupt").await;
     page.find("button", "Run").await;
     let read = "kafka-console-consumer --topic pays --from-beginning --max-messages 1";
     type_line(&page, read, "Processed a total of 1 messages").await;

@@ -11,7 +11,7 @@ const SHOWN: &str = "document.querySelector('[aria-label=Branches] [aria-checked
 const DIFFERS: &str = "document.querySelector('.versus')?.innerText ?? ''";
 
 async fn write_setting(page: &Page, setting: &str) {
-    page.find("combobox", "What if it had been").await.focus().await;
+    page.find("combobox", "Setting to change").await.focus().await;
     page.eval("document.activeElement.value = ''").await;
     for letter in setting.chars() {
         page.press(&letter.to_string()).await;
@@ -20,7 +20,7 @@ async fn write_setting(page: &Page, setting: &str) {
 
 async fn run_again_with(page: &Page, setting: &str) {
     write_setting(page, setting).await;
-    page.press_button("Run it again").await;
+    page.press_button("Rerun").await;
 }
 
 #[tokio::test]

@@ -91,7 +91,7 @@ pub fn Builder(props: &BuilderProps) -> Html {
                     <p class="mid" role="status">{ if *trying { "Checking the cluster …" } else { "Your edits are kept when you close this dialog. Compare replays your actions on the new cluster." } }</p>
                 }
                 if lab.scenario().is_some() {
-                    <button class="btn tall" disabled={draft.wrong().is_some() || *trying} onclick={oncompare}>{ "Compare with the one on the screen" }</button>
+                    <button class="btn tall" disabled={draft.wrong().is_some() || *trying} onclick={oncompare}>{ "Compare with current cluster" }</button>
                 }
                 <button class="btn main tall" disabled={draft.wrong().is_some() || *trying} onclick={onstart}>{ "Start this cluster" }</button>
             </div>
@@ -193,7 +193,7 @@ fn Text(props: &TextProps) -> Html {
     });
     html! {
         <label class="text">
-            <b>{ "The same as text" }</b>
+            <b>{ "Scenario text" }</b>
             <textarea class="mono" spellcheck="false" value={props.text.clone()} {oninput} />
         </label>
     }

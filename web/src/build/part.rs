@@ -60,7 +60,7 @@ pub fn Part(props: &PartProps) -> Html {
         <div class={classes!("part", line.kind)} role="group" aria-label={whose.clone()}>
             { named(line, put) }
             { for shown.into_iter().map(|choice| field(choice, &whose, put)) }
-            <select class="field more" aria-label={format!("Another setting of {whose}")} onchange={onmore}>
+            <select class="field more" aria-label={format!("Add a setting to {whose}")} onchange={onmore}>
                 <option value="" selected=true>{ "more …" }</option>
                 { for others.iter().map(|choice| html! { <option key={choice.key} value={choice.key} title={choice.words()}>{ choice.key }</option> }) }
             </select>
@@ -103,8 +103,7 @@ fn field(choice: &Choice, whose: &str, put: &Callback<Put>) -> Html {
     let name = format!("{label} of {whose}");
     let said = move |value: String| Put::Choice(key, Some(value).filter(|value| !value.is_empty()));
     let values = choice.values();
-    let by_default =
-        if choice.default.is_empty() { String::new() } else { format!("\nBy default: {}", choice.default) };
+    let by_default = if choice.default.is_empty() { String::new() } else { format!("\nDefault: {}", choice.default) };
     let input = if values.is_empty() {
         let onchange = put.reform(move |event: Event| said(event.target_unchecked_into::<HtmlInputElement>().value()));
         let value = if choice.said { choice.value.clone() } else { String::new() };

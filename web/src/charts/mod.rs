@@ -101,7 +101,7 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
         <figure key={chart.title.clone()}>
             <figcaption><h3>{ &chart.title }</h3>{ legend(chart) }</figcaption>
             <div role="img" aria-label={chart.words()}>{ Html::from_html_unchecked(svg.clone()) }</div>
-            <details><summary>{ "In numbers" }</summary>
+            <details><summary>{ "Data table" }</summary>
                 <p class="small">{ chart.words() }</p>
                 <table class="small"><thead><tr><th>{ "seconds" }</th>{ for chart.lines.iter().map(|line| html! { <th class="n">{ line.name }</th> }) }</tr></thead>
                     <tbody>{ for chart.rows().into_iter().map(|(at, values)| html! {

@@ -84,7 +84,7 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     };
     let done = runs.ended.len() as u64;
     html! {
-        <section class="seeds" aria-label="Many seeds">
+        <section class="seeds" aria-label="Results across seeds">
             { plot(&runs.ended, &MEASURES[which], props) }
             <div class="told">
                 <p class="small">

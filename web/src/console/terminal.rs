@@ -177,7 +177,7 @@ pub fn Terminal(props: &TerminalProps) -> Html {
             <form {onsubmit}>
                 <span class="mono" aria-hidden="true">{ ">" }</span>
                 <input class="field" ref={input} {onkeydown} aria-label="Command" autocomplete="off" autocapitalize="off" spellcheck="false" />
-                if runs { <button type="button" class="btn low" onclick={stop} title="Ctrl+C">{ "End it" }</button> }
+                if runs { <button type="button" class="btn low" onclick={stop} title="Ctrl+C">{ "Interrupt" }</button> }
                 <button class="btn low">{ if runs { "Send" } else { "Run" } }</button>
             </form>
         </div>

@@ -61,11 +61,11 @@ pub fn Vary() -> Html {
         html! { <button key={setting} type="button" class="btn low mono" {onclick}>{ setting }</button> }
     };
     html! {
-        <form class="vary" {onsubmit} aria-label="The same seed with another setting">
-            <label for="setting">{ "What if it had been" }</label>
+        <form class="vary" {onsubmit} aria-label="Rerun with a different setting">
+            <label for="setting">{ "Setting to change" }</label>
             <input id="setting" ref={input} class="field mono" list="settings" placeholder="KEY=VALUE" autocomplete="off" spellcheck="false" />
             <datalist id="settings">{ for settings().map(|name| html! { <option key={name} value={format!("{name}=")} /> }) }</datalist>
-            <button class="btn">{ "Run it again" }</button>
+            <button class="btn">{ "Rerun" }</button>
             <button type="button" class="btn" onclick={on_many}>{ format!("Try {SEEDS} seeds") }</button>
             if many.is_none() { <><span class="small dim">{ "or" }</span>{ for TRY.into_iter().map(example) }</> }
             if let Some(why) = &*trouble { <p class="warn" role="alert">{ why }</p> }

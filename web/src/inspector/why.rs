@@ -61,8 +61,8 @@ pub fn Why(props: &WhyProps) -> Html {
                 <ol class="chain" aria-label="Causes, newest first">
                     { for shown.iter().enumerate().map(|(i, event)| html! { <Clause key={event.id.0} event={(*event).clone()} text={event.text(props.snapshot.view.as_ref())} first={i == 0} /> }) }
                 </ol>
-                if short { <button class="btn low" onclick={toggle}>{ format!("Whole chain, {} events", chain.len()) }</button> }
-                else if *whole { <button class="btn low" onclick={toggle}>{ "Only the main causes" }</button> }
+                if short { <button class="btn low" onclick={toggle}>{ format!("Show all {} events", chain.len()) }</button> }
+                else if *whole { <button class="btn low" onclick={toggle}>{ "Show main causes" }</button> }
             </section>
             { for setters(&lab, &chain).into_iter().map(|setter| setter.html(&props.snapshot)) }
             if let Some(h) = headline {

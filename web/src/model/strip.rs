@@ -94,7 +94,7 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
     let isr = match role {
         Role::Leader => isr_words(p),
         Role::InSync => "in sync".into(),
-        Role::Out if down && leads => "led until it died".into(),
+        Role::Out if down && leads => "leader, down".into(),
         Role::Out if r.is_leader && !down => "stale leader".into(),
         Role::Out if p.isr.contains(&broker) => "still in the ISR".into(),
         Role::Out => "out of ISR".into(),

@@ -36,7 +36,7 @@ pub fn Progress() -> Html {
         })
     };
     let kept = match Memory::persists() {
-        true => "It is kept in this browser only.",
+        true => "Progress is stored only in this browser.",
         false => "This browser's storage is blocked or full: save it as a file before you leave this page.",
     };
     html! {

@@ -56,7 +56,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
         html! {
             <>
                 <span class="words" role="status"><b>{ "Requested: " }</b>{ model::together(&props.snapshot.waits) }{ ". This completes when the simulation runs." }</span>
-                <button class="btn low" onclick={run}>{ "Let it run" }</button>
+                <button class="btn low" onclick={run}>{ "Run simulation" }</button>
             </>
         }
     });
@@ -108,6 +108,6 @@ mod tests {
         let said = |event: &Event| without_uuids(&event.text(&sim.view()), &event.kind);
         let said: Vec<String> = sim.events_since(0).iter().map(said).collect();
         assert!(said.iter().any(|text| text == "A joined group billing"), "{said:?}");
-        assert!(said.iter().any(|text| text.contains("the member id A-") && text.ends_with("… to join with")));
+        assert!(said.iter().any(|text| text.contains("member ID A-") && text.contains("… to a new member")));
     }
 }

@@ -38,7 +38,7 @@ pub fn Controllers(props: &ControllersProps) -> Html {
             <div style="position:absolute;left:14px;top:10px;width:122px">
                 <h3 data-word="controller">{ "Controllers" }</h3>
                 <p class="small mid" style="margin-top:3px" data-word="quorum epoch">{ "quorum epoch " }<b style="color:var(--ink)">{ epoch(view) }</b></p>
-                if let Some(cut) = apart(view) { <p class="micro warn" title="They cannot reach each other">{ cut }</p> } else { <p class="micro dim">{ standing(view) }</p> }
+                if let Some(cut) = apart(view) { <p class="micro warn" title="These controllers cannot reach each other">{ cut }</p> } else { <p class="micro dim">{ standing(view) }</p> }
             </div>
             <div class="hexes">
                 { for model::controllers(view).map(|node| html! {

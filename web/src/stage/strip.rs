@@ -294,9 +294,9 @@ fn cut(strip: &Strip, size: Size) -> Html {
     let cell = (size.pitch - 1.5).min(9.0);
     let end = start + count as f64 * (cell + 1.5);
     let text = match strip.cut_more {
-        true => format!("cut up to {last}"),
-        false if first == last => format!("cut {first}"),
-        false => format!("cut {first}–{last}"),
+        true => format!("truncated ≤{last}"),
+        false if first == last => format!("truncated {first}"),
+        false => format!("truncated {first}–{last}"),
     };
     html! {
         <g>
@@ -347,7 +347,7 @@ fn log_start(strip: &Strip, size: Size) -> Html {
     let has_room = size.labels && flag_x(strip, size) > 130.0 && strip.stable_word().is_none();
     html! {
         if has_room && (1..100_000).contains(&strip.log_start) {
-            <text class="t d" x="0" y={px(size.top + size.height + 11.0)}>{ format!("begins at {}", strip.log_start) }</text>
+            <text class="t d" x="0" y={px(size.top + size.height + 11.0)}>{ format!("log start {}", strip.log_start) }</text>
         }
     }
 }

@@ -60,7 +60,7 @@ pub fn Branches(props: &BranchesProps) -> Html {
         <div class="branches">
             <svg width={props.width.to_string()} height={height.to_string()} aria-hidden="true">{ for lines }</svg>
             <div role="radiogroup" aria-label="Branches" data-roving="vertical">{ for rows }</div>
-            <button class="btn low compare" onclick={compare} title="What differs between two branches (C)"><Icon name="fork" class="s" />{ "Compare" } <Hotkey name="C" /></button>
+            <button class="btn low compare" onclick={compare} title="Compare two branches (C)"><Icon name="fork" class="s" />{ "Compare" } <Hotkey name="C" /></button>
         </div>
     }
 }

@@ -64,7 +64,7 @@ pub fn Wire(props: &WireProps) -> Html {
                     <p class="small mid" style="margin-top:4px">{ format!("{} to {}, sent {}, {} bytes. {}", props.snapshot.view.name(facts.from), props.snapshot.view.name(facts.to), pace::seconds(at), facts.bytes, facts.label) }</p>
                     <div class="strip-row" style="padding:0;margin-top:6px">
                         { other_half(&lab, &props.snapshot, chosen, &facts) }
-                        <button class="btn low wide-only" onclick={widen} title="Request and response, side by side (X)"><Icon name="widen" class="s" />{ "Both, side by side" } <Hotkey name="X" /></button>
+                        <button class="btn low wide-only" onclick={widen} title="Request and response, side by side (X)"><Icon name="widen" class="s" />{ "Side by side" } <Hotkey name="X" /></button>
                     </div>
                 </section>
                 { match lab.frame(chosen) {
