@@ -43,7 +43,7 @@ impl Area {
             Self::Replication => "Replication and logs",
             Self::Clients => "The lab's own clients",
             Self::Configuration => "Configuration",
-            Self::Missing => "Not built yet",
+            Self::Missing => "Not implemented",
         }
     }
 }
@@ -63,7 +63,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Quorum,
-        "Only observers search all voters for a leader they have lost; voters wait for an election of their own.",
+        "Only observers query all voters to rediscover the leader; voters wait until they start an election.",
     ),
     of(
         Area::Quorum,
@@ -71,11 +71,11 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Quorum,
-        "A controller that stops waits a bounded time for a successor. Kafka waits for as long as it takes, and hangs when the quorum is gone.",
+        "A controller that stops waits a bounded time for a successor. Kafka waits indefinitely, and hangs when the quorum is gone.",
     ),
     of(
         Area::Controller,
-        "CreatePartitions beyond 10,000 in a request is refused and adds none; Kafka answers an error too and keeps the first 10,000.",
+        "A CreatePartitions request for more than 10,000 partitions is rejected and adds none. Kafka also returns an error, but keeps the first 10,000.",
     ),
     of(
         Area::Controller,
@@ -83,23 +83,23 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Controller,
-        "Supported features are metadata.version at 4.3 alone, eligible.leader.replicas.version and transaction.version; group.version, share.version and streams.version stay at 0 until what they stand for is built.",
+        "Supported features are metadata.version (4.3 only), eligible.leader.replicas.version and transaction.version; group.version, share.version and streams.version stay at 0 until those features are implemented.",
     ),
     of(
         Area::Controller,
-        "A broker whose registration is refused because its former life still has a session asks again within a second; Kafka backs off to half a session.",
+        "A broker whose registration is rejected because its previous incarnation still has a session retries within a second; Kafka backs off to half the session timeout.",
     ),
     of(
         Area::Broker,
-        "Between nodes every request has one fixed version. Kafka's quorum and brokers that ask the controller agree on them with ApiVersions.",
+        "Between nodes every request has one fixed version. Kafka negotiates versions with ApiVersions, both within the quorum and from brokers to the controller.",
     ),
     of(
         Area::Broker,
-        "Everybody may do everything: each API asks for what Kafka's demand, but nobody can make rules (ACLs) yet.",
+        "Every request is authorized: each API checks the same permissions as in Kafka, but ACLs cannot be created yet.",
     ),
     of(
         Area::Broker,
-        "A broker has one log directory, and DescribeLogDirs answers -1 for the size of its volume, which Kafka tells.",
+        "A broker has one log directory, and DescribeLogDirs returns -1 for the size of its volume. Kafka reports the size.",
     ),
     of(
         Area::Broker,
@@ -119,21 +119,21 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Broker,
-        "A write of the transaction coordinator is given up after request.timeout.ms. Kafka waits for as long as the transaction may take.",
+        "A write by the transaction coordinator times out after request.timeout.ms. Kafka waits for up to the transaction timeout.",
     ),
-    of(Area::Broker, "PushTelemetry holds back nobody; Kafka throttles clients that push too often."),
-    of(Area::Broker, "The list of bad records in the answer to a refused batch ends at 10,000. Kafka lists all."),
+    of(Area::Broker, "PushTelemetry is never throttled; Kafka throttles clients that push too often."),
+    of(Area::Broker, "The response to a rejected batch lists at most 10,000 invalid records. Kafka lists all."),
     of(
         Area::Broker,
-        "A batch whose records unpack to more than 128 MiB is refused with MESSAGE_TOO_LARGE. Kafka unpacks whatever comes.",
-    ),
-    of(
-        Area::Broker,
-        "zstd and LZ4 blocks with damaged codes are refused, where Kafka's decoders now and then make other records of them.",
+        "A batch whose records decompress to more than 128 MiB is rejected with MESSAGE_TOO_LARGE. Kafka has no such limit.",
     ),
     of(
         Area::Broker,
-        "Batches that a broker packs anew by compression.type hold the same records in other bytes than Kafka's: gzip honours its level, LZ4 and zstd have one level whatever compression.lz4.level and compression.zstd.level say.",
+        "zstd and LZ4 blocks with corrupt codes are rejected, whereas Kafka's decoders sometimes decode them into different records.",
+    ),
+    of(
+        Area::Broker,
+        "Batches that a broker recompresses because of compression.type hold the same records as in Kafka, but the bytes differ: gzip honors its level, while LZ4 and zstd ignore compression.lz4.level and compression.zstd.level.",
     ),
     of(
         Area::Replication,
@@ -157,27 +157,27 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
-        "A partition with aborted transactions has one more file, aborted-checkpoint, by which a lost .txnindex is missed and made anew. Kafka makes it anew only when the .index is lost too.",
+        "A partition with aborted transactions has one more file, aborted-checkpoint, which lets the broker detect and rebuild a lost .txnindex. Kafka rebuilds it only when the .index is lost too.",
     ),
     of(
         Area::Replication,
-        "flush.messages and flush.ms are stored and have no effect. A log is synced at a clean stop and within a minute after a segment was rolled; Kafka does it at the roll.",
+        "flush.messages and flush.ms are stored and have no effect. A log is flushed on a clean shutdown and within a minute of a segment roll; Kafka flushes at the roll.",
     ),
     of(
         Area::Replication,
-        "preallocate makes a segment's file segment.bytes long with its first batch, and only on a real disk. Kafka does so when it makes the file.",
+        "preallocate extends a segment file to segment.bytes when its first batch is written, and only on a real disk. Kafka does so when it creates the file.",
     ),
     of(
         Area::Replication,
-        "The folder of a partition and its files are made with its first record. Kafka makes them with the partition.",
+        "A partition's directory and files are created when its first record is written. Kafka creates them with the partition.",
     ),
     of(
         Area::Replication,
-        "The folder of a deleted topic is renamed and goes at once. Kafka keeps it for file.delete.delay.ms.",
+        "The directory of a deleted topic is renamed and removed immediately. Kafka keeps it for file.delete.delay.ms.",
     ),
     of(
         Area::Replication,
-        "When the cache of fetch sessions is full, the one unused for longest makes room after two minutes. Kafka also weighs how large they are and whether a follower holds them (KIP-227).",
+        "When the fetch session cache is full, the least recently used session is evicted once it has been idle for two minutes. Kafka also considers a session's size and whether it belongs to a follower (KIP-227).",
     ),
     of(
         Area::Replication,
@@ -185,15 +185,15 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Controller,
-        "A quota of an address takes numbers and localhost. Kafka also takes a name that its controller can resolve.",
+        "An IP quota accepts numeric addresses and localhost. Kafka also accepts a host name that its controller can resolve.",
     ),
     of(
         Area::Clients,
-        "What a consumer's application does is simulated: a time for each record, and when it commits offsets.",
+        "The application behind a consumer is simulated: its processing time per record, and when it commits offsets.",
     ),
     of(
         Area::Clients,
-        "There are sixteen of Kafka's command-line tools. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
+        "Sixteen of Kafka's command-line tools are implemented. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
     ),
     of(
         Area::Clients,
@@ -205,29 +205,29 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Clients,
-        "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a fixed text.",
+        "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a literal string.",
     ),
     of(Area::Clients, "kafka-consumer-groups cannot describe groups of the KIP-848 protocol on Apache Kafka."),
     of(
         Area::Clients,
         "A producer fails a whole batch that the broker rejects with MESSAGE_TOO_LARGE. The Java producer splits it and retries (KIP-126).",
     ),
-    of(Area::Clients, "Assignors do not look at racks; Java's do where members have them."),
+    of(Area::Clients, "Assignors are not rack-aware. The Java assignors are, when members have a rack."),
     of(
         Area::Configuration,
-        "Keys of Kafka that the lab does not act on are kept and shown and have no effect: the node's log, the events and the documentation in DescribeConfigs say so for each.",
+        "Kafka settings that the lab does not implement are stored and shown, but have no effect: the node's log, the events and the documentation in DescribeConfigs say so for each.",
     ),
     of(
         Area::Configuration,
-        "What a key is for is said in the lab's own words. Where several keys of one request are wrong, Kafka names any of them, the lab the first by name.",
+        "The descriptions of settings are the lab's own. If several settings in one request are invalid, the lab reports the first by name; Kafka may report any of them.",
     ),
     of(
         Area::Configuration,
-        "A value that names a class may name only those of Kafka's own defaults: the lab runs no plug-ins and knows no configuration providers.",
+        "A value that names a class must be one of Kafka's default classes: the lab supports neither plugins nor configuration providers.",
     ),
     of(
         Area::Configuration,
-        "There is one logger, root. Its level is kept until the node stops and changes nothing of what is written.",
+        "There is one logger, root. Its level is kept until the node stops and does not affect what is logged.",
     ),
     of(
         Area::Configuration,
@@ -240,20 +240,20 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(Area::Configuration, "metadata.log.dir has no effect: the metadata log is kept in log.dirs."),
     of(
         Area::Configuration,
-        "Subscriptions of client metrics and configurations of groups are kept and shown; no client is asked for metrics, and the protocols that groups' keys are for are not built.",
+        "Client metrics subscriptions and group configurations are stored and shown, but no metrics are requested from clients, and the protocols that group settings apply to are not implemented.",
     ),
     of(
         Area::Configuration,
-        "An AlterConfigs that names a resource twice is refused, and a request about brokers whose answer would be too long to be said fails; Apache Kafka 4.3.1 never answers them.",
+        "An AlterConfigs request that names a resource twice is rejected, and a request about brokers fails if its response would be too long to encode. Apache Kafka 4.3.1 never responds to either.",
     ),
     of(
         Area::Missing,
-        "Throttling of replication: leader.replication.throttled.replicas and its kin are stored and have no effect, so reassignments go as fast as they can.",
+        "Replication throttling: leader.replication.throttled.replicas and related settings are stored and have no effect, so reassignments run at full speed.",
     ),
     of(Area::Missing, "Cordoning: cordoned.log.dirs is stored and has no effect on the placement of new replicas."),
     of(
         Area::Missing,
-        "Transactions of the lab's own clients are those of version 2 alone. An application that took too long over one goes on with another producer id, where a Java application aborts, or makes a new producer if it tried to commit. Clients from outside have transactions whole, but for two-phase commit (KIP-939).",
+        "The lab's own clients support only transaction version 2. After a transaction times out, an application continues with a new producer ID, whereas a Java application aborts, or creates a new producer if it tried to commit. External clients have full transaction support, except for two-phase commit (KIP-939).",
     ),
     of(
         Area::Missing,
@@ -262,7 +262,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(Area::Missing, "Tiered storage."),
     of(
         Area::Missing,
-        "replica.selector.class: leaders send no consumer to a follower in its rack. Followers answer consumers that ask (KIP-392).",
+        "replica.selector.class: leaders never redirect a consumer to a follower in its rack. Followers do serve consumers that fetch from them (KIP-392).",
     ),
     of(
         Area::Missing,
@@ -270,9 +270,9 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Missing,
-        "Quotas hold nobody back: what is set for users, client ids and addresses is kept, shown and said in the controller's log.",
+        "Quota enforcement: quotas for users, client IDs and IP addresses are stored, shown and logged by the controller, but no client is throttled.",
     ),
-    of(Area::Missing, "On a real cluster the questions of lessons are asked of a simulated one."),
+    of(Area::Missing, "Lesson questions always use a simulated cluster, even when the lesson runs on a real one."),
 ];
 
 /// The lines of one area, in order.

@@ -69,7 +69,7 @@ fn held_conditions_that_differ_only_in_a_property_are_kept_apart() {
 fn scenario_totals_are_limited() {
     let repeat = |count: usize, line: fn(usize) -> String| (1..=count).map(line).collect::<Vec<_>>().join("\n");
     for (text, reason) in [
-        ("num.partitions=101,topic x".to_owned(), "num.partitions=101 is too much; write at most 100"),
+        ("num.partitions=101,topic x".to_owned(), "num.partitions=101 is too large; write at most 100"),
         ("broker 1 num.partitions=5000".into(), "at most 100"),
         ("offsets.topic.num.partitions=5000".into(), "at most 100"),
         ("transaction.state.log.num.partitions=5000".into(), "at most 100"),

@@ -156,9 +156,9 @@ fn a_lone_node_of_another_cluster_is_turned_away() {
     let log = dir.path().join("log");
     let mut node =
         lab(&["node", "--config", &config]).stderr(fs::File::create(&log).unwrap()).spawn().expect("the binary runs");
-    until("node 5 to say that it was turned away", || {
+    until("node 5 to say that it was rejected", || {
         let said = fs::read_to_string(&log).unwrap_or_default();
-        said.contains("turned away by controller 101 with INCONSISTENT_CLUSTER_ID").then_some(())
+        said.contains("rejected by controller 101 with INCONSISTENT_CLUSTER_ID").then_some(())
     });
     assert!(alive(node.id()), "it waits for a quorum of its own");
     signal(node.id(), "TERM");
@@ -288,7 +288,7 @@ fn a_corrupt_tail_is_cut_and_fetched_again() {
         let in_sync = |(l, isr): &(i64, usize)| *l != leader && *isr == 3;
         until("the old leader in sync again", || cluster.partition("orders").filter(in_sync));
         let log = cluster.log(leader as u32);
-        says(&log[before..], &["recovered orders-0", "torn bytes"]);
+        says(&log[before..], &["recovered orders-0", "invalid bytes"]);
         let again = fs::metadata(&path).unwrap().len();
         assert!(again >= whole, "{damage}: {again} bytes after {whole}");
         let dump = run(&["log", "dump", &path.to_string_lossy(), "--json"]);

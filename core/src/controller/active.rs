@@ -258,7 +258,7 @@ impl Controller {
                     let cause = state.sessions.get(id).and_then(|s| s.cause);
                     batch.silence = Some(Silence { silent_ms, cause });
                     let broker = state.image.broker(id).expect("stale brokers are registered");
-                    heartbeat::fence(broker, state, batch, &format!("has been silent for {silent_ms} ms"));
+                    heartbeat::fence(broker, state, batch, &format!("sent no heartbeat for {silent_ms} ms"));
                 }
             });
             if fenced.is_none() || !self.raft.is_leader() {

@@ -150,13 +150,13 @@ fn why(leader: NodeId, before: &PartitionRegistration, after: &PartitionRegistra
     let out: Vec<_> = before.isr.iter().filter(|id| !after.isr.contains(id)).collect();
     let joined: Vec<_> = after.isr.iter().filter(|id| !before.isr.contains(id)).collect();
     let asked = match (out.is_empty(), joined.is_empty()) {
-        (false, true) => format!("leader {leader} asked: {} fell behind and left the in-sync set", list(out)),
-        (true, false) => format!("leader {leader} asked: {} caught up and joined the in-sync set", list(joined)),
+        (false, true) => format!("requested by leader {leader}: {} fell behind and left the ISR", list(out)),
+        (true, false) => format!("requested by leader {leader}: {} caught up and joined the ISR", list(joined)),
         (false, false) => {
-            format!("leader {leader} asked: {} joined the in-sync set, {} left it", list(joined), list(out))
+            format!("requested by leader {leader}: {} joined the ISR, {} left it", list(joined), list(out))
         }
-        (true, true) => format!("leader {leader} asked"),
+        (true, true) => format!("requested by leader {leader}"),
     };
     let completed = before.is_reassigning() && !after.is_reassigning();
-    if completed { format!("{asked}; that completes the reassignment") } else { asked }
+    if completed { format!("{asked}; the reassignment is complete") } else { asked }
 }

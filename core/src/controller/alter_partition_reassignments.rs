@@ -146,7 +146,7 @@ fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let why = match (adding.is_empty(), removing.is_empty()) {
-        (true, true) => "a reassignment puts its replicas in another order".into(),
+        (true, true) => "a reassignment reorders the replicas".into(),
         (false, true) => format!("a reassignment adds {}", list(&adding)),
         (true, false) => format!("a reassignment removes {}", list(&removing)),
         (false, false) => format!("a reassignment adds {} and removes {}", list(&adding), list(&removing)),

@@ -108,6 +108,6 @@ fn elect(name: &str, index: i32, election: Election, state: &State<'_>, batch: &
         };
         return Err((code, Some(message.into())));
     };
-    batch.push_because(record, how.because(Occasion::Asked, "an election was asked for"));
+    batch.push_because(record, how.because(Occasion::Asked, "an operator requested an election"));
     Ok(())
 }

@@ -164,7 +164,7 @@ impl<'a> PartitionChange<'a> {
         }
         let mut text = explain(leader, found, before.leader);
         if completed {
-            text = format!("that completes the reassignment; {text}");
+            text = format!("the reassignment is complete; {text}");
         }
         let claim = found.claim().filter(|_| leader != before.leader);
         (!is_no_op(&record)).then_some((record, How { text, claim }))
@@ -287,20 +287,20 @@ fn is_no_op(record: &PartitionChangeRecord) -> bool {
 
 fn explain(leader: i32, found: Found, before: i32) -> String {
     match found {
-        Found::Stays => format!("broker {leader} keeps leading"),
+        Found::Stays => format!("broker {leader} remains the leader"),
         Found::Preferred => format!("broker {leader} is the preferred leader (first in the assignment) and in sync"),
         Found::InSync => format!("broker {leader} is the first live in-sync replica in assignment order"),
         Found::Eligible => {
-            format!("nobody in sync is alive; broker {leader} is eligible (ELR): it has every committed record")
+            format!("no ISR member is alive; broker {leader} is in the ELR and has every committed record")
         }
         Found::LastKnown => {
-            format!("nobody in sync or eligible is left; broker {leader} led last, and records may be lost")
+            format!("the ISR and ELR are empty; broker {leader} is the last known leader, records may be lost")
         }
         Found::Unclean => {
             format!("unclean election: broker {leader} is alive but was not in sync, records may be lost")
         }
-        Found::Nobody if before == NO_LEADER => "still nobody may lead".into(),
-        Found::Nobody => "no live replica is in sync or eligible: nobody may lead".into(),
+        Found::Nobody if before == NO_LEADER => "there is still no electable replica".into(),
+        Found::Nobody => "no live replica is in the ISR or ELR, so the partition is offline".into(),
     }
 }
 
@@ -393,7 +393,7 @@ pub(super) fn balance_leaders(state: &State<'_>, batch: &mut Batch) {
             if batch.len() < MAX_ELECTIONS {
                 let mut change = PartitionChange::new(partition, topic, id, &acceptable, state);
                 change.election = Election::Preferred;
-                push(change, batch, (Occasion::Balanced, "leaders are balanced"));
+                push(change, batch, (Occasion::Balanced, "automatic leader rebalancing ran"));
             }
         },
     );

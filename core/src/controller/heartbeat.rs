@@ -235,7 +235,7 @@ pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut 
 /// Unfences the broker and lets it lead what has no leader and waits for it (Kafka: `handleBrokerUnfenced`).
 fn unfence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     batch.push(BrokerRegistrationChangeRecord { fenced: -1, ..change_of(broker) });
-    let why = format!("broker {} is back", broker.id);
+    let why = format!("broker {} was unfenced", broker.id);
     election::elect_leaderless(broker.id, state, batch, (Occasion::Unfenced, &why));
 }
 

@@ -112,7 +112,7 @@ fn leave_behind(
     if clean || !state.elr_enabled() || bug!(UncleanStopTrusted) {
         election::remove_from_isrs(id, state, batch, (Occasion::Restarted, &format!("broker {id} was restarted")));
     } else {
-        let why = format!("broker {id} was restarted after an unclean stop and may have lost its last writes");
+        let why = format!("broker {id} restarted after an unclean shutdown and may have lost its last writes");
         election::forget_unclean(id, state, batch, (Occasion::Restarted, &why));
     }
 }

@@ -122,7 +122,7 @@ fn control_text(kind: Option<ControlType>) -> (&'static str, String) {
     match kind {
         Some(ControlType::LeaderChange) => ("LC", "LeaderChange: a controller was elected".into()),
         Some(kind) => ("CT", format!("{kind:?}")),
-        None => ("CT", "a control record that is not known".into()),
+        None => ("CT", "an unknown control record".into()),
     }
 }
 

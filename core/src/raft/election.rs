@@ -109,18 +109,20 @@ impl Raft {
                 return Ok(());
             }
             let ((epoch, offset), (own_epoch, own_offset)) = (its_log, own_log);
-            Err(format!("its log ends at {offset} in epoch {epoch}, behind mine at {own_offset} in epoch {own_epoch}"))
+            Err(format!(
+                "the candidate's log (end {offset}, epoch {epoch}) is behind its own (end {own_offset}, epoch {own_epoch})"
+            ))
         };
         match &self.role {
-            _ if !self.is_voter => Err("I am an observer".into()),
-            Role::Leader(_) => Err("I lead this epoch".into()),
+            _ if !self.is_voter => Err("it is an observer".into()),
+            Role::Leader(_) => Err("it is the leader of this epoch".into()),
             Role::Follower { has_fetched: true, .. } if pre_vote && !bug!(PreVoteDespiteLeader) => {
-                Err("I hear from the leader".into())
+                Err("it is still fetching from the leader".into())
             }
             _ if pre_vote => up_to_date(),
-            Role::Follower { .. } => Err("I know the leader of this epoch".into()),
-            Role::Resigned { .. } => Err("I led this epoch".into()),
-            Role::Candidate { .. } => Err("I voted for myself in this epoch".into()),
+            Role::Follower { .. } => Err("this epoch already has a leader".into()),
+            Role::Resigned { .. } => Err("it was the leader of this epoch".into()),
+            Role::Candidate { .. } => Err("it voted for itself in this epoch".into()),
             Role::Unattached { .. } | Role::Prospective { .. } => match self.election.voted {
                 // Asked again by the same one: the answer may have been lost.
                 Some(vote)
@@ -130,8 +132,8 @@ impl Raft {
                     Ok(())
                 }
                 Some(_) if bug!(SecondVote) => up_to_date(),
-                Some(vote) => Err(format!("I voted for {} in this epoch", vote.id)),
-                None if self.election.leader.is_some() => Err("I know the leader of this epoch".into()),
+                Some(vote) => Err(format!("it already voted for {} in this epoch", vote.id)),
+                None if self.election.leader.is_some() => Err("this epoch already has a leader".into()),
                 None => up_to_date(),
             },
         }

@@ -97,7 +97,7 @@ impl World {
             let known = table::key(Scope::Topic, key).ok_or_else(|| unknown(key))?;
             known.parse(value)?;
         }
-        let server = self.who_does(command).ok_or("no broker that could do it is alive")?;
+        let server = self.who_does(command).ok_or("no live broker can handle this command")?;
         let asked = self.record_event(server, None, || EventKind::AdminAsked { line: command.words().join(" ") });
         self.post(server, command.request(), Some(asked));
         Ok(())
@@ -119,9 +119,9 @@ impl World {
     fn repeat(&mut self, node: NodeId, api_key: i16, back: usize) -> Result<(), String> {
         let ix = self.known(node)?;
         let heard = self.nodes[ix].heard.get(&api_key).and_then(|frames| frames.iter().rev().nth(back)).cloned();
-        let frame = heard.ok_or_else(|| format!("{node} has not been asked that often"))?;
+        let frame = heard.ok_or_else(|| format!("{node} has not received that many requests"))?;
         if !self.nodes[ix].listening {
-            return Err(format!("{node} does not listen"));
+            return Err(format!("{node} is not listening"));
         }
         // A member that commits offsets twice in its own generation may make its group go back.
         if api_key == ApiKey::OffsetCommit.code()
@@ -149,7 +149,7 @@ impl World {
         };
         let ix = match consumer {
             Some(id) => self.consumer(id)?,
-            None => (0..self.nodes.len()).find(rests).ok_or("every consumer of this world runs already")?,
+            None => (0..self.nodes.len()).find(rests).ok_or("every consumer in this scenario is already running")?,
         };
         self.start(self.nodes[ix].id)
     }
@@ -160,7 +160,7 @@ impl World {
         let Some(ClientConfig::Consumer(config)) = found else { return Err(format!("{like} is not a consumer")) };
         let mut config = config.clone();
         let is_free = |name: &String| self.scenario.clients.iter().all(|client| client.name() != name);
-        config.name = ('A'..='Z').map(String::from).find(is_free).ok_or("there are as many consumers as letters")?;
+        config.name = ('A'..='Z').map(String::from).find(is_free).ok_or("all consumer names from A to Z are in use")?;
         config.id = NodeId(self.nodes.iter().map(|node| node.id.0).max().expect("there is one like it") + 1);
         // Two with the same would shut each other out.
         config.group_instance_id = None;
@@ -205,7 +205,7 @@ impl World {
     fn kill(&mut self, id: NodeId, power: bool) -> Result<(), String> {
         let ix = self.known(id)?;
         if self.nodes[ix].process.is_none() {
-            return Err(format!("node {id} is down already"));
+            return Err(format!("node {id} is already down"));
         }
         let event = self.record_event(ix, None, || if power { EventKind::PowerLost } else { EventKind::Killed });
         self.end_process(ix, event);
@@ -223,12 +223,12 @@ impl World {
             let racks: BTreeSet<String> = ids().filter_map(|id| scenario.rack(id)).collect();
             let racks = racks.into_iter().collect::<Vec<_>>().join(", ");
             return Err(match racks.is_empty() {
-                true => "no broker says in which rack it is: set broker.rack".into(),
-                false => format!("there is no rack {rack}; there are {racks}"),
+                true => "no broker has a rack: set broker.rack".into(),
+                false => format!("there is no rack {rack}; the racks are {racks}"),
             });
         }
         let lost = inside.into_iter().filter(|id| self.kill(*id, true).is_ok()).count();
-        if lost == 0 { Err(format!("all of rack {rack} is down already")) } else { Ok(()) }
+        if lost == 0 { Err(format!("all of rack {rack} is already down")) } else { Ok(()) }
     }
 
     fn stop(&mut self, id: NodeId) -> Result<(), String> {
@@ -238,8 +238,8 @@ impl World {
 
     fn end_cleanly(&mut self, id: NodeId, ix: NodeIndex) -> Result<(), String> {
         match self.nodes[ix].state {
-            ProcessState::Down => return Err(format!("node {id} is down already")),
-            ProcessState::Stopping => return Err(format!("node {id} is stopping already")),
+            ProcessState::Down => return Err(format!("node {id} is already down")),
+            ProcessState::Stopping => return Err(format!("node {id} is already stopping")),
             ProcessState::Alive | ProcessState::Paused => {}
         }
         let event = self.record_event(ix, None, || EventKind::StopAsked);
@@ -256,7 +256,7 @@ impl World {
     fn start(&mut self, id: NodeId) -> Result<(), String> {
         let ix = self.known(id)?;
         if self.nodes[ix].process.is_some() {
-            return Err(format!("node {id} runs already"));
+            return Err(format!("node {id} is already running"));
         }
         let event = self.record_event(ix, None, || EventKind::Started);
         self.nodes[ix].ended_by = Some(event);
@@ -267,7 +267,7 @@ impl World {
         let ix = self.known(id)?;
         match self.nodes[ix].state {
             ProcessState::Down => return Err(format!("node {id} is down")),
-            ProcessState::Paused => return Err(format!("node {id} is paused already")),
+            ProcessState::Paused => return Err(format!("node {id} is already paused")),
             ProcessState::Alive | ProcessState::Stopping => {}
         }
         self.remember_view(ix);
@@ -291,7 +291,7 @@ impl World {
 
     fn two(&self, a: NodeId, b: NodeId) -> Result<(NodeIndex, NodeIndex), String> {
         if a == b {
-            return Err(format!("a link has two ends; both are {a}"));
+            return Err(format!("a link needs two different nodes, but both are {a}"));
         }
         Ok((self.known(a)?, self.known(b)?))
     }
@@ -307,7 +307,7 @@ impl World {
     fn slow(&mut self, a: NodeId, b: NodeId, ms: u64) -> Result<(), String> {
         let (from, to) = self.two(a, b)?;
         if ms > 60_000 {
-            return Err(format!("{ms} ms is longer than the 60,000 after which a connection breaks"));
+            return Err(format!("{ms} ms exceeds 60,000 ms, after which a connection times out"));
         }
         self.net.link_mut(from, to).extra_us = ms * 1000;
         self.net.link_mut(to, from).extra_us = ms * 1000;
@@ -363,7 +363,7 @@ impl World {
     fn command_consumer(&mut self, consumer: NodeId, command: &ConsumerCommand) -> Result<(), String> {
         let ix = self.consumer(consumer)?;
         if self.nodes[ix].process.is_none() {
-            return Err(format!("consumer {consumer} does not run"));
+            return Err(format!("consumer {consumer} is not running"));
         }
         if let ConsumerCommand::Processing { ms } = command {
             check_duration("processing", *ms)?;
@@ -386,7 +386,7 @@ impl World {
             }
             None => {
                 let first = self.nodes.iter().position(|n| n.role.kind() == NodeKind::Producer);
-                first.ok_or("this world has no producer")?
+                first.ok_or("this scenario has no producer")?
             }
         };
         if let Command::Load { topic, records_per_second, size_bytes, .. } = &command {
@@ -416,7 +416,7 @@ fn unknown(key: &str) -> String {
     let cure = match closest(key, names) {
         _ if !begins.is_empty() => format!("there is {}", begins.join(" and ")),
         Some(known) => format!("did you mean {known:?}?"),
-        None => "`kafka-configs --describe --all` has them all".into(),
+        None => "`kafka-configs --describe --all` lists all settings".into(),
     };
     format!("a topic has no setting {key:?}; {cure}")
 }

@@ -83,7 +83,7 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
             let one_way = match words.0.get(2) {
                 None => false,
                 Some(&"one-way") => true,
-                Some(other) => return Err(format!("has {other:?} where only one-way may stand")),
+                Some(other) => return Err(format!("has {other:?} where only one-way is allowed")),
             };
             (Action::Cut { a: words.node(0)?, b: words.node(1)?, one_way }, 3)
         }
@@ -118,7 +118,7 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
             );
         }
     };
-    if words.0.len() > most { Err("says more than its verb takes".into()) } else { Ok(action) }
+    if words.0.len() > most { Err("has too many arguments".into()) } else { Ok(action) }
 }
 
 /// Reads an action as people write it, with blanks: `kill 1`. The error is a whole sentence.

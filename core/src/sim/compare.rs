@@ -59,7 +59,7 @@ pub struct Difference {
 pub fn compare(timeline: &Timeline, left: usize, right: usize) -> Result<Comparison, String> {
     let heads = [left, right].map(|branch| timeline.branches().get(branch).map(|branch| branch.head));
     let [Some(left_head), Some(right_head)] = heads else {
-        return Err(format!("there are {} branches, from 0 on", timeline.branches().len()));
+        return Err(format!("there are {} branches, numbered from 0", timeline.branches().len()));
     };
     let at = left_head.max(right_head);
     let parted = timeline.parted(left, right);
@@ -109,7 +109,7 @@ pub fn differences(left: &ClusterView, right: &ClusterView) -> Vec<Difference> {
     found.partitions(left, right);
     let ids: BTreeSet<NodeId> = left.nodes.iter().chain(&right.nodes).map(|node| node.id).collect();
     for id in ids {
-        let state = |view: &ClusterView| view.node(id).map_or("not there", |node| node.process.name()).to_owned();
+        let state = |view: &ClusterView| view.node(id).map_or("absent", |node| node.process.name()).to_owned();
         let there = if left.node(id).is_some() { left } else { right };
         found.add(&there.name(id), "process", state(left), state(right));
     }

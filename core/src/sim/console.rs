@@ -33,7 +33,7 @@ impl World {
             return Ok(());
         }
         if !is_tool(line) {
-            return Err(format!("{line:?} does not begin with a tool of Kafka's"));
+            return Err(format!("{line:?} does not begin with the name of a Kafka tool"));
         }
         if let Some(checks) = &mut self.checks
             && line.contains("leader-election")

@@ -39,7 +39,7 @@ pub(super) fn check_load(streams: impl IntoIterator<Item = (u32, u32)>) -> Resul
 
 /// Rejects a client's duration that would overflow its clock. Kafka's own durations end at Java's `Long.MAX_VALUE`.
 pub(super) fn check_duration(name: &str, ms: u64) -> Result<(), String> {
-    i64::try_from(ms).map(drop).map_err(|_| format!("{name}={ms} is too much; write at most {}", i64::MAX))
+    i64::try_from(ms).map(drop).map_err(|_| format!("{name}={ms} is too large; write at most {}", i64::MAX))
 }
 
 /// Shortens user input for an error message.

@@ -38,7 +38,7 @@ pub const MEASURES: [Measure; 7] = [
     Measure { name: "longest time without a leader, ms", of: |o| o.unserved_ms },
     Measure { name: "longest time in which no record was acknowledged, ms", of: |o| o.unacked_ms },
     Measure { name: "acknowledged records lost", of: |o| o.lost },
-    Measure { name: "records given up", of: |o| o.failed },
+    Measure { name: "records failed", of: |o| o.failed },
     Measure { name: "retries", of: |o| o.retries },
     Measure { name: "records acknowledged", of: |o| o.acked },
     Measure { name: "records read", of: |o| o.read },

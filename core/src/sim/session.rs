@@ -32,9 +32,9 @@ const FARTHEST: Time = Time::from_ms(2 * 60 * 60 * 1000);
 pub enum LinkError {
     #[error("the link is empty")]
     Empty,
-    #[error("the link is of version {0:?}; this lab reads version 1: it was made by another release")]
+    #[error("the link has version {0:?}, but this lab reads version 1: it was made by another release")]
     Version(String),
-    #[error("the link is damaged or was cut off: its check digits do not fit")]
+    #[error("the link is damaged or truncated: its check digits do not match")]
     Damaged,
     #[error("the link ends before its {0}")]
     Missing(&'static str),
@@ -42,7 +42,7 @@ pub enum LinkError {
     Scenario(String),
     #[error("the link's {what} {text:?} is not a number")]
     Number { what: &'static str, text: String },
-    #[error("the link goes on for longer than two hours of simulated time, as far as this lab replays")]
+    #[error("the link runs for longer than two hours of simulated time, which is the replay limit")]
     TooFar,
     #[error("action {index} of the link, {text:?}, {why}")]
     Action { index: usize, text: String, why: String },
@@ -224,8 +224,8 @@ mod tests {
     fn each_kind_of_broken_link_has_its_own_sentence() {
         let cases = [
             ("", "the link is empty"),
-            ("hello", "of version \"hello\""),
-            ("2/sandbox/1/c0", "of version \"2\""),
+            ("hello", "has version \"hello\""),
+            ("2/sandbox/1/c0", "has version \"2\""),
             ("1/sandbox/1/c0~0000", "check digits"),
             (&sealed("1"), "ends before its scenario"),
             (&sealed("1/sandbox"), "ends before its seed"),
@@ -237,9 +237,9 @@ mod tests {
             (&sealed("1/sandbox/1/c0/kill"), "has no time"),
             (&sealed("1/sandbox/1/c0/5:kill"), "lacks its node"),
             (&sealed("1/sandbox/1/c0/5:kill:x"), "where a node belongs"),
-            (&sealed("1/sandbox/1/c0/5:kill:1:2"), "says more than"),
+            (&sealed("1/sandbox/1/c0/5:kill:1:2"), "too many arguments"),
             (&sealed("1/sandbox/1/c0/5:explode:1"), "verb this lab does not know"),
-            (&sealed("1/sandbox/1/c0/5:cut:1:2:twice"), "only one-way may stand"),
+            (&sealed("1/sandbox/1/c0/5:cut:1:2:twice"), "only one-way is allowed"),
             (&sealed("1/sandbox/1/c0/5:kill:1/4:kill:2"), "comes before"),
             (&sealed("1/sandbox/1/c0/5:produce::orders:::%zz"), "two hexadecimal digits"),
             (&sealed("1/sandbox/1/c0/5:produce::orders:::%ff"), "not UTF-8"),

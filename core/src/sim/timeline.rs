@@ -180,7 +180,7 @@ impl Timeline {
         let scenario = Scenario::parse(text)?;
         let other = scenario.unlike(self.world.scenario());
         if other.is_empty() {
-            return Err("This is the cluster that is shown: change something first".into());
+            return Err("This cluster is already running: change a setting first".into());
         }
         let actions = self.world.actions().to_vec();
         Ok(self.once_more(scenario, actions, other))

@@ -23,7 +23,7 @@ const ANSWER_MS: u64 = 5000;
 const MOST_STEPS: usize = 400_000;
 
 /// Said where no setting is to blame. The fuzz has not met it.
-pub(super) const NO_CHOICE: &str = "No setting alone is the reason: begin again from one of the starts";
+pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
 /// The beginning of a cluster that serves, at the moment from which it does. The error is a sentence that names what to change.
 pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
@@ -59,7 +59,7 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
         while world.next_at().is_some_and(|at| at <= next) {
             steps += world.weighed_step();
             if steps > MOST_STEPS {
-                return Err(Unserved::Somebody("More happens in this cluster than can be shown".into()));
+                return Err(Unserved::Somebody("This cluster produces more events than can be shown".into()));
             }
         }
         if let Some(halt) = world.halted() {
@@ -102,17 +102,17 @@ fn refusal(world: &mut World, scenario: &Scenario) -> Option<String> {
 
 fn unserved(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     let Some(active) = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref()) else {
-        return Some("The controllers elect no leader".into());
+        return Some("The controllers cannot elect a leader".into());
     };
     let is_in = |id| active.brokers.iter().any(|broker| broker.id == id && !broker.fenced);
     if let Some(id) = scenario.brokers.iter().find(|id| !is_in(**id)) {
-        return Some(format!("Broker {id} does not get into the cluster"));
+        return Some(format!("Broker {id} cannot join the cluster"));
     }
     for topic in &scenario.topics {
         let made = active.partitions.iter().filter(|partition| partition.name.topic == *topic.name);
         let served = made.filter(|partition| partition.leader >= 0 && partition.isr.len() == partition.replicas.len());
         if served.count() < topic.partitions as usize {
-            return Some(format!("Topic {} does not come to have a leader and all copies in sync", topic.name));
+            return Some(format!("Topic {} never gets a leader and a full ISR", topic.name));
         }
     }
     unwritten(view, scenario).or_else(|| unread(view, scenario))
@@ -130,7 +130,7 @@ fn unwritten(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     let sends = |id| sends(scenario).any(|(producer, _)| producer == id);
     // With acks=0 nobody is told anything.
     let mut waiting = view.producers().filter(|p| sends(p.id) && p.acked == 0 && p.acks != "0");
-    waiting.next().map(|producer| format!("No record of {} is acknowledged", producer.name))
+    waiting.next().map(|producer| format!("No record from {} is acknowledged", producer.name))
 }
 
 fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
@@ -148,7 +148,7 @@ fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
         }
         let Some(id) = &consumer.group_id else { continue };
         if !groups.iter().any(|group| group.id == *id && group.state == GroupState::Stable) {
-            return Some(format!("Group {id} does not come to rest"));
+            return Some(format!("Group {id} never becomes stable"));
         }
     }
     None
@@ -177,6 +177,6 @@ fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
     let (line, choice) = said.get(works.checked_sub(1)?).map(|&(i, j)| (&lines[i], &lines[i].choices[j]))?;
     let whose = if line.kind.is_empty() { String::new() } else { format!(" of {} {}", line.kind, line.name) };
     let otherwise =
-        if choice.default.is_empty() { String::new() } else { format!("; by default it is {}", choice.default) };
+        if choice.default.is_empty() { String::new() } else { format!("; the default is {}", choice.default) };
     Some(format!("Change {}={}{whose}{otherwise}", choice.key, choice.value))
 }

@@ -85,7 +85,7 @@ pub(super) fn with_setting(before: &Scenario, setting: &str) -> Result<Scenario,
     let setting = setting.trim();
     let scenario = Scenario::parse(&format!("{},{setting}", before.name))?;
     if *before == (Scenario { name: before.name.clone(), ..scenario.clone() }) {
-        return Err(format!("{setting} changes nothing: it is so already"));
+        return Err(format!("{setting} changes nothing: that is already the current value"));
     }
     Ok(scenario)
 }

@@ -82,7 +82,7 @@ impl EventKind {
             Self::RecordsRead { .. } => "Fetcher",
             Self::RecordProcessed { .. } => "the application",
             Self::RecordsLost { .. } => "PartitionChangeBuilder",
-            Self::PromiseBroken { .. } => "the lab's checkers",
+            Self::PromiseBroken { .. } => "the lab's invariant checks",
             Self::OutOfSpace { .. } => "LogDirFailureChannel, KIP-858",
             Self::FetchFailed { .. } => "AbstractFetcherThread",
             Self::ConnectionRejected { .. } => "SocketServer",

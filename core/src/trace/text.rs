@@ -22,39 +22,39 @@ impl EventKind {
     pub fn text(&self, node: NodeId, names: &dyn Names) -> String {
         let who = names.name(node);
         match self {
-            Self::Killed => format!("{who} was killed and could tell nobody"),
-            Self::PowerLost => format!("{who} lost power, and with it what was not yet on disk"),
-            Self::StopAsked => format!("{who} was asked to stop and hands over first"),
+            Self::Killed => format!("{who} was killed without a graceful shutdown"),
+            Self::PowerLost => format!("{who} lost power, and with it all data not yet flushed to disk"),
+            Self::StopAsked => format!("{who} began a graceful shutdown"),
             Self::Stopped => format!("{who} stopped"),
             Self::Started => format!("{who} started"),
-            Self::Paused => format!("{who} was paused: it answers nobody and does not know it"),
-            Self::Resumed => format!("{who} runs again"),
+            Self::Paused => format!("{who} was paused: the process is frozen and does not respond"),
+            Self::Resumed => format!("{who} resumed"),
             Self::LinkCut { a, b, one_way: true } => {
-                format!("frames from {} no longer reach {}", names.name(*a), names.name(*b))
+                format!("messages from {} no longer reach {}", names.name(*a), names.name(*b))
             }
             Self::LinkCut { a, b, one_way: false } => {
                 format!("the link between {} and {} was cut", names.name(*a), names.name(*b))
             }
             Self::LinkSlowed { a, b, ms } => {
-                format!("the link between {} and {} takes {ms} ms longer", names.name(*a), names.name(*b))
+                format!("the link between {} and {} has {ms} ms of extra latency", names.name(*a), names.name(*b))
             }
-            Self::LinksHealed => "all links work again".into(),
+            Self::LinksHealed => "all network links were restored".into(),
             Self::LinkReset { a, b } => {
                 format!("the connections between {} and {} were reset", names.name(*a), names.name(*b))
             }
             Self::DiskFull { full: true } => format!("the disk of {who} is full"),
-            Self::DiskFull { full: false } => format!("the disk of {who} has room again"),
-            Self::Typed { line } => format!("somebody typed {line}"),
-            Self::AdminAsked { line } => format!("somebody asked {who}: {line}"),
+            Self::DiskFull { full: false } => format!("the disk of {who} has free space again"),
+            Self::Typed { line } => format!("an operator ran {line}"),
+            Self::AdminAsked { line } => format!("an operator sent {who} an admin request: {line}"),
             Self::ConfigChanged { resource, key, value, without_effect } => match value {
                 Some(value) => {
                     let but = without_effect.as_ref().map_or_else(String::new, |why| format!(", but {why}"));
                     format!("the setting {key} of {resource} is now {value}{but}")
                 }
-                None => format!("the setting {key} of {resource} is back at its default"),
+                None => format!("the setting {key} of {resource} was reset to its default"),
             },
             Self::Sent(frame) => {
-                let verb = if frame.response { "answers" } else { "asks" };
+                let verb = if frame.response { "responds to" } else { "sends a request to" };
                 let label = frame.label.strip_prefix("answers ").unwrap_or(&frame.label);
                 format!("{who} {verb} {}: {label}", names.name(frame.to))
             }
@@ -65,33 +65,33 @@ impl EventKind {
             }
             Self::RaftRole { role, epoch, leader } => raft_role(&controller(node), *role, *epoch, *leader),
             Self::VoteGranted { to, epoch, pre_vote } => {
-                let vote = if *pre_vote { "would vote" } else { "votes" };
-                format!("{} {vote} for {to} in quorum epoch {epoch}", controller(node))
+                let vote = if *pre_vote { "grants a pre-vote" } else { "grants its vote" };
+                format!("{} {vote} to controller {to} in quorum epoch {epoch}", controller(node))
             }
             Self::VoteRefused { to, epoch, pre_vote, reason } => {
-                let vote = if *pre_vote { "would not vote" } else { "does not vote" };
-                format!("{} {vote} for {to} in quorum epoch {epoch}: {reason}", controller(node))
+                let vote = if *pre_vote { "rejects the pre-vote" } else { "rejects the vote" };
+                format!("{} {vote} request of controller {to} in quorum epoch {epoch}: {reason}", controller(node))
             }
             Self::QuorumLeaderElected { epoch, votes } => {
                 let who = controller(node);
-                format!("{who} is the active controller in quorum epoch {epoch}, with votes of {}", list(votes))
+                format!("{who} is the active controller in quorum epoch {epoch}, with votes from {}", list(votes))
             }
             Self::MetadataAppended { base_offset, last_offset, records } => {
                 // Voters write it, and brokers keep a copy.
                 let (did, to) =
-                    if names.kind(node) == Some(NodeKind::Broker) { ("copied", "of") } else { ("appended", "to") };
+                    if names.kind(node) == Some(NodeKind::Broker) { ("replicated", "of") } else { ("appended", "to") };
                 format!("{who} {did} {} {to} the metadata log: {}", span(*base_offset, *last_offset), some_of(records))
             }
             Self::MetadataHighWatermark { offset } => {
-                format!("a majority of the voters holds the metadata log below {offset}")
+                format!("a majority of the voters has replicated the metadata log below offset {offset}")
             }
             Self::MetadataTruncated { to, from } => {
-                format!("{who} cut its metadata log from {from} back to {to}")
+                format!("{who} truncated its metadata log from offset {from} to {to}")
             }
-            Self::MetadataReplayed { offset } => format!("{who} has replayed the metadata log up to {offset}"),
+            Self::MetadataReplayed { offset } => format!("{who} has replayed the metadata log up to offset {offset}"),
             Self::TurnedAway { by, error } => {
                 let why = ErrorCode::from_code(*error).message();
-                format!("{who} was turned away by controller {by} with {}: {why}", error_name(*error))
+                format!("{who} was rejected by controller {by} with {}: {why}", error_name(*error))
             }
 
             Self::BrokerRegistered { broker, broker_epoch } => {
@@ -100,19 +100,19 @@ impl EventKind {
             // Whoever only asked the cluster does not know more.
             Self::BrokerFenced { broker, session_ms: 0, .. } => format!("{} fenced broker {broker}", controller(node)),
             Self::BrokerFenced { broker, silent_ms: 0, .. } => {
-                format!("{} fenced broker {broker}, which asked for it", controller(node))
+                format!("{} fenced broker {broker} at the broker's request", controller(node))
             }
             Self::BrokerFenced { broker, silent_ms, session_ms } => format!(
-                "{} fenced broker {broker} after {silent_ms} ms of silence; the session is {session_ms} ms",
+                "{} fenced broker {broker} after {silent_ms} ms without a heartbeat; the session timeout is {session_ms} ms",
                 controller(node)
             ),
             Self::BrokerUnfenced { broker } => {
                 format!("{} unfenced broker {broker}: it has caught up with the metadata", controller(node))
             }
             Self::BrokerShuttingDown { broker } => {
-                format!("{} moves leadership away from broker {broker}, which wants to stop", controller(node))
+                format!("{} moves leadership away from broker {broker} for its controlled shutdown", controller(node))
             }
-            Self::BrokerUnregistered { broker } => format!("{} forgot broker {broker}", controller(node)),
+            Self::BrokerUnregistered { broker } => format!("{} unregistered broker {broker}", controller(node)),
             Self::FeatureChanged { feature, level } => {
                 format!("{} finalized {feature} at level {level}", controller(node))
             }
@@ -126,7 +126,7 @@ impl EventKind {
                     false => format!(" instead of {}", list(previous_replicas)),
                 };
                 let (now, adding, removing) = (list(replicas), moving("adding", adding), moving("removing", removing));
-                format!("{} has {partition} on {now}{before}{adding}{removing}", controller(node))
+                format!("{} assigned {partition} to {now}{before}{adding}{removing}", controller(node))
             }
             Self::TopicCreated { topic, partitions } => {
                 let count = plural(*partitions, "partition");
@@ -151,85 +151,95 @@ impl EventKind {
                 } else if *leader < 0 {
                     format!("left {partition} without a leader")
                 } else {
-                    format!("made broker {leader} leader of {partition} in epoch {leader_epoch}, ISR {}", list(isr))
+                    format!(
+                        "made broker {leader} leader of {partition} in leader epoch {leader_epoch}, ISR {}",
+                        list(isr)
+                    )
                 };
                 format!("{} {what}{}", controller(node), because(why))
             }
 
             Self::BecameLeader { partition, leader_epoch, start_offset } => {
-                format!("{who} leads {partition}: epoch {leader_epoch} begins at offset {start_offset}")
+                format!("{who} leads {partition}: leader epoch {leader_epoch} begins at offset {start_offset}")
             }
             Self::BecameFollower { partition, leader, leader_epoch } if *leader < 0 => {
-                format!("{who} learned that {partition} has no leader in epoch {leader_epoch}")
+                format!("{who} learned that {partition} has no leader (leader epoch {leader_epoch})")
             }
             Self::BecameFollower { partition, leader, leader_epoch } => {
-                format!("{who} follows broker {leader} for {partition} in epoch {leader_epoch}")
+                format!("{who} follows broker {leader} for {partition} in leader epoch {leader_epoch}")
             }
             Self::Appended { partition, base_offset, last_offset, leader_epoch, as_leader } => {
-                let role = if *as_leader { "appended" } else { "copied" };
-                format!("{who} {role} {} to {partition} in epoch {leader_epoch}", span(*base_offset, *last_offset))
+                let role = if *as_leader { "appended" } else { "replicated" };
+                format!(
+                    "{who} {role} {} to {partition} in leader epoch {leader_epoch}",
+                    span(*base_offset, *last_offset)
+                )
             }
             Self::DuplicateRecognized { partition, base_sequence, base_offset, .. } => format!(
-                "{who} knew sequence {base_sequence} of {partition} already: it is stored at {base_offset}, and not once more"
+                "{who} discarded a duplicate of sequence {base_sequence} for {partition}: the batch is already at offset {base_offset}"
             ),
             Self::AppendRefused { partition, error, why } => {
-                format!("{who} refused to append to {partition} with {}{}", error_name(*error), because(why))
+                format!("{who} rejected an append to {partition} with {}{}", error_name(*error), because(why))
             }
             Self::ProduceParked { partition, required_offset } => {
-                format!("{who} lets the producer wait until the high watermark of {partition} is {required_offset}")
+                format!("{who} delays the response until the high watermark of {partition} reaches {required_offset}")
             }
             Self::ProduceAnswered { partition, base_offset, error: 0 } => {
                 format!("{who} acknowledges offset {base_offset} of {partition}")
             }
             Self::ProduceAnswered { partition, error, .. } => {
-                format!("{who} answers the producer of {partition} with {}", error_name(*error))
+                format!("{who} responds to a Produce request for {partition} with {}", error_name(*error))
             }
             Self::HighWatermark { partition, from, to, as_leader: true } => {
-                format!("{who} moves the high watermark of {partition} from {from} to {to}")
+                format!("{who} advances the high watermark of {partition} from {from} to {to}")
             }
             Self::HighWatermark { partition, from, to, as_leader: false } => {
-                format!("{who} learned that the high watermark of {partition} went from {from} to {to}")
+                format!("{who} learned that the high watermark of {partition} moved from {from} to {to}")
             }
             Self::FollowerCaughtUp { partition, follower, end_offset } => {
-                format!("{who} saw broker {follower} reach the end of {partition}, offset {end_offset}")
+                format!("{who} saw broker {follower} catch up with {partition} at log end offset {end_offset}")
             }
             Self::IsrShrinkAsked { partition, out, lag_ms } => {
-                format!("{who} asks to take {} out of the ISR of {partition}: not caught up for {lag_ms} ms", list(out))
+                format!("{who} requests to remove {} from the ISR of {partition}: lagging for {lag_ms} ms", list(out))
             }
             Self::IsrExpandAsked { partition, joining } => {
-                format!("{who} asks to take broker {joining} back into the ISR of {partition}")
+                format!("{who} requests to add broker {joining} to the ISR of {partition}")
             }
             Self::Truncated { partition, from, to, why } => {
-                format!("{who} cut {} of {partition}{}", span(*to, *from - 1), because(why))
+                format!("{who} truncated {} of {partition}{}", span(*to, *from - 1), because(why))
             }
             Self::Recovered { partition, end_offset, cut_bytes: 0 } => {
-                format!("{who} checked {partition} after an unclean stop: whole, up to offset {end_offset}")
+                format!("{who} checked {partition} after an unclean shutdown: intact up to offset {end_offset}")
             }
             Self::Recovered { partition, end_offset, cut_bytes } => {
-                format!("{who} recovered {partition} up to offset {end_offset} and cut {cut_bytes} torn bytes")
+                format!("{who} recovered {partition} up to offset {end_offset} and truncated {cut_bytes} invalid bytes")
             }
             Self::LogCleaned { partition, from, to, records, removed } => {
-                format!("{who} compacted {partition} from offset {from} to {to}: {removed} of {records} records went")
+                format!(
+                    "{who} compacted {partition} from offset {from} to {to}: removed {removed} of {records} records"
+                )
             }
             Self::ProducerIdsAllocated { first, count } => {
-                format!("{who} got producer ids {first} to {} from the controller", first + i64::from(*count) - 1)
+                format!("{who} got producer IDs {first} to {} from the controller", first + i64::from(*count) - 1)
             }
 
             Self::CoordinatorLoaded { partition, groups, records } => {
                 let (groups, records) = (count(i64::from(*groups), "group"), count(*records as i64, "record"));
-                format!("{who} coordinates the groups of __consumer_offsets-{partition}: {groups} from {records}")
+                format!(
+                    "{who} became the coordinator for __consumer_offsets-{partition}: loaded {groups} from {records}"
+                )
             }
             Self::MemberIdGiven { group, member } => {
-                format!("{who} gave a newcomer to group {group} the member id {member} to join with")
+                format!("{who} assigned member ID {member} to a new member of group {group}")
             }
             Self::MemberJoined { group, member, instance_id, .. } => match instance_id {
                 Some(instance_id) => format!("static member {instance_id} joined group {group} as {member}"),
                 None => format!("{member} joined group {group}"),
             },
             Self::StaticMemberReturned { group, instance_id, member, .. } => {
-                format!("static member {instance_id} is back in group {group}, now as {member}")
+                format!("static member {instance_id} rejoined group {group} as {member}")
             }
-            Self::MemberLeft { group, member, why } => format!("{member} is out of group {group}: {why}"),
+            Self::MemberLeft { group, member, why } => format!("{member} was removed from group {group}: {why}"),
             Self::RebalanceStarted { group, generation, members, why } => {
                 let members = count(i64::from(*members), "member");
                 format!("group {group} rebalances after generation {generation} with {members}: {why}")
@@ -240,38 +250,40 @@ impl EventKind {
             Self::GenerationBegan { group, generation, protocol, leader, members } => {
                 let members = count(members.len() as i64, "member");
                 format!(
-                    "generation {generation} of group {group} began with {members}: {leader} shares out by {protocol}"
+                    "generation {generation} of group {group} began with {members}: {leader} assigns partitions using {protocol}"
                 )
             }
             Self::AssignmentGiven { group, generation, leader } => {
-                format!("{leader} handed in who reads what in generation {generation} of group {group}")
+                format!("{leader} submitted the partition assignment for generation {generation} of group {group}")
             }
             Self::GroupStable { group, generation } => {
-                format!("group {group} is stable in generation {generation}: its members know what they read")
+                format!("group {group} is stable in generation {generation}: every member has an assignment")
             }
             Self::OffsetCommitted { group, partition, offset, .. } => {
                 format!("group {group} committed offset {offset} of {partition}")
             }
             Self::OffsetCommitRefused { group, error, .. } => {
-                format!("{who} refused an offset commit of group {group}: {}", ErrorCode::from_code(*error).name())
+                format!("{who} rejected an offset commit from group {group}: {}", ErrorCode::from_code(*error).name())
             }
 
             Self::PartitionsAssigned { group, generation, partitions, .. } if partitions.is_empty() => {
-                format!("{who} has nothing to read in generation {generation} of group {group}")
+                format!("{who} was assigned no partitions in generation {generation} of group {group}")
             }
             Self::PartitionsAssigned { group, generation, partitions, .. } => {
-                format!("{who} reads {} in generation {generation} of group {group}", joined(partitions))
+                format!("{who} was assigned {} in generation {generation} of group {group}", joined(partitions))
             }
             Self::PartitionsRevoked { group, partitions, lost: true, .. } => {
-                format!("{who} lost {}: group {group} went on without it", joined(partitions))
+                format!("{who} lost {}: it is no longer a member of group {group}", joined(partitions))
             }
             Self::PartitionsRevoked { group, partitions, .. } => {
-                format!("{who} gave up {} for a rebalance of group {group}", joined(partitions))
+                format!("{who} revoked {} for a rebalance of group {group}", joined(partitions))
             }
             Self::RecordBuffered { partition, key: Some(key) } => {
-                format!("{who} put a record with key {key} into {partition}")
+                format!("{who} buffered a record with key {key} for {partition}")
             }
-            Self::RecordBuffered { partition, key: None } => format!("{who} put a record without key into {partition}"),
+            Self::RecordBuffered { partition, key: None } => {
+                format!("{who} buffered a record with no key for {partition}")
+            }
             Self::BatchSent { partition, base_sequence, records, attempt } => format!(
                 "{who} sends {records} {} to {partition}, sequence {base_sequence}{}",
                 plural(*records, "record"),
@@ -279,29 +291,29 @@ impl EventKind {
             ),
             Self::BatchAcked { partition, base_offset, records, .. } => {
                 let last = base_offset + i64::from(*records).max(1) - 1;
-                format!("{who} has {} of {partition} acknowledged", span(*base_offset, last))
+                format!("{who} received the acknowledgment for {} of {partition}", span(*base_offset, last))
             }
             Self::BatchRetried { partition, error, why } => {
-                format!("{who} will try {partition} again after {}{}", error_name(*error), because(why))
+                format!("{who} will retry a batch for {partition} after {}{}", error_name(*error), because(why))
             }
             Self::BatchFailed { partition, error, why } => {
-                format!("{who} gave up on a batch for {partition}: {}{}", error_name(*error), because(why))
+                format!("{who} failed to deliver a batch for {partition}: {}{}", error_name(*error), because(why))
             }
             Self::TransactionEnded { transactional_id, committed: true } => {
-                format!("{who} has committed a transaction of {transactional_id}")
+                format!("{who} committed a transaction with transactional ID {transactional_id}")
             }
             Self::TransactionEnded { transactional_id, .. } => {
-                format!("{who} has aborted a transaction of {transactional_id}")
+                format!("{who} aborted a transaction with transactional ID {transactional_id}")
             }
             Self::ProducerFenced { transactional_id } => {
-                format!("{who} is fenced: another producer has taken over {transactional_id}")
+                format!("{who} is fenced: another producer now uses transactional ID {transactional_id}")
             }
             Self::ConnectRefused { to } => format!("{who} cannot connect to {}", names.name(*to)),
             Self::LeaderLearned { partition, leader, .. } if *leader < 0 => {
                 format!("{who} learned that {partition} has no leader")
             }
             Self::LeaderLearned { partition, leader, leader_epoch } => {
-                format!("{who} learned that broker {leader} leads {partition} in epoch {leader_epoch}")
+                format!("{who} learned that broker {leader} leads {partition} in leader epoch {leader_epoch}")
             }
             Self::RecordsRead { partition, from, to } => format!("{who} read {} of {partition}", span(*from, *to)),
             Self::RecordProcessed { partition, offset } => {
@@ -310,10 +322,10 @@ impl EventKind {
 
             Self::RecordsLost { partition, from, to, leader, leader_epoch } => format!(
                 "An unclean election lost {} of {partition}, which were committed: broker {leader} leads epoch \
-                 {leader_epoch} without them. unclean.leader.election.enable allowed it, or somebody asked for it",
+                 {leader_epoch} without them. unclean.leader.election.enable allowed it, or an operator requested it",
                 span(*from, *to - 1)
             ),
-            Self::PromiseBroken { promise, detail } => format!("a promise was broken, {promise}: {detail}"),
+            Self::PromiseBroken { promise, detail } => format!("an invariant was violated ({promise}): {detail}"),
 
             Self::OutOfSpace { full: true } => format!("{who} cannot write: the disk is full"),
             Self::OutOfSpace { full: false } => format!("{who} can write again: the disk has free space"),
@@ -334,12 +346,12 @@ fn raft_role(who: &str, role: QuorumRole, epoch: i32, leader: Option<NodeId>) ->
     match (role, leader) {
         (QuorumRole::Leader, _) => format!("{who} leads the quorum in epoch {epoch}"),
         (QuorumRole::Prospective, _) => {
-            format!("{who} asks whether it could win an election after quorum epoch {epoch}")
+            format!("{who} requests pre-votes for an election after quorum epoch {epoch}")
         }
-        (QuorumRole::Candidate, _) => format!("{who} stands for election in quorum epoch {epoch}"),
-        (QuorumRole::Resigned, _) => format!("{who} gave up leading the quorum in epoch {epoch}"),
+        (QuorumRole::Candidate, _) => format!("{who} became a candidate in quorum epoch {epoch}"),
+        (QuorumRole::Resigned, _) => format!("{who} resigned as quorum leader in epoch {epoch}"),
         (_, Some(leader)) => format!("{who} follows controller {leader} in quorum epoch {epoch}"),
-        (_, None) => format!("{who} knows no leader in quorum epoch {epoch}"),
+        (_, None) => format!("{who} has no known leader in quorum epoch {epoch}"),
     }
 }
 
@@ -430,10 +442,10 @@ mod tests {
         };
         assert_eq!(
             event(1, changed).text(&Cluster),
-            "Controller 1 made broker 2 leader of orders-0 in epoch 4, ISR {2, 3}: first of [1, 2, 3] in sync and alive"
+            "Controller 1 made broker 2 leader of orders-0 in leader epoch 4, ISR {2, 3}: first of [1, 2, 3] in sync and alive"
         );
         let cut = EventKind::Truncated { partition, from: 44, to: 42, why: String::new() };
-        assert_eq!(event(1001, cut).text(&Cluster), "Broker 1001 cut records 42 to 43 of orders-0");
+        assert_eq!(event(1001, cut).text(&Cluster), "Broker 1001 truncated records 42 to 43 of orders-0");
         let refused = EventKind::ConnectRefused { to: NodeId(150) };
         assert_eq!(event(2, refused.clone()).text(&Cluster), "Consumer A cannot connect to broker 150");
         assert_eq!(event(3, refused.clone()).text(&Cluster), "Broker 3 cannot connect to broker 150");

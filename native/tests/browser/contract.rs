@@ -148,7 +148,7 @@ async fn another_past_is_another_branch_and_both_are_compared() {
     page.press("c").await;
     let table = "document.querySelector('[aria-label=\"Compare branches\"]')?.innerText ?? ''";
     page.until("what happened in one only", table, |v| {
-        v.as_str().is_some_and(|t| t.contains("was killed") && t.contains("was asked to stop"))
+        v.as_str().is_some_and(|t| t.contains("was killed") && t.contains("began a graceful shutdown"))
     })
     .await;
     // The other branch is still there, and it is the one where broker 1 was killed.

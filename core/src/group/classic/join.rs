@@ -81,7 +81,7 @@ impl ClassicGroup {
         let unchanged = self.members[member_id].matches(&request.protocols);
         match self.state {
             State::PreparingRebalance => {
-                self.update_and_rebalance(env, caller, request, "a member joined again");
+                self.update_and_rebalance(env, caller, request, "a member rejoined");
             }
             // The answer got lost: it is given once more.
             State::CompletingRebalance if unchanged => {
@@ -91,7 +91,7 @@ impl ClassicGroup {
             }
             // The leader joins again when the topics changed: there is something new to share out.
             State::Stable if self.is_leader(member_id) => {
-                self.update_and_rebalance(env, caller, request, "the group's leader joined again");
+                self.update_and_rebalance(env, caller, request, "the group leader rejoined");
             }
             State::Stable if unchanged => env.answer(caller.reply, self.join_response(member_id)),
             State::Stable | State::CompletingRebalance => {
@@ -189,8 +189,8 @@ impl ClassicGroup {
                 env.append(vec![GroupRecord::Group(key, Some(value))], Then::StaticRejoin(Box::new(rejoin)));
                 Ok(())
             }
-            State::Stable => self.rebalance_or_complete(env, "a static member came back with another protocol"),
-            State::CompletingRebalance => self.prepare_rebalance(env, "a static member came back"),
+            State::Stable => self.rebalance_or_complete(env, "a static member rejoined with a different protocol"),
+            State::CompletingRebalance => self.prepare_rebalance(env, "a static member rejoined"),
             State::PreparingRebalance => self.maybe_complete_join(env),
             State::Empty | State::Dead => unreachable!("a group with a static member is neither empty nor dead"),
         };

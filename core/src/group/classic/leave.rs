@@ -46,7 +46,7 @@ impl ClassicGroup {
     }
 
     fn leave_one(&mut self, env: &mut Env, member: &MemberIdentity) -> Result<(), ErrorCode> {
-        let why = member.reason.as_deref().filter(|r| !r.is_empty()).unwrap_or("it left");
+        let why = member.reason.as_deref().filter(|r| !r.is_empty()).unwrap_or("LeaveGroup request");
         if member.member_id == UNKNOWN_MEMBER_ID {
             // An administrator sends static members away by their instance id alone.
             let known = member.group_instance_id.as_ref().and_then(|i| self.static_members.get(i)).cloned();

@@ -174,7 +174,7 @@ impl ReplicaManager {
             Some((_, our_end)) => our_end.min(leader_end).min(end),
             None => leader_end.min(end),
         };
-        let why = || format!("epoch {leader_epoch} ends at {leader_end} on the leader, and our log to {end}");
+        let why = || format!("epoch {leader_epoch} ends at {leader_end} on the leader and at {end} on this replica");
         match partition.truncate(ctx, to, why) {
             Ok(()) => self.truncated(ctx, key),
             Err(error) => self.take_offline(ctx, key, &error),

@@ -33,13 +33,13 @@ pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version
         ApiKey::Metadata => {
             let request: MetadataRequest = body.read()?;
             let topics: Vec<_> = request.topics.iter().flatten().filter_map(|t| t.name.clone()).collect();
-            said(if topics.is_empty() { "Metadata".into() } else { format!("Metadata of {}", topics.join(", ")) })
+            said(if topics.is_empty() { "Metadata".into() } else { format!("Metadata for {}", topics.join(", ")) })
         }
         ApiKey::InitProducerId => {
             let request: InitProducerIdRequest = body.read()?;
             said(match request.producer_id {
                 -1 => "InitProducerId".into(),
-                id => format!("InitProducerId, now {id} epoch {}", request.producer_epoch),
+                id => format!("InitProducerId, current ID {id} epoch {}", request.producer_epoch),
             })
         }
         ApiKey::CreateTopics => {
@@ -66,13 +66,13 @@ pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version
         }
         ApiKey::BrokerRegistration => {
             let request: BrokerRegistrationRequest = body.read()?;
-            said(format!("BrokerRegistration of {}", request.broker_id))
+            said(format!("BrokerRegistration for broker {}", request.broker_id))
         }
         ApiKey::BrokerHeartbeat => {
             let request: BrokerHeartbeatRequest = body.read()?;
-            let label = format!("BrokerHeartbeat of {}", request.broker_id);
+            let label = format!("BrokerHeartbeat from broker {}", request.broker_id);
             match (request.want_shut_down, request.want_fence) {
-                (true, _) => said(format!("{label}: wants to shut down")),
+                (true, _) => said(format!("{label}: requests controlled shutdown")),
                 (_, true) => quietly(format!("{label}, fenced")),
                 _ => quietly(label),
             }
@@ -126,7 +126,8 @@ fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Said {
             parts.push(format!("{name}-{} from {}", partition.partition, partition.fetch_offset));
         }
     }
-    let label = if parts.is_empty() { "Fetch, nothing changed".into() } else { format!("Fetch {}", parts.join(", ")) };
+    let label =
+        if parts.is_empty() { "Fetch, session unchanged".into() } else { format!("Fetch {}", parts.join(", ")) };
     Said { background: conn.idle || parts.is_empty(), ..said(label) }
 }
 
@@ -151,7 +152,7 @@ fn alter_partition(names: &TopicNames, request: &AlterPartitionRequest) -> Said 
         let name = topic_name(names, "", topic.topic_id);
         for p in &topic.partitions {
             let isr: Vec<_> = p.new_isr_with_epochs.iter().map(|b| b.broker_id).chain(p.new_isr.clone()).collect();
-            parts.push(format!("{name}-{} in-sync {isr:?}", p.partition_index));
+            parts.push(format!("{name}-{} ISR {isr:?}", p.partition_index));
         }
     }
     said(format!("AlterPartition {}", parts.join(", ")))

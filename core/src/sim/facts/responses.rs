@@ -50,7 +50,7 @@ pub(super) fn response(
         ApiKey::Vote => {
             let response = parse::<VoteRequest>(version, frame)?;
             let vote = response.topics.first()?.partitions.first()?;
-            let verdict = if vote.vote_granted { "granted" } else { "refused" };
+            let verdict = if vote.vote_granted { "granted" } else { "rejected" };
             said(format!("answers Vote: {verdict} in epoch {}", vote.leader_epoch))
         }
         ApiKey::BrokerRegistration => {
@@ -130,7 +130,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
     }
     conn.idle = !news;
     let label = if parts.is_empty() {
-        "answers Fetch: nothing new".into()
+        "answers Fetch: no new records".into()
     } else {
         format!("answers Fetch: {}", parts.join("; "))
     };
@@ -143,7 +143,7 @@ fn partition_part(name: &str, p: &PartitionData, counted: &Counted, passes: bool
         (Some(format!("{name} {}", error(p.error_code))), true)
     } else if p.diverging_epoch.epoch >= 0 {
         let (epoch, end) = (p.diverging_epoch.epoch, p.diverging_epoch.end_offset);
-        (Some(format!("{name} logs differ, epoch {epoch} ends at {end}")), true)
+        (Some(format!("{name} logs diverge, epoch {epoch} ends at {end}")), true)
     } else if p.snapshot_id.end_offset >= 0 {
         (Some(format!("{name} fetch the snapshot at {}", p.snapshot_id.end_offset)), true)
     } else if counted.records > 0 {
@@ -189,7 +189,7 @@ fn alter_partition(names: &TopicNames, response: &AlterPartitionResponse) -> Sai
         let name = topic_name(names, "", topic.topic_id);
         for p in &topic.partitions {
             let what = match p.error_code {
-                0 => format!("in-sync {:?}, partition epoch {}", p.isr, p.partition_epoch),
+                0 => format!("ISR {:?}, partition epoch {}", p.isr, p.partition_epoch),
                 code => error(code),
             };
             parts.push(format!("{name}-{} {what}", p.partition_index));

@@ -167,6 +167,6 @@ impl Scenario {
         let mut written = self.traffic.iter().map(|t| &t.topic).chain(self.loads.iter().map(|load| &load.topic));
         let sent = || Some(("records are sent to".into(), written.find(is_new)?));
         let (who, topic) = read.or(application).or_else(sent)?;
-        Some(format!("{who} {topic}, and there is no such topic: add it, or choose another there"))
+        Some(format!("{who} {topic}, but there is no such topic: add it, or choose another topic"))
     }
 }

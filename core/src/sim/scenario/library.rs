@@ -52,5 +52,5 @@ pub fn scenarios() -> impl Iterator<Item = (&'static str, &'static str)> {
 pub(super) fn text_of(name: &str) -> Result<&'static str, String> {
     let found = SCENARIOS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text);
     let known = || SCENARIOS.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
-    found.ok_or_else(|| format!("there is no scenario {name:?}; known are {}", known()))
+    found.ok_or_else(|| format!("there is no scenario {name:?}; the scenarios are {}", known()))
 }

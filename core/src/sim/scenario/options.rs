@@ -75,7 +75,7 @@ impl Scenario {
         let number = |what: &str| value.parse::<u64>().map_err(|_| format!("{key}={value} is not a number of {what}"));
         let at_most = |what: &str, most: u64| match number(what)? {
             number if number <= most => Ok(number),
-            _ => Err(format!("{key}={value} is too much; write at most {most}")),
+            _ => Err(format!("{key}={value} is too large; write at most {most}")),
         };
         let us = || Ok::<_, String>(at_most("milliseconds", 10_000)? * 1000);
         match (key, value.to_ascii_lowercase().as_str()) {
@@ -122,7 +122,7 @@ impl Scenario {
         let has_own = |id: &NodeId| self.of_one_broker.iter().any(|(broker, own, _)| broker == id && own == field.name);
         if self.brokers.iter().all(has_own) {
             return Err(format!(
-                "each broker has a {key} of its own, which counts; write {}.{key}={value}",
+                "each broker has its own {key}, which takes precedence; write {}.{key}={value}",
                 self.brokers[0]
             ));
         }
@@ -146,11 +146,11 @@ impl Scenario {
 /// Reads a setting of a node: its value as Kafka would write it, and where it belongs.
 pub(super) fn node_setting(key: &str, value: &str) -> Result<(String, &'static crate::config::fields::Field), String> {
     let known = table::key(Scope::Broker, key).ok_or_else(|| unknown(key))?;
-    let field = field(key).ok_or_else(|| format!("{key}: the lab does not act on it yet; leave it away"))?;
+    let field = field(key).ok_or_else(|| format!("{key}: the lab does not implement this setting yet; remove it"))?;
     let value = known.parse(value)?;
     // The default for new topics, and the sizes of the internal topics.
     if key.ends_with("num.partitions") && value.parse().is_ok_and(|count: u64| count > MAX_TOPIC_PARTITIONS) {
-        return Err(format!("{key}={value} is too much; write at most {MAX_TOPIC_PARTITIONS}"));
+        return Err(format!("{key}={value} is too large; write at most {MAX_TOPIC_PARTITIONS}"));
     }
     Ok((value, field))
 }

@@ -31,7 +31,7 @@ impl Scenario {
         let part = match (self.part(name), kind) {
             (Some(part), _) if self.kind_of(part) == kind => part,
             (Some(part), _) => {
-                return Err(format!("{name} is a {} already; give the {kind} another name", self.kind_of(part)));
+                return Err(format!("{name} is already a {}; give the {kind} another name", self.kind_of(part)));
             }
             (None, "topic") => {
                 self.topics.push(TopicSpec {
@@ -57,7 +57,7 @@ impl Scenario {
             }
             (None, _) => {
                 let most = self.brokers.len();
-                return Err(format!("there is no broker {name}; there are 1 to {most}, and brokers=N makes more"));
+                return Err(format!("there is no broker {name}; the brokers are 1 to {most}, and brokers=N adds more"));
             }
         };
         settings
@@ -65,7 +65,7 @@ impl Scenario {
             .try_for_each(|setting| pair(setting).and_then(|(key, value)| self.set_of_part(part, key, value)))?;
         match part {
             Part::Client(i) if matches!(&self.clients[i], ClientConfig::Consumer(c) if c.topics.is_empty()) => {
-                Err(format!("consumer {name} reads nothing; write consumer {name} subscribe=TOPIC"))
+                Err(format!("consumer {name} has no subscription; write consumer {name} subscribe=TOPIC"))
             }
             _ => Ok(()),
         }
@@ -105,7 +105,7 @@ impl Scenario {
                 match canonical(key, value) {
                     "now" => {}
                     "later" => self.spare.push(id),
-                    _ => return Err(format!("runs={value}: now or later is wanted")),
+                    _ => return Err(format!("runs={value}: expected now or later")),
                 }
                 Ok(())
             }
@@ -125,20 +125,18 @@ impl Scenario {
         match key {
             "partitions" | "rf" if number("them")? == 0 => return Err(format!("{key}=0: write at least 1")),
             "partitions" if number("partitions")? > MAX_TOPIC_PARTITIONS => {
-                return Err(format!("{key}={value}: at most {MAX_TOPIC_PARTITIONS} can be drawn"));
+                return Err(format!("{key}={value}: at most {MAX_TOPIC_PARTITIONS} can be displayed"));
             }
             "partitions" => topic.partitions = number("partitions")? as i32,
             "rf" if number("replicas")? > most => {
                 return Err(format!(
-                    "rf={value} needs as many brokers, and there are {most}; write brokers={value} above"
+                    "rf={value} needs that many brokers, but there are {most}; write brokers={value} above"
                 ));
             }
             "rf" => topic.replication_factor = number("replicas")? as i16,
             _ => {
                 let known = table::key(Scope::Topic, key).ok_or_else(|| {
-                    format!(
-                        "a topic has no setting {key}; write partitions, rf or one of Kafka's names, as retention.ms"
-                    )
+                    format!("a topic has no setting {key}; write partitions, rf or a topic config such as retention.ms")
                 })?;
                 let value = known.parse(value)?;
                 topic.configs.retain(|(known, _)| known != key);
@@ -237,7 +235,7 @@ impl Scenario {
         for setting in settings {
             match pair(setting)? {
                 ("at", ms) => at = Time::from_ms(number(setting, ms)?),
-                _ => return Err(format!("an accident has no setting {setting}; it has at=MS")),
+                _ => return Err(format!("an injected fault has no setting {setting}; it has at=MS")),
             }
         }
         let each = |all: &str| all.split(';').map(read_action).collect::<Result<Vec<_>, _>>();
@@ -262,7 +260,7 @@ pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -
     client.get(key).parse().ok().filter(|_| is_duration).map_or(Ok(()), |ms| check_duration(key, ms))
 }
 
-const NOBODY: &str = "there is nobody to produce; write a line as producer P1 above";
+const NOBODY: &str = "there is no producer; write a line such as producer P1 above";
 
 /// P1 is 1001. Links, lessons and seeds know clients by these numbers, so that a name always gets the same.
 fn producer_id(name: &str) -> Option<i32> {
@@ -281,14 +279,14 @@ fn application_id(name: &str) -> Option<i32> {
 }
 
 pub(super) fn pair(setting: &str) -> Result<(&str, &str), String> {
-    setting.split_once('=').ok_or_else(|| format!("{setting:?} says nothing; write KEY=VALUE"))
+    setting.split_once('=').ok_or_else(|| format!("{setting:?} has no value; write KEY=VALUE"))
 }
 
 fn at_most(setting: &str, value: &str, most: u32) -> Result<u32, String> {
     let number = number(setting, value)?;
-    if number > most { Err(format!("{setting} is too much; write at most {most}")) } else { Ok(number) }
+    if number > most { Err(format!("{setting} is too large; write at most {most}")) } else { Ok(number) }
 }
 
 fn number<T: std::str::FromStr>(setting: &str, value: &str) -> Result<T, String> {
-    value.parse().map_err(|_| format!("{setting}: a number is wanted"))
+    value.parse().map_err(|_| format!("{setting}: expected a number"))
 }

@@ -68,8 +68,8 @@ fn a_whole_scenario_is_text() {
 #[test]
 fn a_mistake_names_line_and_cure() {
     for (text, line, cure) in [
-        ("sandbx", 1, "no scenario \"sandbx\"; known are sandbox, three-brokers, one-broker"),
-        ("", 1, "known are sandbox"),
+        ("sandbx", 1, "no scenario \"sandbx\"; the scenarios are sandbox, three-brokers, one-broker"),
+        ("", 1, "the scenarios are sandbox"),
         ("sandbox,lingr=3", 1, "did you mean \"linger\"?"),
         ("sandbox\nsomething=else", 2, "linger=MILLISECONDS"),
         ("sandbox,linger=x", 1, "a number is wanted"),
@@ -79,17 +79,17 @@ fn a_mistake_names_line_and_cure() {
         ("sandbox\nretention.ms=long", 2, "Not a number of type LONG"),
         ("sandbox\nproducer P1 aks=1", 2, "known are acks"),
         ("sandbox\nproducer P1 acks", 2, "write KEY=VALUE"),
-        ("sandbox\nproducer A", 2, "A is a consumer already"),
+        ("sandbox\nproducer A", 2, "A is already a consumer"),
         ("sandbox\nproducer shop", 2, "called P1 to P100"),
         ("sandbox\nconsumer shop", 2, "called A to Z"),
         ("sandbox\nconsumer B group.id=g", 2, "write consumer B subscribe=TOPIC"),
         ("sandbox\ntopic orders retention=5", 2, "as retention.ms"),
-        ("sandbox\nbroker 7 broker.rack=a", 2, "there are 1 to 3, and brokers=N makes more"),
+        ("sandbox\nbroker 7 broker.rack=a", 2, "the brokers are 1 to 3, and brokers=N adds more"),
         ("sandbox\ntraffic orders by=P7", 2, "write producer P7 above"),
         ("sandbox\ntraffic orders often", 2, "write KEY=VALUE"),
-        ("brokers=3\ntraffic orders", 2, "write a line as producer P1 above"),
+        ("brokers=3\ntraffic orders", 2, "write a line such as producer P1 above"),
         ("sandbox,without=Q", 1, "there is no such client"),
-        ("sandbox\nnum.io.threads=5", 2, "does not act on it yet"),
+        ("sandbox\nnum.io.threads=5", 2, "does not implement this setting yet"),
     ] {
         let mistake = Scenario::read(text).expect_err(text);
         assert!(mistake.line == line && mistake.why.contains(cure), "{text:?}: {mistake}");
@@ -156,7 +156,7 @@ fn a_draft_is_its_text() {
     draft.remove(topic);
     assert_eq!(
         draft.wrong(),
-        Some("consumer A reads shop, and there is no such topic: add it, or choose another there")
+        Some("consumer A reads shop, but there is no such topic: add it, or choose another topic")
     );
     draft.write("brokers=three".into());
     assert!(draft.wrong().unwrap().starts_with("line 1: ") && draft.is_behind());
@@ -182,8 +182,8 @@ fn whoever_cannot_be_served_hears_what_to_change() {
     let session = begin("one-broker").unwrap();
     assert_eq!((session.scenario.as_str(), session.seed), ("one-broker", 7));
     let why = begin("one-broker,linger.ms=9,max.message.bytes=10,retention.ms=90000").unwrap_err();
-    let cure = "Change max.message.bytes=10 of topic orders; by default it is 1048588";
-    assert_eq!(why, format!("No record of P1 is acknowledged. {cure}"));
+    let cure = "Change max.message.bytes=10 of topic orders; the default is 1048588";
+    assert_eq!(why, format!("No record from P1 is acknowledged. {cure}"));
     assert!(begin("one-broker,topics=off").unwrap_err().contains("no such topic"));
     // What the cluster refuses it says itself.
     let refused = |topic: &str| begin(&format!("one-broker\ntopic {topic}")).unwrap_err();

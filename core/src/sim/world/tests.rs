@@ -104,7 +104,7 @@ fn a_killed_node_resets_its_connections_and_refuses_new_ones() {
     assert_eq!(toy(&world, 1).closed, 2, "the one it opened and the one it accepted");
     world.run_for(5000);
     assert!(toy(&world, 1).closed > 4, "refused about once a second");
-    assert!(world.act(&Action::Kill { node: NodeId(2) }).unwrap_err().contains("down already"));
+    assert!(world.act(&Action::Kill { node: NodeId(2) }).unwrap_err().contains("already down"));
     world.act(&Action::Start { node: NodeId(2) }).unwrap();
     world.run_for(5000);
     assert!(toy(&world, 1).answers.len() > 2);
@@ -176,7 +176,7 @@ fn a_broker_is_a_broker_whatever_its_number() {
     });
     let told: Vec<String> = world.events_since(killed).map(|event| event.text(&view)).collect();
     assert!(told[0].starts_with("Broker 1001 was killed"), "{}", told[0]);
-    assert!(told.iter().any(|text| text.starts_with("Broker 150 asks controller 101")), "{told:?}");
+    assert!(told.iter().any(|text| text.starts_with("Broker 150 sends a request to controller 101")), "{told:?}");
     for goal in ["ever(BrokerStop{node: 1001})", "ever(Fenced{broker: 1001})", "never(Fetch{by: 150})"] {
         let goal = Expr::parse(goal, &[]).unwrap();
         assert!(goal.eval(&Scope::new(&evidence)).unwrap().is_true(), "{goal:?}");
