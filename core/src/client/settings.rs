@@ -75,7 +75,7 @@ impl ProducerConfig {
     /// `transaction`: after so many milliseconds the application commits. `aborts`: of so many transactions it aborts one.
     /// `deletes`: of so many records of its load one is a tombstone.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let wrong = |wanted: &str| format!("{name}={value}: {wanted} is wanted");
+        let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
         match name {
             "acks" => self.acks = Acks::parse(value).ok_or_else(|| wrong("0, 1 or all"))?,
@@ -95,7 +95,12 @@ impl ProducerConfig {
             "deletes" => self.deletes = number()?,
             "timestamps" if matches!(value, "on" | "off") => self.omits_timestamps = value == "off",
             "timestamps" => return Err(wrong("on or off")),
-            _ => return Err(format!("a producer has no setting {name}; known are {}", PRODUCER_SETTINGS.join(", "))),
+            _ => {
+                return Err(format!(
+                    "a producer has no setting {name}; the settings are {}",
+                    PRODUCER_SETTINGS.join(", ")
+                ));
+            }
         }
         Ok(())
     }
@@ -143,7 +148,7 @@ impl ConsumerConfig {
     /// the first turn `enable.auto.commit` off. `workers`: how many records it processes at once. `slow-value`: records with
     /// this value take ten times as long.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
-        let wrong = |wanted: &str| format!("{name}={value}: {wanted} is wanted");
+        let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
         match name {
             "auto.commit.interval.ms" => self.auto_commit_interval_ms = number()?,
@@ -193,7 +198,12 @@ impl ConsumerConfig {
                     by_hand => by_hand.ok_or_else(|| wrong(wanted))?,
                 };
             }
-            _ => return Err(format!("a consumer has no setting {name}; known are {}", CONSUMER_SETTINGS.join(", "))),
+            _ => {
+                return Err(format!(
+                    "a consumer has no setting {name}; the settings are {}",
+                    CONSUMER_SETTINGS.join(", ")
+                ));
+            }
         }
         Ok(())
     }
@@ -267,11 +277,11 @@ mod tests {
         config.set("auto.offset.reset", "by_duration:PT5M").unwrap();
         assert_eq!(config.auto_offset_reset, OffsetReset::ByDuration(300_000));
         for (name, value, why) in [
-            ("commit", "often", "on-revoke is wanted"),
+            ("commit", "often", "expected auto, never"),
             ("workers", "0", "from 1 to 64"),
-            ("max.poll.records", "x", "a number is wanted"),
-            ("auto.offset.reset", "by_duration:soon", "by_duration:PT1H30M is wanted"),
-            ("acks", "all", "known are auto.commit.interval.ms"),
+            ("max.poll.records", "x", "expected a number"),
+            ("auto.offset.reset", "by_duration:soon", "none or by_duration:PT1H30M"),
+            ("acks", "all", "the settings are auto.commit.interval.ms"),
         ] {
             assert!(config.set(name, value).unwrap_err().contains(why), "{name}={value}");
         }

@@ -80,16 +80,16 @@ impl ApplicationConfig {
                 self.exactly_once = match value {
                     "on" => true,
                     "off" => false,
-                    _ => return Err(format!("{name}={value}: on or off is wanted")),
+                    _ => return Err(format!("{name}={value}: expected on or off")),
                 }
             }
             "into" => self.into = value.into(),
             "processing" => {
-                let ms = value.parse::<u64>().map_err(|_| format!("{name}={value}: a number is wanted"))?;
+                let ms = value.parse::<u64>().map_err(|_| format!("{name}={value}: expected a number"))?;
                 self.processing_ms = ms.min(i32::MAX as u64);
             }
             "group.id" | "transactional.id" if value.is_empty() => {
-                return Err(format!("{name}: an application has one; write a name"));
+                return Err(format!("{name} must not be empty for an application"));
             }
             _ if APPLICATION_SETTINGS.contains(&name) => {
                 if CONSUMER_SETTINGS.contains(&name) {
@@ -101,7 +101,7 @@ impl ApplicationConfig {
             }
             _ => {
                 let known = APPLICATION_SETTINGS.join(", ");
-                return Err(format!("an application has no setting {name}; known are {known}"));
+                return Err(format!("an application has no setting {name}; the settings are {known}"));
             }
         }
         Ok(())

@@ -251,10 +251,10 @@ fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPart
 
 fn phase_line(cx: &Cx<'_>, canvas: &mut Canvas, phases: &Phases, area: Rect) {
     let phase = |(index, (name, detail)): (usize, &(&'static str, String))| {
-        let (glyph, class) = match index.cmp(&phases.current) {
-            std::cmp::Ordering::Less => ("done", "is-done"),
-            std::cmp::Ordering::Equal => ("dot", "is-current"),
-            std::cmp::Ordering::Greater => ("todo", ""),
+        let (glyph, class) = match index {
+            _ if index < phases.first_open => ("done", "is-done"),
+            _ if index <= phases.current => ("dot", "is-current"),
+            _ => ("todo", ""),
         };
         html! {
             <li {class} aria-current={(index == phases.current).then_some("step")}>

@@ -17,6 +17,8 @@ pub(super) struct Phases {
     pub all: [(&'static str, String); 4],
     /// The one in progress, or 4 when the group is stable.
     pub current: usize,
+    /// The first one that is not complete. Members of an eager group revoke one by one, while others have already rejoined.
+    pub first_open: usize,
 }
 
 /// What happened since a rebalance started.
@@ -74,6 +76,7 @@ impl Phases {
             return Self {
                 all: [("Join and sync", first), ("Revoke", revoked), ("Rejoin", second), ("Assign", generation)],
                 current,
+                first_open: current,
             };
         }
         let leader = group.members.iter().find(|member| Some(&member.id) == group.leader.as_ref());
@@ -86,7 +89,10 @@ impl Phases {
             _ if unowned > 0 => 3,
             _ => 4,
         };
-        Self { all: [("Revoke", revoked), ("Rejoin", joined), ("Assign", assigner), ("Resume", generation)], current }
+        let first_open =
+            if is_joining && group.members.iter().any(|member| !member.awaiting_join) { 0 } else { current };
+        let all = [("Revoke", revoked), ("Rejoin", joined), ("Assign", assigner), ("Resume", generation)];
+        Self { all, current, first_open }
     }
 }
 
