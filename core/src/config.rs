@@ -21,6 +21,16 @@ pub struct Voter {
     pub endpoint: Endpoint,
 }
 
+/// The name of a broker's listener unless `listeners` says otherwise.
+pub(crate) const DEFAULT_LISTENER: &str = "PLAINTEXT";
+
+/// One entry of `advertised.listeners` (KIP-103).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AdvertisedListener {
+    pub name: String,
+    pub endpoint: Endpoint,
+}
+
 /// All that a broker or a controller needs to know. Field names are Kafka's keys with underscores; milliseconds and
 /// bytes unless the name says otherwise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -37,8 +47,11 @@ pub struct NodeConfig {
     /// Seed of all randomness inside the node.
     pub seed: u64,
     pub rack: Option<String>,
-    /// Where clients and other brokers reach this broker.
+    /// Where other brokers reach this broker.
     pub advertised: Endpoint,
+    /// All listeners that a broker registers. If this is empty, it registers `advertised` as its inter-broker listener.
+    pub advertised_listeners: Vec<AdvertisedListener>,
+    pub inter_broker_listener_name: String,
     pub voters: Vec<Voter>,
     /// Every key of the node's file as it stands there, for whoever asks what the node was started with.
     pub properties: BTreeMap<String, String>,
@@ -134,6 +147,8 @@ impl Default for NodeConfig {
             seed: 0,
             rack: None,
             advertised: Endpoint { host: "localhost".into(), port: 9092 },
+            advertised_listeners: Vec::new(),
+            inter_broker_listener_name: DEFAULT_LISTENER.into(),
             voters: Vec::new(),
             properties: BTreeMap::new(),
             acls: None,

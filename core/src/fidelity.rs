@@ -55,7 +55,7 @@ const fn of(area: Area, text: &'static str) -> Simplification {
 pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(
         Area::Quorum,
-        "Voters are static: controller.quorum.voters, kraft.version 0. Kafka can also upgrade kraft.version, and then add and remove them at run time (KIP-853).",
+        "Voters are static, with kraft.version 0: either controller.quorum.voters, or a standalone controller. Kafka can also upgrade kraft.version, and then add and remove them at run time (KIP-853).",
     ),
     of(
         Area::Quorum,
@@ -108,10 +108,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(
         Area::Broker,
         "An OffsetCommit (versions 2 to 4) with retention_time_ms=9223372036854775807 keeps the offset forever. Kafka expires it at the next check.",
-    ),
-    of(
-        Area::Broker,
-        "A broker advertises only its first listener, to clients on every listener and to other brokers. Kafka responds with the addresses of the listener that received the request, and replicates over inter.broker.listener.name (KIP-103).",
     ),
     of(
         Area::Broker,

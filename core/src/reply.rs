@@ -1,8 +1,11 @@
 //! Who has asked, for as long as the answer takes: a parked request is moved from room to room with it.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 use crate::{
+    config::DEFAULT_LISTENER,
     id::{ConnId, EventId},
     seam::{Ctx, Output, Part},
     wire::{
@@ -24,6 +27,8 @@ pub struct Reply {
     pub client_id: Option<String>,
     /// Who asks, like `User:alice`.
     pub principal: String,
+    /// The listener that received the request. `None`: the default listener.
+    pub listener: Option<Arc<str>>,
     /// What the answer will be caused by: the request's arrival, or what it waited for.
     pub cause: Option<EventId>,
     /// Correlation id of the envelope that the request came in (KIP-590).
@@ -33,7 +38,12 @@ pub struct Reply {
 impl Reply {
     pub fn new(conn: ConnId, head: RequestHead, principal: String, cause: Option<EventId>) -> Self {
         let RequestHead { api_key, api_version: version, correlation_id, client_id } = head;
-        Self { conn, api_key, version, correlation_id, client_id, principal, cause, envelope: None }
+        Self { conn, api_key, version, correlation_id, client_id, principal, listener: None, cause, envelope: None }
+    }
+
+    /// The name of the listener whose addresses the response may contain (KIP-103).
+    pub(crate) fn listener_name(&self) -> &str {
+        self.listener.as_deref().unwrap_or(DEFAULT_LISTENER)
     }
 
     /// The answer to `inner`, a request that came in the envelope that `self` would answer.

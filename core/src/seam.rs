@@ -41,6 +41,8 @@ pub enum Input {
     Shutdown,
     /// Clients only: what a person or a script asks of them.
     Command(Command),
+    /// Brokers only: a connection was accepted on the listener with this name (KIP-103). `Opened` means `PLAINTEXT`.
+    Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
 /// Everything a machine may ask for. The driver performs these in order.

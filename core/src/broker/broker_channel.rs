@@ -10,7 +10,6 @@ use crate::{
     id::{ConnId, NodeId},
     metadata::image::MetadataImage,
     net::{NetworkClient, NetworkEvent, NetworkSettings},
-    replica::LISTENER,
     seam::{Ctx, Input, Time},
     wire::{api::Request, frame::parse_response},
 };
@@ -21,6 +20,8 @@ const RECONNECT_BACKOFF_MS: u64 = 50;
 #[derive(Clone, Debug)]
 pub struct BrokerChannel<T> {
     network: NetworkClient<Vec<T>>,
+    /// `inter.broker.listener.name`
+    listener: String,
     waiting: BTreeMap<NodeId, Vec<T>>,
     answers: Vec<Answer<T>>,
 }
@@ -53,7 +54,8 @@ impl<T> BrokerChannel<T> {
             discover_broker_versions: false,
         };
         let network = NetworkClient::new(settings, fastrand::Rng::with_seed(0));
-        Self { network, waiting: BTreeMap::new(), answers: Vec::new() }
+        let listener = config.inter_broker_listener_name.clone();
+        Self { network, listener, waiting: BTreeMap::new(), answers: Vec::new() }
     }
 
     pub fn ask(&mut self, node: NodeId, item: T) {
@@ -105,7 +107,8 @@ impl<T> BrokerChannel<T> {
             if self.network.is_busy(node) {
                 continue;
             }
-            match image.broker(node).filter(|broker| !broker.fenced).and_then(|broker| broker.endpoint(LISTENER)) {
+            match image.broker(node).filter(|broker| !broker.fenced).and_then(|broker| broker.endpoint(&self.listener))
+            {
                 None => self.give_back(node),
                 Some(endpoint) => {
                     if self.network.ready(ctx, node, endpoint)

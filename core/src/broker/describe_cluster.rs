@@ -3,7 +3,6 @@
 use super::{Broker, api::Api};
 use crate::{
     authorize::Resource,
-    replica::LISTENER,
     reply::Reply,
     seam::Ctx,
     wire::{
@@ -24,7 +23,7 @@ impl Api for DescribeClusterRequest {
             let shown = broker.image.brokers().filter(|b| !b.fenced || self.include_fenced_brokers);
             response.brokers = shown
                 .filter_map(|b| {
-                    let endpoint = b.endpoint(LISTENER)?;
+                    let endpoint = b.client_endpoint(reply.listener_name())?;
                     Some(DescribeClusterBroker {
                         broker_id: b.id.0,
                         host: endpoint.host.clone(),

@@ -95,7 +95,8 @@ impl Broker {
             let count = topic.partitions.len() as i32;
             let next = first.wrapping_add(left as i32).min(count);
             let shown = topic.partitions.range(first..next.max(first));
-            let partitions: Vec<_> = shown.map(|(&index, p)| describe_partition(image, index, p)).collect();
+            let partitions: Vec<_> =
+                shown.map(|(&index, p)| describe_partition(image, index, p, reply.listener_name())).collect();
             left -= partitions.len();
             response.topics.push(describe(topic, partitions, operations(name)));
             if next < count {
@@ -134,8 +135,10 @@ fn describe_partition(
     image: &MetadataImage,
     index: i32,
     p: &PartitionRegistration,
+    listener: &str,
 ) -> DescribeTopicPartitionsResponsePartition {
-    let is_alive = |id: i32| image.broker(NodeId(id)).is_some_and(|b| !b.fenced);
+    let is_alive =
+        |id: i32| image.broker(NodeId(id)).is_some_and(|b| !b.fenced && b.client_endpoint(listener).is_some());
     let has_leader = is_alive(p.leader);
     DescribeTopicPartitionsResponsePartition {
         error_code: if has_leader { 0 } else { ErrorCode::LeaderNotAvailable.code() },

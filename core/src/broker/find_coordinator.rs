@@ -8,7 +8,6 @@ use crate::{
     coordinator::placement,
     group::OFFSETS_TOPIC,
     id::{NodeId, Uuid},
-    replica::LISTENER,
     reply::Reply,
     seam::Ctx,
     transaction::TRANSACTION_STATE_TOPIC,
@@ -86,7 +85,7 @@ impl Broker {
         let partition = placement::partition_for(&key, topic.partitions.len() as i32);
         let leader = topic.partitions.get(&partition).map(|p| NodeId(p.leader));
         let alive = leader.and_then(|id| self.image.broker(id)).filter(|b| !b.fenced);
-        match alive.and_then(|b| Some((b.id, b.endpoint(LISTENER)?))) {
+        match alive.and_then(|b| Some((b.id, b.client_endpoint(reply.listener_name())?))) {
             Some((id, endpoint)) => Coordinator {
                 key,
                 node_id: id.0,

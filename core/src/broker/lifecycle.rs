@@ -109,16 +109,21 @@ impl Broker {
 
     fn registration(&self) -> BrokerRegistrationRequest {
         let config = &self.config;
+        let listener = |name: &str, endpoint: &crate::id::Endpoint| Listener {
+            name: name.into(),
+            host: endpoint.host.clone(),
+            port: endpoint.port,
+            security_protocol: 0,
+        };
+        let listeners = match config.advertised_listeners.as_slice() {
+            [] => vec![listener(&config.inter_broker_listener_name, &config.advertised)],
+            all => all.iter().map(|one| listener(&one.name, &one.endpoint)).collect(),
+        };
         BrokerRegistrationRequest {
             broker_id: config.node_id.0,
             cluster_id: config.cluster_id.clone(),
             incarnation_id: config.incarnation_id,
-            listeners: vec![Listener {
-                name: crate::replica::LISTENER.into(),
-                host: config.advertised.host.clone(),
-                port: config.advertised.port,
-                security_protocol: 0,
-            }],
+            listeners,
             features: features::SUPPORTED
                 .iter()
                 .map(|&(name, min_supported_version, max_supported_version)| Feature {

@@ -11,7 +11,6 @@ use crate::{
         registration::{NO_LEADER, PartitionRegistration, numbers},
         topic_name,
     },
-    replica::LISTENER,
     reply::Reply,
     seam::Ctx,
     wire::{
@@ -27,6 +26,8 @@ use crate::{
 
 /// Topics by id from here on; before, the field is there and must be empty.
 const BY_ID_SINCE: i16 = 12;
+/// From this version on, a leader without the client's listener has its own error (`KafkaApis.handleTopicMetadataRequest`).
+const LISTENER_NOT_FOUND_SINCE: i16 = 6;
 /// At most so many topics are on their way of being created because somebody asked for them.
 const AUTO_CREATED_MAX: usize = 1000;
 
@@ -36,7 +37,7 @@ impl Api for MetadataRequest {
         let image = &broker.image;
         let all = || {
             let shown = image.topics().filter(|topic| broker.may(&reply, Resource::Topic(&topic.name)));
-            shown.map(|topic| describe(image, topic, version)).collect()
+            shown.map(|topic| describe(image, topic, &reply)).collect()
         };
         let creates = self.allow_auto_topic_creation && broker.config.auto_create_topics_enable;
         let mut missing = Vec::new();
@@ -68,7 +69,7 @@ impl Api for MetadataRequest {
             }
         }
         let mut response = MetadataResponse {
-            brokers: alive(image).collect(),
+            brokers: alive(image, reply.listener_name()).collect(),
             cluster_id: Some(broker.config.cluster_id.clone()),
             controller_id: broker.any_alive_broker(),
             topics,
@@ -103,7 +104,7 @@ impl Broker {
                 Some(topic) if !self.may(reply, Resource::Topic(&topic.name)) => {
                     refused(None, ErrorCode::TopicAuthorizationFailed)
                 }
-                Some(topic) => describe(&self.image, topic, reply.version),
+                Some(topic) => describe(&self.image, topic, reply),
                 None => refused(None, ErrorCode::UnknownTopicId),
             };
         };
@@ -111,7 +112,7 @@ impl Broker {
             return refused(Some(name.clone()), ErrorCode::TopicAuthorizationFailed);
         }
         if let Some(topic) = self.image.topic(name) {
-            return describe(&self.image, topic, reply.version);
+            return describe(&self.image, topic, reply);
         }
         if topic_name::invalid(name).is_some() {
             return refused(Some(name.clone()), ErrorCode::InvalidTopicException);
@@ -200,9 +201,9 @@ fn refused_whole(error: ErrorCode, topics: Vec<MetadataRequestTopic>) -> Metadat
     MetadataResponse { topics, error_code: error.code(), ..Default::default() }
 }
 
-fn alive(image: &MetadataImage) -> impl Iterator<Item = MetadataResponseBroker> + '_ {
+fn alive(image: &MetadataImage, listener: &str) -> impl Iterator<Item = MetadataResponseBroker> {
     image.brokers().filter(|b| !b.fenced).filter_map(|b| {
-        let endpoint = b.endpoint(LISTENER)?;
+        let endpoint = b.client_endpoint(listener)?;
         Some(MetadataResponseBroker {
             node_id: b.id.0,
             host: endpoint.host.clone(),
@@ -212,12 +213,12 @@ fn alive(image: &MetadataImage) -> impl Iterator<Item = MetadataResponseBroker> 
     })
 }
 
-fn describe(image: &MetadataImage, topic: &TopicImage, version: i16) -> MetadataResponseTopic {
+fn describe(image: &MetadataImage, topic: &TopicImage, reply: &Reply) -> MetadataResponseTopic {
     MetadataResponseTopic {
         name: Some(topic.name.clone()),
         topic_id: topic.id,
         is_internal: is_internal(&topic.name),
-        partitions: topic.partitions.iter().map(|(&index, p)| describe_partition(image, index, p, version)).collect(),
+        partitions: topic.partitions.iter().map(|(&index, p)| describe_partition(image, index, p, reply)).collect(),
         ..Default::default()
     }
 }
@@ -226,14 +227,21 @@ fn describe_partition(
     image: &MetadataImage,
     index: i32,
     p: &PartitionRegistration,
-    version: i16,
+    reply: &Reply,
 ) -> MetadataResponsePartition {
-    let is_alive = |id: i32| image.broker(crate::id::NodeId(id)).is_some_and(|b| !b.fenced);
+    let version = reply.version;
+    let unfenced = |id: i32| image.broker(crate::id::NodeId(id)).filter(|b| !b.fenced);
+    let is_alive = |id: i32| unfenced(id).is_some_and(|b| b.client_endpoint(reply.listener_name()).is_some());
     let has_leader = is_alive(p.leader);
+    let error = match unfenced(p.leader) {
+        _ if has_leader => ErrorCode::None,
+        Some(_) if version >= LISTENER_NOT_FOUND_SINCE => ErrorCode::ListenerNotFound,
+        _ => ErrorCode::LeaderNotAvailable,
+    };
     // Version 0 lists only replicas that can be reached.
     let list = |ids: &[crate::id::NodeId]| numbers(ids).into_iter().filter(|&id| version > 0 || is_alive(id)).collect();
     MetadataResponsePartition {
-        error_code: if has_leader { 0 } else { ErrorCode::LeaderNotAvailable.code() },
+        error_code: error.code(),
         partition_index: index,
         leader_id: if has_leader { p.leader } else { NO_LEADER },
         leader_epoch: p.leader_epoch,

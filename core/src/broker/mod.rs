@@ -76,7 +76,7 @@ use crate::{
     id::{ConnId, Token},
     log::checkpoint,
     metadata::{configs::Layers, image::MetadataImage, loggers::Loggers},
-    net::{Connections, Limits},
+    net::{Connections, Limits, Session},
     node::{StartError, check_formatted},
     raft::Raft,
     replica::manager::{Answer, ReplicaManager},
@@ -248,6 +248,13 @@ impl Broker {
         self.conns.get(conn).map_or("", |c| c.principal.as_str())
     }
 
+    fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, listener: Option<String>, principal: String) {
+        if self.is_closing() {
+            return ctx.out.push(Output::Close { conn });
+        }
+        self.conns.accept(ctx, conn, peer, Session::new(listener.map(Into::into), principal));
+    }
+
     fn close(&mut self, ctx: &mut Ctx, conn: ConnId) {
         ctx.out.push(Output::Close { conn });
         self.forget(conn);
@@ -335,6 +342,7 @@ impl Broker {
             client.asked(&head, ctx.now.mono);
         }
         let mut reply = Reply::new(conn, head, self.principal(conn).to_owned(), ctx.out.cause());
+        reply.listener = self.conns.get(conn).and_then(|c| c.session.listener.clone());
         let served = key.served(Listener::Broker).ok_or(FrameError::UnknownApiKey(key.code()))?;
         let handler = api::handler(key).ok_or(FrameError::UnknownApiKey(key.code()))?;
         if served.contains(&version) {
@@ -450,10 +458,9 @@ impl Machine for Broker {
         }
         match input {
             Input::Wake => self.raft.handle_input(ctx, &Input::Wake),
-            // No more work is taken on: the logs are being closed.
-            Input::Opened { conn, listener: Some(_), .. } if self.is_closing() => ctx.out.push(Output::Close { conn }),
-            Input::Opened { conn, listener: Some(_), peer, principal } => {
-                self.conns.accept(ctx, conn, peer, principal);
+            Input::Opened { conn, listener: Some(_), peer, principal } => self.accept(ctx, conn, peer, None, principal),
+            Input::Accepted { conn, listener, peer, principal } => {
+                self.accept(ctx, conn, peer, Some(listener), principal)
             }
             Input::Opened { conn, .. } if self.raft.owns(conn) => self.raft.handle_input(ctx, &input),
             Input::Opened { conn, .. } => {

@@ -67,7 +67,7 @@ use crate::{
         record::MetadataRecord,
         scram,
     },
-    net::{Connections, Limits},
+    net::{Connections, Limits, Session},
     node::{StartError, check_formatted, read_bootstrap},
     raft::{self, Raft, RaftEvent},
     reply::Reply,
@@ -211,7 +211,7 @@ impl Machine for Controller {
                 }
             }
             Input::Opened { conn, listener: Some(_), peer, principal } => {
-                self.conns.accept(ctx, conn, peer, principal);
+                self.conns.accept(ctx, conn, peer, Session::new(None, principal));
             }
             Input::Closed { conn } => {
                 self.conns.closed(conn);

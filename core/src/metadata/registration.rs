@@ -56,10 +56,15 @@ impl BrokerRegistration {
         !self.fenced && !self.in_controlled_shutdown
     }
 
-    /// The address of the listener with that name, or else the first.
+    /// The address of the listener with that name, or else the first. Brokers use this to reach each other, because
+    /// releases up to 0.2.0 register their one listener as `PLAINTEXT`, whatever its name.
     pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
-        let named = self.endpoints.iter().find(|e| e.name == listener);
-        named.or_else(|| self.endpoints.first()).map(|e| &e.endpoint)
+        self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
+    }
+
+    /// The address for clients of that listener. They are never sent to another one (KIP-103; `BrokerRegistration.node`).
+    pub(crate) fn client_endpoint(&self, listener: &str) -> Option<&Endpoint> {
+        self.endpoints.iter().find(|e| e.name == listener).map(|e| &e.endpoint)
     }
 
     pub(super) fn from_record(record: &RegisterBrokerRecord) -> Self {

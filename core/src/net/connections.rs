@@ -6,7 +6,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 
-use super::limits::{Admission, Limits, Quotas};
+use super::{
+    Session,
+    limits::{Admission, Limits, Quotas},
+};
 use crate::{
     id::{ConnId, EventId, NodeId},
     reply::Reply,
@@ -34,8 +37,7 @@ pub struct Connections<C> {
 
 #[derive(Clone, Debug)]
 pub struct Connection<C> {
-    /// Who asks over it, like `User:alice`.
-    pub principal: String,
+    pub session: Session,
     pub peer: String,
     pub node: Option<NodeId>,
     pub client: C,
@@ -49,16 +51,25 @@ pub struct Connection<C> {
     waiting_bytes: usize,
 }
 
+/// Keeps `connection.principal`, a field up to 0.2.0, working.
+impl<C> std::ops::Deref for Connection<C> {
+    type Target = Session;
+
+    fn deref(&self) -> &Session {
+        &self.session
+    }
+}
+
 impl<C: Default> Connections<C> {
     /// Registers a connection regardless of the connection limits.
     pub fn opened(&mut self, conn: ConnId, peer: String, principal: String, now: Time) {
         self.quotas.add(&peer);
-        self.insert(conn, peer, principal, now).admitted = true;
+        self.insert(conn, peer, Session::new(None, principal), now).admitted = true;
     }
 
     /// Registers a connection, or leaves it waiting or closes it as the connection limits require.
-    pub(crate) fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, principal: String) {
-        self.insert(conn, peer, principal, ctx.now.mono).busy = true;
+    pub(crate) fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, session: Session) {
+        self.insert(conn, peer, session, ctx.now.mono).busy = true;
         self.backlog.push_back(conn);
         self.admit(ctx);
         if let Some(waiting) = self.conns.get_mut(&conn).filter(|c| !c.admitted) {
@@ -104,10 +115,10 @@ impl<C: Default> Connections<C> {
         admitted.into_iter().take(self.quotas.excess()).map(|(&conn, _)| conn).collect()
     }
 
-    fn insert(&mut self, conn: ConnId, peer: String, principal: String, now: Time) -> &mut Connection<C> {
+    fn insert(&mut self, conn: ConnId, peer: String, session: Session, now: Time) -> &mut Connection<C> {
         self.closed(conn);
         let connection = Connection {
-            principal,
+            session,
             peer,
             node: None,
             client: C::default(),

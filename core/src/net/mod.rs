@@ -10,6 +10,7 @@ mod limits;
 mod network_client;
 mod nodes;
 mod rejected;
+mod session;
 #[cfg(test)]
 mod tests;
 
@@ -19,3 +20,4 @@ pub use connections::Connections;
 pub(crate) use limits::Limits;
 pub(crate) use network_client::CLIENT_SOFTWARE_VERSION;
 pub use network_client::{ClientRequest, NetworkClient, NetworkEvent, NetworkSettings};
+pub use session::Session;

@@ -185,7 +185,9 @@ impl Replay<'_> {
     fn name(&self, input: &Input, now: Now) -> String {
         let what = match input {
             Input::Wake => "a wake".into(),
-            Input::Opened { conn, .. } => format!("the opening of connection {}", conn.0),
+            Input::Opened { conn, .. } | Input::Accepted { conn, .. } => {
+                format!("the opening of connection {}", conn.0)
+            }
             Input::Frame { conn, bytes, .. } => format!("a frame of {} bytes on connection {}", bytes.len(), conn.0),
             Input::Writable { conn } => format!("room on connection {}", conn.0),
             Input::Closed { conn } => format!("the end of connection {}", conn.0),

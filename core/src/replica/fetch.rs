@@ -402,7 +402,7 @@ impl ReplicaManager {
                 }),
             }
         }
-        response.node_endpoints = super::node_endpoints(image, leaders)
+        response.node_endpoints = super::leader_endpoints(image, leaders, reply.listener_name())
             .map(|(node_id, host, port, rack)| NodeEndpoint { node_id, host, port, rack })
             .collect();
         let reply = Reply { cause: ctx.out.cause(), ..reply };

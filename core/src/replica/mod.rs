@@ -40,19 +40,29 @@ pub struct PartitionKey {
     pub partition: i32,
 }
 
-/// The listener of brokers, by which clients and other brokers reach them.
-pub const LISTENER: &str = "PLAINTEXT";
+/// The name of a broker's listener unless `listeners` says otherwise.
+pub const LISTENER: &str = crate::config::DEFAULT_LISTENER;
 
-/// Id, host, port and rack of those leaders, each once: what answers carry beside a leader hint (KIP-951).
+/// The endpoints of those leaders on the default listener.
+#[deprecated(since = "0.3.0", note = "a response uses the listener of its request; see `BrokerRegistration::endpoint`")]
 pub fn node_endpoints(
     image: &MetadataImage,
-    mut leaders: Vec<NodeId>,
+    leaders: Vec<NodeId>,
 ) -> impl Iterator<Item = (i32, String, i32, Option<String>)> + '_ {
+    leader_endpoints(image, leaders, LISTENER)
+}
+
+/// Id, host, port and rack of those leaders, each once, which a response carries beside a leader hint (KIP-951).
+fn leader_endpoints<'a>(
+    image: &'a MetadataImage,
+    mut leaders: Vec<NodeId>,
+    listener: &'a str,
+) -> impl Iterator<Item = (i32, String, i32, Option<String>)> + 'a {
     leaders.sort_unstable();
     leaders.dedup();
     leaders.into_iter().filter_map(|id| {
         let broker = image.broker(id)?;
-        let endpoint = broker.endpoint(LISTENER)?;
+        let endpoint = broker.client_endpoint(listener)?;
         Some((id.0, endpoint.host.clone(), i32::from(endpoint.port), broker.rack.clone()))
     })
 }

@@ -134,9 +134,7 @@ impl ReplicaManager {
             }
             response.responses.push(answered);
         }
-        let parts = response.responses.iter().flat_map(|topic| &topic.partition_responses);
-        let leaders = parts.map(|part| NodeId(part.current_leader.leader_id)).filter(|leader| leader.0 >= 0);
-        response.node_endpoints = endpoints(image, leaders.collect());
+        response.node_endpoints = endpoints(image, &response, &reply);
         reply.cause = ctx.out.cause();
         if acks == 0 {
             return Produced::Silent(reply, failed);
@@ -319,11 +317,10 @@ impl ReplicaManager {
                     && let Some((leader_id, leader_epoch)) = current_leader
                 {
                     part.current_leader = LeaderIdAndEpoch { leader_id, leader_epoch };
-                    response.node_endpoints.extend(endpoints(image, vec![NodeId(leader_id)]));
-                    response.node_endpoints.dedup();
                 }
             });
             if let Some(mut parked) = done {
+                parked.response.node_endpoints = endpoints(image, &parked.response, &parked.reply);
                 self.trace_answered(ctx, image, &parked.response);
                 parked.reply.cause = ctx.out.cause();
                 self.answers.push(Answer::Produce(parked.reply, parked.response));
@@ -337,6 +334,7 @@ impl ReplicaManager {
         for waiting in &parked.waiting {
             set_error(part_of(&mut parked.response, waiting), ErrorCode::RequestTimedOut);
         }
+        parked.response.node_endpoints = endpoints(image, &parked.response, &parked.reply);
         self.trace_answered(ctx, image, &parked.response);
         parked.reply.cause = ctx.out.cause();
         self.answers.push(Answer::Produce(parked.reply, parked.response));
@@ -420,8 +418,11 @@ fn refused(index: i32, refusal: Refusal) -> PartitionProduceResponse {
     }
 }
 
-fn endpoints(image: &MetadataImage, leaders: Vec<NodeId>) -> Vec<NodeEndpoint> {
-    super::node_endpoints(image, leaders)
+/// The endpoints of the leaders that the response names.
+fn endpoints(image: &MetadataImage, response: &ProduceResponse, reply: &Reply) -> Vec<NodeEndpoint> {
+    let parts = response.responses.iter().flat_map(|topic| &topic.partition_responses);
+    let leaders = parts.map(|part| NodeId(part.current_leader.leader_id)).filter(|leader| leader.0 >= 0);
+    super::leader_endpoints(image, leaders.collect(), reply.listener_name())
         .map(|(node_id, host, port, rack)| NodeEndpoint { node_id, host, port, rack })
         .collect()
 }

@@ -259,6 +259,7 @@ fn partition(word: &str) -> Option<TopicPartition> {
 
 fn asker(who: &str, api_key: ApiKey) -> Asker {
     Asker::Client(Reply {
+        listener: None,
         conn: ConnId(1),
         api_key,
         version: 5,

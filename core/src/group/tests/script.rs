@@ -54,6 +54,7 @@ struct Line<'a> {
 impl Line<'_> {
     fn reply(&self, api_key: ApiKey, version: i16) -> Reply {
         Reply {
+            listener: None,
             conn: ConnId(1),
             api_key,
             version: self.words.number("v").unwrap_or(version),

@@ -290,7 +290,7 @@ impl ReplicaManager {
         if fetcher.network.is_ready(leader) {
             return self.send_next(ctx, leader);
         }
-        match image.broker(leader).and_then(|b| b.endpoint(super::LISTENER)) {
+        match image.broker(leader).and_then(|b| b.endpoint(&self.config.inter_broker_listener_name)) {
             Some(endpoint) => {
                 fetcher.network.ready(ctx, leader, endpoint);
             }

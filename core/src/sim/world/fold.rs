@@ -27,6 +27,7 @@ impl World {
             Input::JobDone { token, .. } => words(&[7, token.0]),
             Input::Shutdown => words(&[8]),
             Input::Command(_) => words(&[9]),
+            Input::Accepted { conn, .. } => words(&[10, conn.0]),
         }
     }
 

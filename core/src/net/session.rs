@@ -1,0 +1,22 @@
+//! What a server knows about one accepted connection (Kafka: `Session` and `RequestContext`).
+
+use std::sync::Arc;
+
+use crate::seam::Time;
+
+/// Lasts as long as its connection.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Session {
+    /// The name of the listener that accepted the connection (KIP-103). `None`: the node's default listener.
+    pub listener: Option<Arc<str>>,
+    /// The client's identity, such as `User:alice`.
+    pub principal: String,
+    /// The end of the client's throttling (KIP-219). Quotas are not enforced, so it is always in the past.
+    pub throttled_until: Time,
+}
+
+impl Session {
+    pub(crate) fn new(listener: Option<Arc<str>>, principal: String) -> Self {
+        Self { listener, principal, throttled_until: Time::ZERO }
+    }
+}
