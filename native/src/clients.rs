@@ -123,6 +123,21 @@ impl RunningProducer {
         Ok(deliveries)
     }
 
+    /// Hands over records until the buffer is full, and returns how many. The clock is read once for all of them.
+    pub(crate) fn send_many(&self, records: impl Iterator<Item = Record>) -> Outcome<u64> {
+        self.0.with(|producer, ctx| {
+            let mut taken = 0;
+            for record in records {
+                match producer.send(ctx, record) {
+                    Ok(_) => taken += 1,
+                    Err(SendError::BufferFull) => break,
+                    Err(error) => return Err(Failure::new(error.to_string())),
+                }
+            }
+            Ok(taken)
+        })
+    }
+
     pub fn deliveries(&self) -> Vec<Delivery> {
         self.0.with(|producer, _| producer.take_deliveries())
     }

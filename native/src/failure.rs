@@ -31,6 +31,12 @@ impl Failure {
         Self { cause: String::new(), next: None, code }
     }
 
+    /// Replaces the exit status.
+    #[must_use]
+    pub(crate) fn with_code(self, code: u8) -> Self {
+        Self { code, ..self }
+    }
+
     /// Escapes control characters, including line breaks, for messages that quote names or a broker's text.
     #[must_use]
     pub fn escaped(self) -> Self {

@@ -2,6 +2,8 @@
 //!
 //! `driver` runs one machine on one thread; `node` is a process of one or two machines; `supervisor` is a cluster of
 //! processes; `http` shows it; `attach` shows one that somebody else runs; `lesson` takes lessons on ours; `cli` is the command line.
+//!
+//! To use Kafka Lab in your own tests, see [`testing`].
 
 pub mod clock;
 pub mod disk;
@@ -12,6 +14,8 @@ pub mod properties;
 pub mod node;
 
 pub mod supervisor;
+
+pub mod testing;
 
 pub mod http;
 

@@ -1,13 +1,15 @@
 //! The `kafka-lab` binary: the library and the page's files. They meet only here, so that `cargo xtask lab` compiles both at
-//! the same time, and another page is another link and no more.
+//! the same time, and a changed page needs only a new link.
 
-use rust_embed::RustEmbed;
+// Defines `Page`; see `build.rs`.
+#[cfg(feature = "page")]
+include!(concat!(env!("OUT_DIR"), "/page.rs"));
 
-#[derive(RustEmbed)]
-#[folder = "../target/page"]
-#[allow_missing = true]
-struct Page;
+#[cfg(feature = "page")]
+const FILES: kafka_lab::http::Files = |name| Some(Page::get(name)?.data);
+#[cfg(not(feature = "page"))]
+const FILES: kafka_lab::http::Files = |_| None;
 
 fn main() -> std::process::ExitCode {
-    kafka_lab::cli::main(|name| Some(Page::get(name)?.data))
+    kafka_lab::cli::main(FILES)
 }

@@ -23,6 +23,7 @@ use lab_core::{
 };
 use serde_json::Value;
 
+use kafka_lab::supervisor::layout::{Layout, Wish};
 use lab::{Cluster, alive, free_ports, run, signal, stderr, until};
 
 const TEN_SECONDS: Duration = Duration::from_secs(10);
@@ -280,6 +281,9 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
     let port_text = port.to_string();
     fails(1, &["up", "--port", &port_text, "--dir", &path("c"), "--http", "127.0.0.1:0"], &["in use", "another port"]);
     drop(blocker);
+    assert!(!dir.path().join("c").exists());
+    let wish = Wish { brokers: 3, controllers: 3, combined: false, port, config: Vec::new(), host: None };
+    drop(Layout::open(&dir.path().join("c"), &wish).unwrap());
     fails(2, &["up", "--fresh", "--port", &port_text, "--dir", &path("c")], &["--yes"]);
     fails(1, &["up", "--brokers", "5", "--port", &port_text, "--dir", &path("c")], &["another shape", "--fresh"]);
 }

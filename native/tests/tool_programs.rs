@@ -332,7 +332,7 @@ fn storage_is_formatted_once_and_inspected() {
     };
     let [id, other] = [(); 2].map(|()| storage("random-uuid", 0).trim().to_owned());
     let format = |id: &str, more: &str, status| storage(&format!("format -c server.properties -t {id}{more}"), status);
-    assert!(format(&id, " --standalone", 1).contains("only Apache Kafka's kafka-storage has --standalone"));
+    assert!(format(&id, " -N", 1).contains("only Apache Kafka's kafka-storage has -N"));
     assert!(format(&id, " --feature group.version=1", 1).contains("the lab formats group.version=0"));
     assert!(format("short", "", 1).contains("22 characters"));
     assert!(storage("info -c server.properties", 1).contains("data does not exist"));

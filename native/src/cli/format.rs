@@ -1,26 +1,70 @@
-//! `format`: prepares the data directory of a node.
+//! `format`: prepares the data directory of a node, with the flags of `kafka-storage format`.
 
-use std::path::Path;
-
-use crate::{
-    failure::{Failure, Outcome},
-    node,
-    properties::ServerConfig,
+use std::{
+    fs,
+    io::ErrorKind,
+    path::{Path, PathBuf},
 };
 
-pub(super) fn run(config: &Path, cluster_id: Option<String>) -> Outcome {
-    cluster_id.as_deref().map_or(Ok(()), check_cluster_id)?;
-    let config = read_config(config)?;
-    let id = cluster_id.unwrap_or_else(|| node::random_uuid().to_string());
+use clap::Args;
+use lab_core::node::{META_PROPERTIES, MetaProperties};
+
+use crate::{
+    failure::{Failure, Outcome, While},
+    node,
+    properties::{ServerConfig, environment},
+};
+
+#[derive(Debug, Args)]
+pub(super) struct FormatArgs {
+    /// Kafka's server.properties. KAFKA_* variables override it, as they do for `node`
+    #[arg(short, long, value_name = "FILE")]
+    config: PathBuf,
+    /// The id that all nodes of the cluster share, as kafka-storage random-uuid prints it [default: a random id]
+    #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
+    cluster_id: Option<String>,
+    /// Succeed if the directory is already formatted for this cluster and node
+    #[arg(short = 'g', long)]
+    ignore_formatted: bool,
+    /// Require this node to be the only controller
+    #[arg(short, long)]
+    standalone: bool,
+}
+
+pub(super) fn run(args: &FormatArgs) -> Outcome {
+    args.cluster_id.as_deref().map_or(Ok(()), check_cluster_id)?;
+    let variables = environment::settings(std::env::vars_os())?;
+    let config = with_warnings(node::config::read_with_variables(Some(&args.config), &variables)?);
+    if args.standalone {
+        check_standalone(&config)?;
+    }
+    let dir = config.data_dir.display();
+    if let Some(stored) = stored_identity(&config.data_dir)?.filter(|_| args.ignore_formatted) {
+        check_identity(&config, args.cluster_id.as_deref(), &stored)?;
+        println!("{dir} is already formatted for node {} of cluster {}", stored.node_id, stored.cluster_id);
+        return Ok(());
+    }
+    let id = args.cluster_id.clone().unwrap_or_else(|| node::random_uuid().to_string());
     let meta = node::format(&config, &id)?;
-    println!(
-        "formatted {} for node {} of cluster {}, directory id {}",
-        config.data_dir.display(),
-        meta.node_id,
-        meta.cluster_id,
-        meta.directory_id
-    );
+    println!("formatted {dir} for node {} of cluster {id}, directory id {}", meta.node_id, meta.directory_id);
+    if args.cluster_id.is_none() && !is_only_voter(&config) {
+        tracing::warn!("all nodes of a cluster need the same cluster id: format the others with --cluster-id {id}");
+    }
     Ok(())
+}
+
+pub(super) fn is_only_voter(config: &ServerConfig) -> bool {
+    config.controller && config.node.voters.len() == 1
+}
+
+pub(super) fn check_standalone(config: &ServerConfig) -> Outcome {
+    if is_only_voter(config) {
+        return Ok(());
+    }
+    let cause =
+        if config.controller { "controller.quorum.voters lists others" } else { "this node is not a controller" };
+    Err(Failure::new(format!("--standalone formats the only controller of a cluster, but {cause}"))
+        .next("Leave out --standalone, and give every node the same --cluster-id."))
 }
 
 pub(super) fn check_cluster_id(id: &str) -> Outcome {
@@ -30,11 +74,40 @@ pub(super) fn check_cluster_id(id: &str) -> Outcome {
     Ok(())
 }
 
+/// Fails if the directory was formatted for another node, or for another cluster than the given one.
+pub(super) fn check_identity(config: &ServerConfig, cluster_id: Option<&str>, stored: &MetaProperties) -> Outcome {
+    let (node_id, dir) = (config.node.node_id.to_string(), config.data_dir.display());
+    let cluster_id = cluster_id.unwrap_or(&stored.cluster_id);
+    for (key, expected, found) in
+        [("cluster.id", cluster_id, &stored.cluster_id), ("node.id", &node_id, &stored.node_id)]
+    {
+        if expected != found {
+            return Err(Failure::new(format!(
+                "Invalid {key} in: {dir}/{META_PROPERTIES}. Expected {expected}, but read {found}"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// The content of `meta.properties`, or `None` if the directory is not formatted. Nothing is created.
+pub(super) fn stored_identity(dir: &Path) -> Outcome<Option<MetaProperties>> {
+    let path = dir.join(META_PROPERTIES);
+    let reading = || format!("cannot read {}", path.display());
+    match fs::read_to_string(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        text => MetaProperties::parse(&text.doing(reading)?).map(Some).doing(reading),
+    }
+}
+
 /// Reads a `server.properties` and logs its warnings.
 pub(super) fn read_config(path: &Path) -> Outcome<ServerConfig> {
-    let config = node::read_config(path)?;
+    node::read_config(path).map(with_warnings)
+}
+
+fn with_warnings(config: ServerConfig) -> ServerConfig {
     for warning in &config.warnings {
         tracing::warn!("{warning}");
     }
-    Ok(config)
+    config
 }

@@ -4,6 +4,7 @@ mod attach;
 mod complete;
 mod configs;
 mod consume;
+mod dev;
 mod faults;
 mod format;
 mod fuzz;
@@ -11,6 +12,8 @@ mod groups;
 mod lesson;
 mod lines;
 mod log_dump;
+mod manual;
+mod node;
 mod output;
 mod perf;
 mod practice;
@@ -34,7 +37,6 @@ use lab_core::{id::NodeId, view::Action};
 use crate::{
     failure::{Failure, Outcome},
     http::Files,
-    node,
     supervisor::layout,
 };
 
@@ -58,33 +60,12 @@ enum Command {
     Up(up::UpArgs),
     /// Start a disposable cluster for the lessons' exercises, or run a command against it
     Practice(practice::PracticeArgs),
-    /// Prepare the data folder of a node
-    Format {
-        /// Kafka's server.properties
-        #[arg(long, value_name = "FILE")]
-        config: PathBuf,
-        /// 22 characters as kafka-storage random-uuid prints them; drawn when missing
-        #[arg(long, value_name = "ID")]
-        cluster_id: Option<String>,
-    },
+    /// Start a throw-away cluster for tests: kafka-lab dev --port 0 -- pytest
+    Dev(dev::DevArgs),
+    /// Format the data directory of a node
+    Format(format::FormatArgs),
     /// Run one node in the foreground
-    Node {
-        /// Kafka's server.properties
-        #[arg(long, value_name = "FILE")]
-        config: PathBuf,
-        /// Serve /metrics and /healthz of this node on this port of 127.0.0.1
-        #[arg(long, value_name = "PORT")]
-        metrics_port: Option<u16>,
-        #[arg(long, hide = true)]
-        supervised: bool,
-        #[arg(long, hide = true)]
-        origin_us: Option<u64>,
-        #[arg(long, hide = true)]
-        cluster_id: Option<String>,
-        /// Write down all that reaches the node, for `kafka-lab replay`; later starts write FILE.2, FILE.3, ...
-        #[arg(long, value_name = "FILE")]
-        record: Option<PathBuf>,
-    },
+    Node(node::NodeArgs),
     /// Show the nodes of the running cluster
     Status {
         #[command(flatten)]
@@ -145,7 +126,7 @@ enum Command {
     Sim(simulate::SimArgs),
     /// Run many seeds with random faults and check every promise
     Fuzz(fuzz::FuzzArgs),
-    /// Bugs to let out, and who catches them
+    /// List the mutations that test the invariant checks
     Zoo(zoo::ZooArgs),
     /// Lessons: list them, check them
     #[command(subcommand)]
@@ -162,6 +143,8 @@ enum Command {
     Attach(attach::AttachArgs),
     /// Print a completion script for a shell
     Completions { shell: clap_complete::Shell },
+    /// Write the manual pages into a directory
+    Manual { dir: PathBuf },
 }
 
 #[derive(Debug, Args)]
@@ -195,10 +178,14 @@ struct Running {
     json: bool,
 }
 
+/// The variable in which `dev` gives its address to the lab's own commands. They ignore `KAFKA_BOOTSTRAP_SERVERS`, which may
+/// name a production cluster.
+const DEV_BOOTSTRAP: &str = "KAFKA_LAB_BOOTSTRAP";
+
 /// Which cluster to talk to.
 #[derive(Debug, Default, Args)]
 struct Bootstrap {
-    /// Brokers of any Kafka cluster [default: the running cluster of kafka-lab up, else 127.0.0.1:9092]
+    /// Brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the running cluster of kafka-lab up, else 127.0.0.1:9092]
     #[arg(long, visible_alias = "bootstrap-server", value_name = "HOST:PORT,...")]
     bootstrap: Option<String>,
     /// Use the cluster that kafka-lab up runs in this directory
@@ -214,7 +201,8 @@ impl Bootstrap {
         }
         let running =
             || layout::read(&layout::default_dir()).ok().flatten().filter(|file| file.supervisor_pid.is_some());
-        let address = self.bootstrap.clone().or_else(|| running().map(|file| file.bootstrap));
+        let given = self.bootstrap.clone().or_else(|| std::env::var(DEV_BOOTSTRAP).ok());
+        let address = given.or_else(|| running().map(|file| file.bootstrap));
         Ok(address.unwrap_or_else(|| "127.0.0.1:9092".into()))
     }
 }
@@ -228,7 +216,8 @@ pub fn main(page: Files) -> ExitCode {
             return ExitCode::from(if error.use_stderr() { 2 } else { 0 });
         }
     };
-    log_to_stderr();
+    // The nodes of `dev` share their standard error with a test run.
+    log_to_stderr(if matches!(cli.command, Command::Dev(_)) { tracing::Level::WARN } else { tracing::Level::INFO });
     std::panic::set_hook(Box::new(|panic| std::process::exit(report_panic(&panic.to_string()))));
     match run(cli.command, page) {
         Ok(()) => ExitCode::SUCCESS,
@@ -262,11 +251,9 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Serve { http } => serve::run(&http, page),
         Command::Up(args) => up::run(args, page),
         Command::Practice(args) => practice::run(args, page),
-        Command::Format { config, cluster_id } => format::run(&config, cluster_id),
-        Command::Node { config, metrics_port, supervised, origin_us, cluster_id, record } => {
-            let options = node::Options { supervised, origin_us, cluster_id, metrics_port, record };
-            node::run_file(&config, &options)
-        }
+        Command::Dev(args) => dev::run(&args),
+        Command::Format(args) => format::run(&args),
+        Command::Node(args) => node::run(args),
         Command::Status { dir, json } => faults::status(&dir.path(), json),
         Command::Kill(one) => faults::node(&one, |node| Action::Kill { node }),
         Command::Stop(one) => faults::node(&one, |node| Action::Stop { node }),
@@ -292,16 +279,18 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Perf(command) => perf::run(command).map_err(Failure::escaped),
         Command::Attach(args) => attach::run(&args, page).map_err(Failure::escaped),
         Command::Completions { shell } => complete::run(shell),
+        Command::Manual { dir } => manual::run(&dir),
     }
 }
 
-fn log_to_stderr() {
+fn log_to_stderr(default: tracing::Level) {
     let level = match std::env::var("KAFKA_LAB_LOG").as_deref() {
         Ok("trace") => tracing::Level::TRACE,
         Ok("debug") => tracing::Level::DEBUG,
+        Ok("info") => tracing::Level::INFO,
         Ok("warn") => tracing::Level::WARN,
         Ok("error") => tracing::Level::ERROR,
-        _ => tracing::Level::INFO,
+        _ => default,
     };
     let terminal = std::io::IsTerminal::is_terminal(&std::io::stderr());
     tracing_subscriber::fmt()

@@ -254,7 +254,17 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
         }
         clients::check(&deliveries).map_err(|failure| producer.explain(failure))
     };
-    for n in 0..args.load.records {
+    let record = |n: u64| {
+        let key = (args.keys > 0).then(|| Bytes::from(format!("key-{}", n % args.keys)));
+        Record {
+            topic: args.load.topic.clone(),
+            key,
+            value: Some(values[(n % 16) as usize].clone()),
+            ..Record::default()
+        }
+    };
+    let mut n = 0;
+    while n < args.load.records {
         if let Some(rate) = args.rate {
             let due = meter.began + Duration::from_nanos(n.saturating_mul(1_000_000_000) / u64::from(rate.max(1)));
             if due > Instant::now() {
@@ -264,17 +274,17 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
                 }
             }
         }
-        let key = (args.keys > 0).then(|| Bytes::from(format!("key-{}", n % args.keys)));
-        let value = Some(values[(n % 16) as usize].clone());
-        let record = Record { topic: args.load.topic.clone(), key, value, ..Record::default() };
-        sent_at.push_back(Some(Instant::now()));
-        let deliveries = producer.send(record).await?;
-        take(&mut meter, &mut sent_at, deliveries)?;
-        if n % TURN == TURN - 1 {
+        let (now, most) = (Instant::now(), if args.rate.is_some() { 1 } else { TURN });
+        let taken = producer.send_many((n..args.load.records.min(n + most)).map(record))?;
+        sent_at.extend((0..taken).map(|_| Some(now)));
+        n += taken;
+        if taken == 0 {
+            producer.stirred().await;
+        } else if most == TURN || n % TURN == 0 {
             tokio::task::yield_now().await;
-            take(&mut meter, &mut sent_at, producer.deliveries())?;
-            meter.progress();
         }
+        take(&mut meter, &mut sent_at, producer.deliveries())?;
+        meter.progress();
     }
     producer.begin_flush();
     while producer.waiting() > 0 {

@@ -31,8 +31,11 @@ impl Signals {
     }
 }
 
-/// Whether SIGHUP is known not to be ignored. A handler would undo `nohup`, so without `/proc` there is none.
+/// Whether SIGHUP is known not to be ignored. A handler would undo `nohup`, and only Linux tells, so elsewhere there is none.
 fn handles_hangup() -> bool {
+    if !cfg!(target_os = "linux") {
+        return false;
+    }
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
     ignored.is_some_and(|mask| mask & 1 == 0)

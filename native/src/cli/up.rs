@@ -2,6 +2,7 @@
 
 use std::{
     io::{IsTerminal, Write},
+    net::ToSocketAddrs,
     path::Path,
 };
 
@@ -10,41 +11,52 @@ use tokio::{
     runtime::Builder,
     select,
     signal::unix::{SignalKind, signal},
+    task::JoinHandle,
 };
 
 use super::{Dir, pair};
 use crate::{
     failure::{Failure, Outcome, While},
     http::{self, Files},
-    node, properties,
+    node,
+    properties::{self, ServerConfig},
     supervisor::{
         Supervisor, control,
         fresh::OldCluster,
-        layout::{Layout, Wish},
+        layout::{self, Layout, Wish},
         metrics_port,
     },
 };
 
 #[derive(Debug, Args)]
 pub(super) struct UpArgs {
-    /// Number of brokers: nodes 1, 2, 3, ...
-    #[arg(long, default_value_t = 3)]
-    brokers: u16,
-    /// Number of controllers: nodes 101, 102, 103, ...
-    #[arg(long, default_value_t = 3)]
-    controllers: u16,
+    /// Number of brokers: nodes 1, 2, 3, ... [default: 3, or as stored in DIR]
+    #[arg(long)]
+    brokers: Option<u16>,
+    /// Number of controllers: nodes 101, 102, 103, ... [default: 3, or as stored in DIR]
+    #[arg(long)]
+    controllers: Option<u16>,
     /// The first brokers are the controllers too
     #[arg(long)]
     combined: bool,
-    /// Broker i listens on PORT+i-1, controller 101 on PORT+100
-    #[arg(long, default_value_t = 9092)]
-    port: u16,
+    /// Broker i listens on PORT+i-1, controller 101 on PORT+100 [default: 9092, or as stored in DIR]
+    #[arg(long)]
+    port: Option<u16>,
+    /// The address that brokers advertise. With a name or 0.0.0.0 they listen on all addresses [default: 127.0.0.1, or as stored in DIR]
+    #[arg(long, value_parser = host)]
+    host: Option<String>,
     /// Address of the page
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
+    /// Do not serve the page, nor the cluster's /metrics and /healthz
+    #[arg(long, conflicts_with = "http")]
+    no_page: bool,
     /// Each node serves its own /metrics and /healthz: broker i on PORT+i-1, controller 101 on PORT+100
     #[arg(long, value_name = "PORT")]
     metrics_port: Option<u16>,
+    /// The address that --metrics-port binds [default: 127.0.0.1]
+    #[arg(long, value_name = "HOST", requires = "metrics_port")]
+    metrics_host: Option<String>,
     #[command(flatten)]
     dir: Dir,
     /// A key of Kafka's server.properties, for every node
@@ -61,48 +73,99 @@ pub(super) struct UpArgs {
     yes: bool,
 }
 
-pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
-    for (key, value) in &args.config {
+/// A host that the brokers can reach each other by.
+fn host(text: &str) -> Result<String, String> {
+    let host = text.trim_matches(['[', ']']);
+    match (host, 0).to_socket_addrs() {
+        Ok(_) if !host.is_empty() => Ok(host.into()),
+        _ => Err("expected an IP address, or a name that this machine can resolve, without a port".into()),
+    }
+}
+
+impl UpArgs {
+    /// The requested cluster. Flags that are left out keep the values of the cluster in `dir`.
+    fn wish(&self, dir: &Path) -> Outcome<Wish> {
+        let stored = if self.fresh { None } else { layout::read(dir)?.as_ref().map(Wish::stored) };
+        let new = || Wish { brokers: 3, controllers: 3, combined: false, port: 9092, config: Vec::new(), host: None };
+        let base = stored.unwrap_or_else(new);
+        Ok(Wish {
+            brokers: self.brokers.unwrap_or(base.brokers),
+            controllers: self.controllers.unwrap_or(base.controllers),
+            combined: self.combined || base.combined,
+            port: self.port.unwrap_or(base.port),
+            config: self.config.clone(),
+            host: self.host.clone().or(base.host),
+        })
+    }
+
+    /// Opens or creates the cluster. Invalid options and ports in use neither create nor remove any data.
+    fn open(&self) -> Outcome<Layout> {
+        let dir = self.dir.path();
+        let (wish, old) = (self.wish(&dir)?, OldCluster::find(&dir));
+        if self.fresh || old.is_none() {
+            let configs = Layout::check_wish(&dir, &wish)?;
+            if let Some(old) = &old {
+                confirm_removal(old, &dir, self.yes)?;
+                // A cluster that still runs is the better explanation for ports in use.
+                drop(Layout::lock_for_removal(&dir)?);
+            }
+            configs.iter().try_for_each(|config| self.check_ports(config))?;
+            old.map_or(Ok(()), OldCluster::remove)?;
+        }
+        let layout = Layout::open(&dir, &wish)?;
+        layout.format_nodes()?;
+        for entry in &layout.file.nodes {
+            self.check_ports(&node::read_config(&entry.dir.join("server.properties"))?)?;
+        }
+        Ok(layout)
+    }
+
+    /// Reports a port that is in use here, and not in a node's log.
+    fn check_ports(&self, config: &ServerConfig) -> Outcome {
+        node::check_ports(config)?;
+        let Some(first) = self.metrics_port else { return Ok(()) };
+        http::bind_metrics_on(self.metrics_host.as_deref(), metrics_port(first, config.node.node_id)?).map(drop)
+    }
+}
+
+/// Validates the values of `--config`, and logs their warnings.
+pub(super) fn check_config(config: &[(String, String)]) -> Outcome {
+    for (key, value) in config {
         let warning = properties::check(key, value).map_err(|error| Failure::usage(format!("--config {error}")))?;
         if let Some(warning) = warning {
             tracing::warn!("{warning}");
         }
     }
-    // Before anything is written: an address that cannot be leaves no folder behind.
-    let (listener, address) = http::bind(&args.http)?;
-    let dir = args.dir.path();
-    let wish = Wish {
-        brokers: args.brokers,
-        controllers: args.controllers,
-        combined: args.combined,
-        port: args.port,
-        config: args.config,
-    };
-    if args.fresh {
-        // Invalid options must not cost the old cluster its data.
-        Layout::check_wish(&dir, &wish)?;
-        remove_old_cluster(&dir, args.yes)?;
-    }
-    let layout = Layout::open(&dir, &wish)?;
-    layout.format_nodes()?;
-    check_ports(&layout, args.metrics_port)?;
+    Ok(())
+}
+
+pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
+    check_config(&args.config)?;
+    // Before anything is written: an address that cannot be bound leaves no directory behind.
+    let http = (!args.no_page).then(|| http::bind(&args.http)).transpose()?;
+    let layout = args.open()?;
     let kept = if layout.existed { ", started again with its data" } else { "" };
     println!("cluster {} in {}{kept}", layout.file.cluster_id, layout.dir.display());
     for preset in &layout.file.presets {
         println!("lab preset: {}={} (Kafka's default is {})", preset.key, preset.value, preset.kafka_default);
     }
-    println!("page http://{address}/#live");
+    if let Some((_, address)) = &http {
+        println!("page http://{address}/#live");
+    }
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = runtime.block_on(async {
         let mut term = signal(SignalKind::terminate()).doing(|| "cannot listen for signals".into())?;
         let dir = layout.dir.clone();
         let bootstrap = layout.file.bootstrap.clone();
         let (mut supervisor, handle) = Supervisor::new(layout);
-        supervisor.set_http(format!("http://{address}/"));
         supervisor.set_recording(args.record);
         supervisor.set_metrics_port(args.metrics_port);
+        supervisor.set_metrics_host(args.metrics_host);
         control::serve(&dir, handle.clone())?;
-        let page = tokio::spawn(http::serve(listener, Some(handle), page));
+        let page = http.map(|(listener, address)| {
+            supervisor.set_http(format!("http://{address}/"));
+            tokio::spawn(http::serve(listener, Some(handle), page))
+        });
         let stop = async {
             select! {
                 _ = term.recv() => {}
@@ -111,7 +174,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
             eprintln!("stopping all nodes");
         };
         let result = supervisor.run(stop, || say(&format!("ready bootstrap={bootstrap}"))).await;
-        page.abort();
+        page.inspect(JoinHandle::abort);
         let _ = std::fs::remove_file(dir.join("control.sock"));
         result
     });
@@ -119,28 +182,13 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     result
 }
 
-/// Binds and releases every port, so that one in use is reported here and not in a node's log.
-fn check_ports(layout: &Layout, first_metrics_port: Option<u16>) -> Outcome {
-    for entry in &layout.file.nodes {
-        let config = node::read_config(&entry.dir.join("server.properties"))?;
-        for endpoint in config.broker_listeners.iter().chain(&config.controller_listeners) {
-            drop(node::bind(endpoint)?);
-        }
-        if let Some(port) = first_metrics_port {
-            drop(http::bind_metrics(metrics_port(port, entry.id)?)?);
-        }
-    }
-    Ok(())
-}
-
 /// Scripts wait for this line: it must not stay in a buffer.
-fn say(line: &str) {
+pub(super) fn say(line: &str) {
     let mut out = std::io::stdout();
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());
 }
 
-fn remove_old_cluster(dir: &Path, yes: bool) -> Outcome {
-    let Some(old) = OldCluster::find(dir) else { return Ok(()) };
+fn confirm_removal(old: &OldCluster, dir: &Path, yes: bool) -> Outcome {
     if !yes {
         let name = old.cluster_id.as_ref().map_or_else(|| "the cluster".to_owned(), |id| format!("cluster {id}"));
         let question = format!("{name} in {} and all its data will be lost", dir.display());
@@ -154,5 +202,5 @@ fn remove_old_cluster(dir: &Path, yes: bool) -> Outcome {
             return Err(Failure::new("nothing was changed"));
         }
     }
-    old.remove()
+    Ok(())
 }

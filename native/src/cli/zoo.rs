@@ -14,6 +14,8 @@ use crate::failure::{Failure, Outcome};
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 
+const HOW_TO_BUILD: &str = "In a checkout, `cargo xtask test binary` builds target/checked/kafka-lab, which can.";
+
 /// A seed takes a second. What takes so long does not end.
 const LIMIT: Duration = Duration::from_secs(600);
 
@@ -30,14 +32,16 @@ pub(super) struct ZooArgs {
 /// Prints a line for each bug: name, where it belongs, what it does. Or one for the seed that catches the bug, if any does:
 /// seed, scenario, the broken promise, what was seen. Between them are tabs.
 pub(super) fn run(args: &ZooArgs) -> Outcome {
-    if !IS_OPEN {
-        return Err(Failure::usage("this build has no bugs to let out")
-            .next("`cargo build --release -p kafka-lab` makes one that has."));
-    }
     let Some(seeds) = args.seeds else {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));
+        if !IS_OPEN {
+            eprintln!("This build cannot switch mutations on. {HOW_TO_BUILD}");
+        }
         return Ok(());
     };
+    if !IS_OPEN {
+        return Err(Failure::usage("this build cannot switch mutations on").next(HOW_TO_BUILD));
+    }
     for scenario in SCENARIOS {
         for seed in args.start..args.start.saturating_add(seeds) {
             if let Some(wrong) = wrong(seed, scenario) {

@@ -45,6 +45,7 @@ pub use files::{Files, NoFiles};
 use links::LinkState;
 pub use links::{LinkFault, LinkTable, Links};
 use peers::Peers;
+pub(crate) use socket::Acceptor;
 pub use socket::take;
 
 /// Events that nobody has fetched yet; more are lost (the live page shows that it lost some).
@@ -145,7 +146,7 @@ struct State<M, D> {
     peers: Peers,
     accepted: u64,
     /// Ports that are taken and refuse connections until the machine says [`Output::Listen`].
-    ports: Vec<(TcpSocket, Listener)>,
+    ports: Vec<(TcpSocket, Acceptor)>,
     listening: bool,
     /// Connections that got output in the current step.
     dirty: Vec<Rc<Conn>>,
@@ -235,8 +236,12 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Serves a bound port, as soon as the machine wants to.
     pub fn serve(&self, port: TcpSocket, kind: Listener) {
+        self.serve_as(port, Acceptor::Default(kind));
+    }
+
+    pub(crate) fn serve_as(&self, port: TcpSocket, acceptor: Acceptor) {
         let mut state = self.0.state.borrow_mut();
-        state.ports.push((port, kind));
+        state.ports.push((port, acceptor));
         state.peers.logging = true;
         if state.listening {
             self.listen(&mut state);

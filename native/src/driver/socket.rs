@@ -29,6 +29,14 @@ const FRAMES_TURN: usize = 64;
 /// Without authentication everybody is this (Kafka's `KafkaPrincipal.ANONYMOUS`).
 const ANONYMOUS: &str = "User:ANONYMOUS";
 
+/// Which of a node's listeners a port belongs to.
+#[derive(Clone, Debug)]
+pub(crate) enum Acceptor {
+    Default(Listener),
+    /// A broker's listener, by its name in `listeners`.
+    Named(String),
+}
+
 /// Takes a port. Nobody listens there yet, so that connections are refused.
 pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
@@ -39,7 +47,7 @@ pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
 }
 
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
-    pub(super) async fn accept(self, listener: TcpListener, kind: Listener) {
+    pub(super) async fn accept(self, listener: TcpListener, kind: Acceptor) {
         // Said once, and when it is over.
         let mut refuses = false;
         loop {
@@ -48,7 +56,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     if std::mem::take(&mut refuses) {
                         info!("new connections are accepted again");
                     }
-                    self.spawn(self.clone().accepted(stream, remote, kind));
+                    self.spawn(self.clone().accepted(stream, remote, kind.clone()));
                 }
                 Err(error) => {
                     // Usually too many open files: those that are open go on, and some will close.
@@ -63,7 +71,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    async fn accepted(self, stream: TcpStream, remote: SocketAddr, kind: Listener) {
+    async fn accepted(self, stream: TcpStream, remote: SocketAddr, kind: Acceptor) {
         // A dual-stack listener reports IPv4 peers as IPv4-mapped IPv6 addresses.
         let remote = SocketAddr::new(remote.ip().to_canonical(), remote.port());
         let conn = {
@@ -104,14 +112,18 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// The whole life of a connected connection.
-    async fn talk(&self, conn: Rc<Conn>, stream: TcpStream, listener: Option<Listener>) {
+    async fn talk(&self, conn: Rc<Conn>, stream: TcpStream, acceptor: Option<Acceptor>) {
         if let Err(error) = stream.set_nodelay(true) {
             debug!(remote = conn.remote, "no TCP_NODELAY: {error}");
         }
         conn.stream.set(stream).expect("a connection is connected once");
         conn.waiting_since.set(None);
         let (peer, principal) = (conn.remote.clone(), ANONYMOUS.to_owned());
-        self.step(Input::Opened { conn: conn.id, listener, peer, principal });
+        self.step(match acceptor {
+            Some(Acceptor::Named(listener)) => Input::Accepted { conn: conn.id, listener, peer, principal },
+            Some(Acceptor::Default(kind)) => Input::Opened { conn: conn.id, listener: Some(kind), peer, principal },
+            None => Input::Opened { conn: conn.id, listener: None, peer, principal },
+        });
         if let Err(why) = self.move_bytes(&conn).await {
             // Invalid input is worth a line; a client that disconnects is not.
             match why {

@@ -76,9 +76,15 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
     axum::serve(listener, app).await.doing(|| "the page's server has failed".into())
 }
 
-/// Binds the port of one node's figures, on this machine only, as the page.
+/// Binds the port of one node's metrics on 127.0.0.1.
 pub fn bind_metrics(port: u16) -> Outcome<(StdListener, SocketAddr)> {
-    let listener = node::bind(&Endpoint { host: "127.0.0.1".into(), port })?;
+    bind_metrics_on(None, port)
+}
+
+/// As [`bind_metrics`], on another address if one is given.
+pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdListener, SocketAddr)> {
+    let host = host.unwrap_or("127.0.0.1").trim_matches(['[', ']']).into();
+    let listener = node::bind(&Endpoint { host, port })?;
     let address = listener.local_addr().doing(|| "cannot listen for --metrics-port".into())?;
     listener.set_nonblocking(true).doing(|| "cannot listen for --metrics-port".into())?;
     Ok((listener, address))

@@ -1,4 +1,4 @@
-//! The page's files, as they are compiled into the binary. A binary built before the page says how to build it.
+//! The page's files, as they are compiled into the binary. A binary without them says how to get them.
 
 use std::borrow::Cow;
 
@@ -12,7 +12,8 @@ pub type Files = fn(&str) -> Option<Cow<'static, [u8]>>;
 
 const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
     <h1>The page is not built into this binary</h1>\
-    <p>Run <code>cargo xtask lab</code> in the project's folder: it builds the page and the binary.";
+    <p>It was built with <code>--no-default-features</code>, or it is a debug build. Install it with its default features, \
+    or run <code>cargo xtask lab</code> in a checkout.";
 
 /// The file at `path`; the page itself at `/`. Where the build left a compressed twin and the browser takes it, that.
 pub(super) fn answer(files: Files, path: &str, request: &HeaderMap) -> Response {

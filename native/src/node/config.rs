@@ -11,7 +11,7 @@ use std::{
 use super::preflight;
 use crate::{
     failure::{Failure, Outcome, While},
-    properties::{self, ServerConfig},
+    properties::{self, ServerConfig, environment},
 };
 
 /// The start of every `server.properties` that `up` writes is `# Node ID` and this text.
@@ -21,21 +21,49 @@ pub(crate) const DATA: &str = "data";
 
 /// Reads a configuration file.
 pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
+    read_with(path, &[])
+}
+
+/// Reads a configuration file, if there is one, and applies the settings of `KAFKA_*` variables.
+pub(crate) fn read_with_variables(path: Option<&Path>, variables: &[(String, String)]) -> Outcome<ServerConfig> {
+    let Some(path) = path else {
+        return properties::read(&environment::merge(None, variables)).map_err(|error| {
+            let variable = error.key.replace('_', "__").replace('-', "___").replace('.', "_").to_uppercase();
+            Failure::new(error.to_string()).next(format!("Set KAFKA_{variable}, or give a file with --config."))
+        });
+    };
+    read_with(path, variables)
+}
+
+fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfig> {
     let mut bytes = fs::read(path).doing(|| format!("cannot read {}", path.display()))?;
     let node_dir = containing_node_dir(path);
     let recorded = node_dir.as_deref().and_then(recorded_dir);
     if let Some(recorded) = &recorded {
         bytes = with_relative_log_dirs(bytes, recorded);
     }
-    parse_config(path, &bytes, node_dir.filter(|_| recorded.is_some() || is_made_by_up(&bytes)).as_deref())
+    let node_dir = node_dir.filter(|_| recorded.is_some() || is_made_by_up(&bytes));
+    // The supervisor starts the nodes of a cluster directory from their files alone, so every other command does too.
+    parse_with(path, &bytes, node_dir.as_deref(), if node_dir.is_some() { &[] } else { variables })
 }
 
 /// Validates the content of the file at `path`. `node_dir` is its directory if the node belongs to an `up` cluster.
 pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
-    let pairs = properties::load(bytes).doing(|| path.display().to_string())?;
+    parse_with(path, bytes, node_dir, &[])
+}
+
+fn parse_with(
+    path: &Path,
+    bytes: &[u8],
+    node_dir: Option<&Path>,
+    variables: &[(String, String)],
+) -> Outcome<ServerConfig> {
+    let pairs = environment::merge(Some(properties::load(bytes).doing(|| path.display().to_string())?), variables);
     let mut config = properties::read(&pairs).map_err(|error| {
-        let failure = Failure::new(format!("{}: {error}", path.display()));
-        // Kafka's quick start has no static voters, and adding them does not make its data directory usable.
+        let is_variable = variables.iter().any(|(key, _)| *key == error.key);
+        let source = if is_variable { "a KAFKA_* variable".to_owned() } else { path.display().to_string() };
+        let failure = Failure::new(format!("{source}: {error}"));
+        // Adding static voters does not make the directory of a dynamic quorum usable.
         let data_dir = properties::data_dir(&pairs).ok().filter(|_| error.key == "controller.quorum.bootstrap.servers");
         match data_dir.and_then(|dir| preflight::check_without_config(&dir, path).err()) {
             Some(also) => failure.next(format!("Correct the file first. In addition, {also}")),

@@ -5,11 +5,11 @@ use std::{
     net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddrs},
 };
 
-use lab_core::id::Endpoint;
+use lab_core::{id::Endpoint, seam::Listener};
 use tokio::net::TcpSocket;
 
 use crate::{
-    driver,
+    driver::{self, Acceptor},
     failure::{Failure, Outcome, While},
     properties::ServerConfig,
 };
@@ -19,15 +19,38 @@ pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
     bind_first(endpoint, TcpListener::bind)
 }
 
-/// Reserves the broker's ports and the controller's ports. Advertised port 0 becomes the port that was bound
-/// (Kafka: `ListenerInfo.withEphemeralPortsCorrected`).
-pub(super) fn reserve_all(config: &mut ServerConfig) -> Outcome<(Vec<TcpSocket>, Vec<TcpSocket>)> {
-    let controller = reserve(&mut config.controller_listeners)?;
-    let broker = reserve(&mut config.broker_listeners)?;
-    if let Some(bound) = config.broker_listeners.first().filter(|_| config.node.advertised.port == 0) {
-        config.node.advertised.port = bound.port;
+/// Binds and releases every port of a node, to report one that is in use before anything is written.
+pub(crate) fn check_ports(config: &ServerConfig) -> Outcome {
+    config.broker_listeners.iter().chain(&config.controller_listeners).try_for_each(|endpoint| bind(endpoint).map(drop))
+}
+
+/// The reserved ports of a node.
+#[derive(Debug)]
+pub(crate) struct Ports {
+    pub(super) broker: Vec<(TcpSocket, Acceptor)>,
+    pub(super) controller: Vec<(TcpSocket, Acceptor)>,
+}
+
+impl Ports {
+    /// Advertised port 0 becomes the port that was bound (Kafka: `ListenerInfo.withEphemeralPortsCorrected`).
+    pub(crate) fn reserve(config: &mut ServerConfig) -> Outcome<Self> {
+        let controller = reserve(&mut config.controller_listeners)?;
+        let broker = reserve(&mut config.broker_listeners)?;
+        let node = &mut config.node;
+        for (name, bound) in config.broker_listener_names.iter().zip(&config.broker_listeners) {
+            let advertised = node.advertised_listeners.iter_mut().filter(|one| one.name == *name);
+            let inter_broker = (*name == node.inter_broker_listener_name).then_some(&mut node.advertised);
+            for endpoint in advertised.map(|one| &mut one.endpoint).chain(inter_broker).filter(|at| at.port == 0) {
+                endpoint.port = bound.port;
+            }
+        }
+        let names = config.broker_listener_names.iter().cloned().map(Acceptor::Named);
+        let acceptors = names.chain(std::iter::repeat(Acceptor::Default(Listener::Broker)));
+        Ok(Self {
+            broker: broker.into_iter().zip(acceptors).collect(),
+            controller: controller.into_iter().map(|port| (port, Acceptor::Default(Listener::Controller))).collect(),
+        })
     }
-    Ok((broker, controller))
 }
 
 /// Reserves the ports without listening on them, so that connections are refused until the node is ready. Port 0 is

@@ -10,7 +10,7 @@ use lab_core::{
     job::{Job, JobResult},
     node::StartError,
     recording::Recorder,
-    seam::{Ctx, Input, Listener, Machine, Now, Outbox},
+    seam::{Ctx, Input, Machine, Now, Outbox},
     sim::facts::TopicNames,
     trace::Event,
 };
@@ -32,7 +32,7 @@ use super::{
 use crate::{
     clock::Clock,
     disk::FileDisk,
-    driver::{Counters, Driver, Limits, LinkTable, Tap, Traced},
+    driver::{Acceptor, Counters, Driver, Limits, LinkTable, Tap, Traced},
 };
 
 /// What the process asks of a machine's thread.
@@ -61,7 +61,6 @@ pub(super) enum Detail {
 pub(super) trait Viewed: Machine + 'static {
     /// Keeps the ids of two machines of one node apart.
     const SALT: u8;
-    const LISTENER: Listener;
     const KIND: NodeKind;
 
     fn describe(&self, disk: &dyn Disk, now: Now, detail: Detail, report: &mut Report);
@@ -74,7 +73,6 @@ pub(super) trait Viewed: Machine + 'static {
 
 impl Viewed for Broker {
     const SALT: u8 = 0;
-    const LISTENER: Listener = Listener::Broker;
     const KIND: NodeKind = NodeKind::Broker;
 
     fn describe(&self, disk: &dyn Disk, now: Now, detail: Detail, report: &mut Report) {
@@ -92,7 +90,6 @@ impl Viewed for Broker {
 
 impl Viewed for Controller {
     const SALT: u8 = 1;
-    const LISTENER: Listener = Listener::Controller;
     const KIND: NodeKind = NodeKind::Controller;
 
     fn describe(&self, disk: &dyn Disk, now: Now, detail: Detail, report: &mut Report) {
@@ -111,7 +108,7 @@ pub(super) struct Plan {
     pub(super) disk: FileDisk,
     pub(super) clock: Clock,
     pub(super) limits: Limits,
-    pub(super) ports: Vec<TcpSocket>,
+    pub(super) ports: Vec<(TcpSocket, Acceptor)>,
     pub(super) recorder: Option<Recorder<Tape>>,
     /// Tells starts of one node apart in the ids of their events.
     pub(super) incarnation: u64,
@@ -165,8 +162,8 @@ async fn run<M: Viewed>(
         Ok(driver) => driver,
         Err(error) => return drop(tell_started.send(Err(error))),
     };
-    for port in plan.ports {
-        driver.serve(port, M::LISTENER);
+    for (port, acceptor) in plan.ports {
+        driver.serve_as(port, acceptor);
     }
     let requests = Requests::shared();
     driver.set_tap(Some(tap(&requests, None)));

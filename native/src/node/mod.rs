@@ -2,6 +2,7 @@
 
 pub mod channel;
 pub(crate) mod config;
+pub(crate) mod embedded;
 mod journal;
 mod listen;
 mod lock;
@@ -28,7 +29,7 @@ use lab_core::{
     program::Program,
 };
 use tokio::{
-    net::{TcpSocket, UnixStream},
+    net::UnixStream,
     runtime::Builder,
     select,
     signal::unix::{SignalKind, signal},
@@ -42,7 +43,11 @@ use self::{
     machine::{Ask, Detail, Plan, Running, Viewed},
 };
 pub use self::{config::read_config, listen::bind};
-pub(crate) use self::{lock::DirLock, preflight::meta_properties};
+pub(crate) use self::{
+    listen::{Ports, check_ports},
+    lock::DirLock,
+    preflight::meta_properties,
+};
 use crate::{
     clock::Clock,
     disk::FileDisk,
@@ -61,7 +66,7 @@ const REPORT_WATCHED: Duration = Duration::from_millis(200);
 const REPORT_IDLE: Duration = Duration::from_millis(2000);
 
 /// How a node is run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Options {
     /// Standard input is the socket to a supervisor.
     pub supervised: bool,
@@ -73,6 +78,8 @@ pub struct Options {
     pub record: Option<PathBuf>,
     /// Where to serve `/metrics` and `/healthz` of this node.
     pub metrics_port: Option<u16>,
+    /// The address that `metrics_port` binds. The default is 127.0.0.1.
+    pub metrics_host: Option<String>,
 }
 
 /// Writes `meta.properties` and the first records of the metadata log into the node's data folder.
@@ -94,10 +101,8 @@ pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProp
 
 /// Random bytes of the system.
 pub fn random_u64() -> u64 {
-    let mut bytes = [0; 8];
     // The kernel's generator is always there once a machine has booted.
-    rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty()).expect("the system has random bytes");
-    u64::from_ne_bytes(bytes)
+    getrandom::u64().expect("the system has random bytes")
 }
 
 /// A random id as Kafka's tools print them.
@@ -114,12 +119,8 @@ pub fn run(config: ServerConfig, options: &Options) -> Outcome {
     run_configured(config, Path::new("server.properties"), options)
 }
 
-/// Runs the node that this file configures, until it is asked to stop.
-pub(crate) fn run_file(config_file: &Path, options: &Options) -> Outcome {
-    run_configured(read_config(config_file)?, config_file, options)
-}
-
-fn run_configured(mut config: ServerConfig, config_file: &Path, options: &Options) -> Outcome {
+/// As [`run`]. Error messages refer to `config_file`.
+pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, options: &Options) -> Outcome {
     log_panics();
     if let Some(cluster_id) = &options.cluster_id {
         config.node.cluster_id.clone_from(cluster_id);
@@ -149,7 +150,10 @@ async fn run_async(
     let mut stop = StopSignals::new()?;
     let clock = options.origin_us.map_or_else(Clock::start, Clock::with_origin);
     let (tell_events, mut events) = mpsc::channel(256);
-    let mut machines = start(&mut config, options, clock, &tell_events, lock)?;
+    // All ports are bound before a machine starts: a port in use must not leave half a node behind.
+    let metrics = options.metrics_port.map(|port| http::bind_metrics_on(options.metrics_host.as_deref(), port));
+    let (metrics, ports) = (metrics.transpose()?, Ports::reserve(&mut config)?);
+    let mut machines = start(&config, ports, options, clock, &tell_events, Some(lock))?;
     for machine in &mut machines {
         let started = machine.started.take().expect("taken once").await;
         let started = started.map_err(|_| Failure::new(format!("the {} ended while it started", machine.name)))?;
@@ -169,9 +173,8 @@ async fn run_async(
     };
     // Its own figures, for whoever asks at the port. Kept open by us, so that it never ends.
     let (ask_report, mut asked_reports) = mpsc::channel::<oneshot::Sender<NodeFigures>>(4);
-    if let Some(port) = options.metrics_port {
-        let (listener, address) = http::bind_metrics(port)?;
-        info!("figures of node {} are at http://{address}/metrics", config.node.node_id);
+    if let Some((listener, address)) = metrics {
+        info!("metrics of node {} are at http://{address}/metrics", config.node.node_id);
         tokio::spawn(http::serve_node(listener, ask_report.clone()));
     }
     let mut node = Supervised::new(machines, writer);
@@ -274,16 +277,15 @@ impl Supervised {
 
 type UnixStreamStd = std::os::unix::net::UnixStream;
 
-/// Starts the machines that the roles name, on ports that are taken first.
+/// Starts the machines that the roles name.
 fn start(
-    config: &mut ServerConfig,
+    config: &ServerConfig,
+    ports: Ports,
     options: &Options,
     clock: Clock,
     events: &mpsc::Sender<Vec<lab_core::trace::Event>>,
-    lock: &DirLock,
+    lock: Option<&DirLock>,
 ) -> Outcome<Vec<Running>> {
-    // Both are bound before either starts: a port in use must not leave half a node behind.
-    let (broker_ports, controller_ports) = listen::reserve_all(config)?;
     let limits = Limits {
         frame_max: config.node.socket_request_max_bytes as usize,
         idle: Duration::from_millis(config.node.connections_max_idle_ms),
@@ -303,7 +305,7 @@ fn start(
         controller_node.advertised = endpoint.clone();
     }
     let combined = config.broker && config.controller;
-    let plan = |program: Program, salt: u8, ports: Vec<TcpSocket>| -> Outcome<Plan> {
+    let plan = |program: Program, salt: u8, ports| -> Outcome<Plan> {
         let disk = open_disk(&config.data_dir)?;
         let record = options.record.as_ref().map(|path| {
             // Two machines, two recordings.
@@ -324,12 +326,12 @@ fn start(
         })
     };
     let controller_program = || Program::Controller(Box::new(controller_node.clone()));
-    let controller_plan = config.controller.then(|| plan(controller_program(), Controller::SALT, controller_ports));
+    let controller_plan = config.controller.then(|| plan(controller_program(), Controller::SALT, ports.controller));
     let broker_program = || Program::Broker(Box::new(node.clone()));
-    let broker_plan = config.broker.then(|| plan(broker_program(), Broker::SALT, broker_ports));
+    let broker_plan = config.broker.then(|| plan(broker_program(), Broker::SALT, ports.broker));
     let (controller_plan, broker_plan) = (controller_plan.transpose()?, broker_plan.transpose()?);
     // A recording starts by reading every file, the lock file included.
-    lock.renew()?;
+    lock.map_or(Ok(()), DirLock::renew)?;
     let mut machines = Vec::new();
     // The broker comes first: it stops first, while there is a quorum to hand over to.
     if let Some(plan) = broker_plan {
@@ -455,10 +457,12 @@ fn supervisor_socket() -> Outcome<UnixStreamStd> {
 }
 
 /// Every connection and every segment is an open file.
-fn raise_file_limit() {
+pub(crate) fn raise_file_limit() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum });
+    // macOS reports no maximum, and rejects more than `OPEN_MAX`.
+    let current = limit.maximum.or(limit.current.map(|current| current.max(10_240)));
+    let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum: limit.maximum });
 }
 
 /// A panic is a bug: it is logged where node.log keeps it, and the process ends at once rather than go on half.
@@ -469,6 +473,12 @@ fn log_panics() {
     }));
 }
 
+#[cfg(not(target_os = "linux"))]
+fn resident_bytes() -> u64 {
+    memory_stats::memory_stats().map_or(0, |usage| usage.physical_mem as u64)
+}
+
+#[cfg(target_os = "linux")]
 fn resident_bytes() -> u64 {
     let statm = fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages = statm.split_whitespace().nth(1).and_then(|pages| pages.parse::<u64>().ok()).unwrap_or_default();

@@ -19,11 +19,12 @@ const PROTOCOLS: [&str; 4] = [PLAINTEXT, "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
 /// The addresses that a node binds and advertises.
 pub(super) struct Listeners {
-    /// The advertised listener comes first.
     pub(super) broker: Vec<Listener>,
     pub(super) controller: Vec<Listener>,
-    /// `None` on a node without the broker role.
-    pub(super) advertised: Option<Endpoint>,
+    /// The broker's. Empty on a node without the broker role.
+    pub(super) advertised: Vec<Listener>,
+    pub(super) advertised_controller: Vec<Listener>,
+    pub(super) inter_broker_name: String,
 }
 
 #[derive(Clone)]
@@ -50,14 +51,22 @@ impl Reader<'_> {
             return Err(self.bad(early, format!("names from {LISTENERS}, and {name} is not one")));
         }
         let (controller, broker) = bound.into_iter().partition(|listener| controller_names.contains(&listener.name));
-        let mut listeners = Listeners { broker, controller, advertised: None };
+        let inter_broker_name = self.get(INTER_BROKER_NAME).unwrap_or(PLAINTEXT).to_uppercase();
+        let mut listeners = Listeners {
+            broker,
+            controller,
+            advertised: Vec::new(),
+            advertised_controller: Vec::new(),
+            inter_broker_name,
+        };
         self.check_roles(&listeners, is_broker, is_controller)?;
         let advertised = match self.get(ADVERTISED) {
             Some(_) => self.listener_list(ADVERTISED, &protocols)?,
             None => listeners.broker.clone(),
         };
         self.check_routable(&advertised)?;
-        let advertised: Vec<_> = advertised.into_iter().filter(|one| !controller_names.contains(&one.name)).collect();
+        let (of_controller, advertised) = advertised.into_iter().partition(|one| controller_names.contains(&one.name));
+        listeners.advertised_controller = of_controller;
         if is_broker {
             self.advertise(&mut listeners, &advertised)?;
         }
@@ -150,16 +159,17 @@ impl Reader<'_> {
         Err(self.bad(ADVERTISED, why))
     }
 
-    /// Selects the first listener that has an advertised address.
     fn advertise(&self, listeners: &mut Listeners, advertised: &[Listener]) -> Result<(), BadValue> {
         if let Some(unknown) = advertised.iter().find(|one| !has(&listeners.broker, &one.name)) {
             let why = format!("names from {LISTENERS} ({}), and {} is not one", names(&listeners.broker), unknown.name);
             return Err(self.bad(ADVERTISED, why));
         }
-        listeners.broker.sort_by_key(|listener| !has(advertised, &listener.name));
-        let first = advertised.iter().find(|one| one.name == listeners.broker[0].name);
-        let why = || format!("it must include a broker listener ({})", names(&listeners.broker));
-        listeners.advertised = Some(first.ok_or_else(|| self.bad(ADVERTISED, why()))?.endpoint.clone());
+        if advertised.is_empty() {
+            return Err(
+                self.bad(ADVERTISED, format!("it must include a broker listener ({})", names(&listeners.broker)))
+            );
+        }
+        listeners.advertised = advertised.to_vec();
         Ok(())
     }
 

@@ -1,5 +1,6 @@
 //! `server.properties` in Kafka's own words, read into a [`ServerConfig`] by the table of Kafka's keys.
 
+pub(crate) mod environment;
 mod java;
 mod listeners;
 mod security;
@@ -11,7 +12,7 @@ use std::{
 
 use lab_core::{
     config::{
-        NodeConfig, Voter, fields,
+        AdvertisedListener, NodeConfig, Voter, fields,
         table::{self, Scope},
         value,
     },
@@ -32,8 +33,10 @@ pub struct ServerConfig {
     pub node: NodeConfig,
     pub broker: bool,
     pub controller: bool,
-    /// The addresses that the broker binds. The first one is advertised as `node.advertised`.
+    /// The addresses that the broker binds.
     pub broker_listeners: Vec<Endpoint>,
+    /// Their names, in the same order.
+    pub broker_listener_names: Vec<String>,
     /// Where the quorum's members and its observers connect to.
     pub controller_listeners: Vec<Endpoint>,
     /// The address that is registered for the controller's listener.
@@ -188,13 +191,17 @@ impl Reader<'_> {
         self.check_together()?;
         self.node.voters = self.voters()?;
         let listeners = self.listeners(broker, controller)?;
-        if let Some(advertised) = &listeners.advertised {
-            self.node.advertised = reachable(advertised);
+        if self.node.voters.is_empty() {
+            self.node.voters = vec![self.standalone_voter(&listeners)?];
         }
-        if let [first, _, ..] = listeners.broker.as_slice() {
-            self.warnings
-                .push(format!("only the first listener, {}, is advertised to clients and brokers", first.name));
+        for listeners::Listener { name, endpoint } in &listeners.advertised {
+            let endpoint = reachable(endpoint);
+            if *name == listeners.inter_broker_name {
+                self.node.advertised = endpoint.clone();
+            }
+            self.node.advertised_listeners.push(AdvertisedListener { name: name.clone(), endpoint });
         }
+        self.node.inter_broker_listener_name = listeners.inter_broker_name;
         let id = self.node.node_id;
         let voter = self.node.voters.iter().find(|voter| voter.id == id);
         if controller != voter.is_some() {
@@ -214,6 +221,7 @@ impl Reader<'_> {
             node,
             broker,
             controller,
+            broker_listener_names: listeners.broker.iter().map(|listener| listener.name.clone()).collect(),
             broker_listeners: listeners.broker.into_iter().map(|listener| listener.endpoint).collect(),
             controller_listeners: listeners.controller.into_iter().map(|listener| listener.endpoint).collect(),
             controller_endpoint,
@@ -276,22 +284,33 @@ impl Reader<'_> {
             }
             voters.push(Voter { id: NodeId(id), endpoint });
         }
-        if voters.is_empty() {
-            let servers = self.get("controller.quorum.bootstrap.servers");
-            let next = "list the voters in controller.quorum.voters=ID@HOST:PORT,...";
-            return Err(match servers {
-                Some(servers) => {
-                    let allowed = format!(
-                        "voters that change at run time are not built yet. Leave this key in place, and {next}"
-                    );
-                    bad("controller.quorum.bootstrap.servers", servers, allowed)
-                }
-                None => bad("controller.quorum.voters", "", next),
-            });
+        if voters.is_empty() && self.get(BOOTSTRAP_SERVERS).is_none() {
+            return Err(bad("controller.quorum.voters", "", LIST_THE_VOTERS));
         }
         Ok(voters)
     }
+
+    /// The quorum of a controller whose only bootstrap server is itself, as in Kafka's `config/server.properties`. Any other
+    /// node without static voters would have to join a dynamic quorum (KIP-853).
+    fn standalone_voter(&self, listeners: &listeners::Listeners) -> Result<Voter, BadValue> {
+        let own = || listeners.controller.iter().chain(&listeners.advertised_controller).map(|one| &one.endpoint);
+        let is_own = |server: &Endpoint| {
+            let is_loopback = ["localhost", "127.0.0.1", "::1"].contains(&server.host.as_str());
+            own().any(|own| own.port == server.port && (is_loopback || reachable(own).host == server.host))
+        };
+        let only = match self.list(BOOTSTRAP_SERVERS)[..] {
+            [only] if !listeners.controller.is_empty() => listeners::endpoint(only).ok().filter(is_own),
+            _ => None,
+        };
+        only.map(|endpoint| Voter { id: self.node.node_id, endpoint }).ok_or_else(|| {
+            let supported = "only the node's own controller listener, because dynamic quorums are not built yet";
+            self.bad(BOOTSTRAP_SERVERS, format!("{supported}. Leave this key in place, and {LIST_THE_VOTERS}"))
+        })
+    }
 }
+
+const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
+const LIST_THE_VOTERS: &str = "list the voters in controller.quorum.voters=ID@HOST:PORT,...";
 
 /// `HOST:PORT`, `[IPV6]:PORT` or `:PORT`.
 pub fn address_of(text: &str) -> Option<Endpoint> {
@@ -301,7 +320,7 @@ pub fn address_of(text: &str) -> Option<Endpoint> {
 }
 
 /// An address that others can use: a listener on all addresses is reached by the name of this machine.
-fn reachable(endpoint: &Endpoint) -> Endpoint {
+pub(crate) fn reachable(endpoint: &Endpoint) -> Endpoint {
     let host = match endpoint.host.as_str() {
         "" => rustix::system::uname().nodename().to_string_lossy().into_owned(),
         host => host.to_owned(),
@@ -434,6 +453,31 @@ mod tests {
         ] {
             let error = combined(settings).unwrap_err();
             assert!(error.allowed.contains(cause), "{settings}: {error}");
+        }
+    }
+
+    #[test]
+    fn every_listener_is_advertised_and_brokers_use_the_inter_broker_listener() {
+        let node = combined(
+            "listeners=OUT://:1,IN://:3,CONTROLLER://h:2;advertised.listeners=OUT://public:7,IN://private:3;\
+             inter.broker.listener.name=in;MAP=OUT:PLAINTEXT,IN:PLAINTEXT,CONTROLLER:PLAINTEXT",
+        );
+        let node = node.unwrap().node;
+        let all: Vec<_> =
+            node.advertised_listeners.iter().map(|one| format!("{}={}", one.name, one.endpoint)).collect();
+        assert_eq!(all, ["OUT=public:7", "IN=private:3"]);
+        assert_eq!((node.inter_broker_listener_name.as_str(), node.advertised.port), ("IN", 3));
+    }
+
+    #[test]
+    fn only_a_controller_that_bootstraps_from_itself_is_a_quorum_of_one() {
+        let with = |servers: &str| combined(&format!("controller.quorum.voters=;{BOOTSTRAP_SERVERS}={servers}"));
+        for servers in ["h:2", "localhost:2"] {
+            let voters = with(servers).unwrap().node.voters;
+            assert_eq!((voters.len(), voters[0].id.0, voters[0].endpoint.to_string().as_str()), (1, 101, servers));
+        }
+        for servers in ["other:2", "h:3", "h:2,other:2", "", "h"] {
+            assert_eq!(with(servers).unwrap_err().key, BOOTSTRAP_SERVERS, "{servers}");
         }
     }
 

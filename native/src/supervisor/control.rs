@@ -58,11 +58,15 @@ pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
     if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
 }
 
-/// Socket names are at most 108 bytes long; a longer one goes through the open folder.
+/// Socket names are at most 108 bytes long; on Linux, a longer one goes through the open folder.
 fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
     let path = dir.join("control.sock");
     if path.as_os_str().len() < 100 {
         return Ok((path, None));
+    }
+    if !cfg!(target_os = "linux") {
+        return Err(Failure::new(format!("{} is too long for a socket", path.display()))
+            .next("Choose a --dir of at most 86 bytes."));
     }
     let folder = fs::File::open(dir).doing(|| format!("cannot use the folder {}", dir.display()))?;
     let fd = std::os::fd::AsRawFd::as_raw_fd(&folder);

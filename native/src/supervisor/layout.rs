@@ -5,6 +5,7 @@
 use std::{
     fs::{self, File},
     io::Write,
+    net::IpAddr,
     path::{Path, PathBuf},
 };
 
@@ -22,7 +23,7 @@ use crate::{
         self,
         config::{self, DATA, MADE_BY_UP},
     },
-    properties,
+    properties::{self, ServerConfig},
 };
 
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
@@ -36,6 +37,38 @@ pub struct Wish {
     pub combined: bool,
     pub port: u16,
     pub config: Vec<(String, String)>,
+    /// The host that brokers advertise. The default is 127.0.0.1.
+    pub host: Option<String>,
+}
+
+impl Wish {
+    /// The shape of an existing cluster.
+    pub(crate) fn stored(file: &ClusterFile) -> Self {
+        let count = |other: NodeKind| file.nodes.iter().filter(|node| node.kind != other).count() as u16;
+        let first = file.nodes.iter().find(|node| node.kind != NodeKind::Controller);
+        let first = first.and_then(|node| properties::address_of(&node.address));
+        Self {
+            brokers: count(NodeKind::Controller),
+            controllers: count(NodeKind::Broker),
+            combined: file.nodes.iter().any(|node| node.kind == NodeKind::Combined),
+            port: first.as_ref().map_or(0, |endpoint| endpoint.port),
+            config: Vec::new(),
+            host: first.map(|endpoint| endpoint.host),
+        }
+    }
+
+    /// The address that a broker advertises. For the wildcard address that is this machine's name.
+    fn advertised(&self, port: u16) -> Endpoint {
+        let host = self.host.as_deref().unwrap_or(HOST);
+        let is_wildcard = host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
+        properties::reachable(&Endpoint { host: if is_wildcard { String::new() } else { host.into() }, port })
+    }
+
+    /// The address that a broker binds: the one that it advertises, or all addresses if it advertises a name.
+    fn bound(&self, port: u16) -> Endpoint {
+        let advertised = self.advertised(port);
+        if advertised.host.parse::<IpAddr>().is_ok() { advertised } else { Endpoint { host: String::new(), port } }
+    }
 }
 
 /// `cluster.json`.
@@ -198,8 +231,8 @@ impl Layout {
         Ok(layout)
     }
 
-    /// Validates the options for a new cluster in `dir` without writing anything.
-    pub(crate) fn check_wish(dir: &Path, wish: &Wish) -> Outcome {
+    /// Validates the options for a new cluster in `dir` without writing anything. Returns each node's configuration.
+    pub(crate) fn check_wish(dir: &Path, wish: &Wish) -> Outcome<Vec<ServerConfig>> {
         let file = plan(dir, wish)?;
         let check = |entry: &NodeEntry| {
             let text = server_properties(&file, entry, wish);
@@ -213,9 +246,9 @@ impl Layout {
                 )
                 .next("Choose the location with --dir."));
             }
-            Ok(())
+            Ok(config)
         };
-        file.nodes.iter().try_for_each(check)
+        file.nodes.iter().map(check).collect()
     }
 
     /// Fails if starting the node could write outside its directory.
@@ -255,7 +288,9 @@ impl Layout {
                 list(&self.file),
                 list(&wanted)
             ))
-            .next("Start it as it is, give another --dir, or begin anew with --fresh (its data is lost)."));
+            .next(
+                "Leave out the flags that differ, give another --dir, or begin anew with --fresh (its data is lost).",
+            ));
         }
         Ok(())
     }
@@ -288,7 +323,8 @@ impl Layout {
         for entry in &self.file.nodes {
             if let Ok(config) = node::read_config(&entry.dir.join(CONFIG_FILE)) {
                 let all = config.broker_listeners.into_iter().chain(config.controller_listeners);
-                endpoints.extend(all.chain([config.node.advertised]).map(|endpoint| (endpoint, entry.id)));
+                let advertised = config.node.advertised_listeners.into_iter().map(|listener| listener.endpoint);
+                endpoints.extend(all.chain(advertised).map(|endpoint| (endpoint, entry.id)));
             }
         }
         endpoints
@@ -312,7 +348,7 @@ fn server_properties(file: &ClusterFile, entry: &NodeEntry, wish: &Wish) -> Stri
     let (broker, controller) = (entry.kind != NodeKind::Controller, entry.kind != NodeKind::Broker);
     let mut listeners = Vec::new();
     if broker {
-        listeners.push(format!("PLAINTEXT://{}", entry.address));
+        listeners.push(format!("PLAINTEXT://{}", wish.bound(port_of(&entry.address))));
     }
     if controller {
         let port = if broker { controller_port(wish, combined_index(entry)) } else { port_of(&entry.address) };
@@ -386,12 +422,17 @@ fn plan(dir: &Path, wish: &Wish) -> Outcome<ClusterFile> {
         return Err(Failure::usage("at most 99 brokers and 99 controllers: their ids and ports would overlap"));
     }
     if u32::from(wish.port) + 100 + u32::from(wish.controllers.max(wish.brokers)) > 65_535 || wish.port == 0 {
-        return Err(Failure::usage(format!("--port {} leaves no room: ports up to {0}+199 are used", wish.port)));
+        return Err(Failure::usage(format!("--port {} leaves no room: ports up to {0}+199 are used", wish.port))
+            .next("Choose a port from 1 to 65336. `kafka-lab dev --port 0` picks free ports."));
     }
     let entry = |id: u16, kind: NodeKind, port: u16| NodeEntry {
         id: NodeId(i32::from(id)),
         kind,
-        address: format!("{HOST}:{port}"),
+        address: if kind == NodeKind::Controller {
+            format!("{HOST}:{port}")
+        } else {
+            wish.advertised(port).to_string()
+        },
         dir: node_dir(dir, NodeId(i32::from(id))),
         pid: None,
     };
@@ -403,20 +444,19 @@ fn plan(dir: &Path, wish: &Wish) -> Outcome<ClusterFile> {
         let kind = if wish.combined && i < wish.controllers { NodeKind::Combined } else { NodeKind::Broker };
         entry(1 + i, kind, wish.port + i)
     }));
-    let bootstrap = (0..wish.brokers).map(|i| format!("{HOST}:{}", wish.port + i)).collect::<Vec<_>>().join(",");
+    let bootstrap = (0..wish.brokers).map(|i| wish.advertised(wish.port + i).to_string()).collect::<Vec<_>>().join(",");
     Ok(ClusterFile {
         cluster_id: node::random_uuid().to_string(),
         bootstrap,
         http: None,
         supervisor_pid: None,
         nodes,
-        presets: presets(wish),
+        presets: presets(wish.brokers, &wish.config),
     })
 }
 
 /// What differs from Kafka's defaults so that a small cluster is usable.
-fn presets(wish: &Wish) -> Vec<PresetEntry> {
-    let brokers = wish.brokers;
+pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
     let copies = brokers.min(3).to_string();
     let mut wanted = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];
     if brokers < 3 {
@@ -426,7 +466,7 @@ fn presets(wish: &Wish) -> Vec<PresetEntry> {
     }
     wanted
         .into_iter()
-        .filter(|(key, ..)| !wish.config.iter().any(|(given, _)| given == key))
+        .filter(|(key, ..)| !config.iter().any(|(given, _)| given == key))
         .map(|(key, value, kafka_default)| PresetEntry { key: key.into(), value, kafka_default: kafka_default.into() })
         .collect()
 }

@@ -68,6 +68,7 @@ pub struct Supervisor {
     failed: Option<Failure>,
     recording: bool,
     metrics_port: Option<u16>,
+    metrics_host: Option<String>,
     /// The way to the clients of a lesson, and how many lessons there were.
     class: Option<mpsc::UnboundedSender<class::Order>>,
     classes: u64,
@@ -135,6 +136,7 @@ impl Supervisor {
             failed: None,
             recording: false,
             metrics_port: None,
+            metrics_host: None,
             class: None,
             classes: 0,
             clients: Vec::new(),
@@ -192,6 +194,11 @@ impl Supervisor {
     /// Where nodes that start from now on serve their own figures, counted from this port.
     pub fn set_metrics_port(&mut self, port: Option<u16>) {
         self.metrics_port = port;
+    }
+
+    /// The address that those ports bind, instead of 127.0.0.1.
+    pub(crate) fn set_metrics_host(&mut self, host: Option<String>) {
+        self.metrics_host = host;
     }
 
     fn take(&mut self, message: Message) {
@@ -303,7 +310,8 @@ impl Supervisor {
         let node = self.nodes.get_mut(&id).expect("known");
         // Its files may have been edited since the cluster started.
         self.layout.check_node(&node.entry)?;
-        node.spawn(&self.layout.file.cluster_id, origin, &self.messages, self.recording, metrics_port)?;
+        let metrics = metrics_port.map(|port| (self.metrics_host.as_deref(), port));
+        node.spawn(&self.layout.file.cluster_id, origin, &self.messages, self.recording, metrics)?;
         if self.watchers > 0 {
             node.order(Order::Watch { on: true });
         }

@@ -16,6 +16,9 @@ use crate::{
     node::channel::{self, News, Order, Report},
 };
 
+/// The host and port on which a node serves its own metrics.
+type Metrics<'a> = (Option<&'a str>, u16);
+
 /// A node as its supervisor knows it.
 #[derive(Debug)]
 pub(super) struct NodeProcess {
@@ -64,10 +67,11 @@ impl NodeProcess {
         self.entry.dir.join("node.log")
     }
 
-    fn command(&self, cluster_id: &str, origin_us: u64, record: bool, metrics_port: Option<u16>) -> Command {
-        // The path of this program, or the program itself when its file was replaced meanwhile.
+    fn command(&self, cluster_id: &str, origin_us: u64, record: bool, metrics: Option<Metrics<'_>>) -> Command {
+        // Linux can still start this program after its file was replaced. Elsewhere, the one on the PATH has to do.
+        let fallback = if cfg!(target_os = "linux") { "/proc/self/exe" } else { "kafka-lab" };
         let program = std::env::current_exe().ok().filter(|path| path.exists());
-        let mut command = Command::new(program.unwrap_or_else(|| "/proc/self/exe".into()));
+        let mut command = Command::new(program.unwrap_or_else(|| fallback.into()));
         command
             .arg("node")
             .arg("--config")
@@ -80,8 +84,9 @@ impl NodeProcess {
         if record {
             command.arg("--record").arg(self.entry.dir.join("recording"));
         }
-        if let Some(port) = metrics_port {
+        if let Some((host, port)) = metrics {
             command.arg("--metrics-port").arg(port.to_string());
+            command.args(host.map(|host| format!("--metrics-host={host}")));
         }
         command
     }
@@ -93,7 +98,7 @@ impl NodeProcess {
         origin_us: u64,
         tell: &mpsc::UnboundedSender<Message>,
         record: bool,
-        metrics_port: Option<u16>,
+        metrics: Option<Metrics<'_>>,
     ) -> Outcome {
         assert!(!self.runs(), "a node is started once");
         let what = || format!("cannot start node {}", self.entry.id);
@@ -101,7 +106,7 @@ impl NodeProcess {
         let log_from = log.metadata().doing(what)?.len() as usize;
         let (ours, theirs) = StdUnixStream::pair().doing(what)?;
         ours.set_nonblocking(true).doing(what)?;
-        let mut command = self.command(cluster_id, origin_us, record, metrics_port);
+        let mut command = self.command(cluster_id, origin_us, record, metrics);
         command.stdin(Stdio::from(OwnedFd::from(theirs))).stdout(log.try_clone().doing(what)?).stderr(log);
         let mut child = command.spawn().doing(what)?;
         self.start += 1;

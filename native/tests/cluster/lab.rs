@@ -21,7 +21,7 @@ pub const DEADLINE: Duration = Duration::from_secs(90);
 
 /// The program under test with arguments.
 pub fn lab(args: &[&str]) -> Command {
-    // `cargo xtask test` names the release binary: it is what people run.
+    // `cargo xtask test` names the optimized binary.
     let built = env!("CARGO_BIN_EXE_kafka-lab").into();
     let mut command = Command::new(std::env::var_os("KAFKA_LAB").unwrap_or(built));
     command.args(args).stdin(Stdio::null());

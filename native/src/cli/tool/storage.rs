@@ -1,10 +1,6 @@
 //! `kafka-storage`: formats and inspects the data directory of a node (`kafka.tools.StorageTool`).
 
-use std::{
-    fs,
-    io::ErrorKind,
-    path::{Path, PathBuf},
-};
+use std::path::{Path, PathBuf};
 
 use clap::Parser;
 use lab_core::{
@@ -13,17 +9,17 @@ use lab_core::{
         features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, level_name},
         record::MetadataRecord,
     },
-    node::{META_PROPERTIES, MetaProperties, bootstrap_records},
+    node::{MetaProperties, bootstrap_records},
 };
 
 use crate::{
-    cli::{self, print},
-    failure::{Failure, Outcome, While},
+    cli::{self, format::stored_identity, print},
+    failure::{Failure, Outcome},
     node,
 };
 
 /// The commands and options that only Apache Kafka's tool has.
-const UNSUPPORTED: &str = "version-mapping feature-dependencies --add-scram -S --release-version -r --standalone -s \
+const UNSUPPORTED: &str = "version-mapping feature-dependencies --add-scram -S --release-version -r \
                            --no-initial-controllers -N --initial-controllers -I";
 
 /// Format and inspect a data directory, and generate cluster ids
@@ -44,11 +40,14 @@ enum Storage {
         #[arg(short, long, value_name = "FILE")]
         config: PathBuf,
         /// The id that all nodes of the cluster share, as random-uuid prints it
-        #[arg(short = 't', long, value_name = "ID")]
+        #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
         cluster_id: String,
         /// Succeed if the directory is already formatted for this cluster and node
         #[arg(short = 'g', long)]
         ignore_formatted: bool,
+        /// Require this node to be the only controller
+        #[arg(short, long)]
+        standalone: bool,
         /// Require a feature level. Only the level that the lab always formats is accepted
         #[arg(short, long, value_name = "NAME=LEVEL")]
         feature: Vec<String>,
@@ -68,8 +67,8 @@ pub(super) fn run(words: &[String]) -> Outcome {
             Ok(())
         }
         Ok(Storage::Info { config }) => info(&config),
-        Ok(Storage::Format { config, cluster_id, ignore_formatted, feature }) => {
-            format(&config, &cluster_id, ignore_formatted, &feature)
+        Ok(Storage::Format { config, cluster_id, ignore_formatted, standalone, feature }) => {
+            format(&config, &cluster_id, ignore_formatted, standalone, &feature)
         }
         Err(error) => {
             let _ = error.print();
@@ -104,10 +103,13 @@ fn info(config: &Path) -> Outcome {
     Ok(())
 }
 
-fn format(config: &Path, cluster_id: &str, ignore_formatted: bool, features: &[String]) -> Outcome {
+fn format(config: &Path, cluster_id: &str, ignore_formatted: bool, standalone: bool, features: &[String]) -> Outcome {
     cli::format::check_cluster_id(cluster_id)?;
     features.iter().try_for_each(|feature| check_feature(feature))?;
     let config = cli::format::read_config(config)?;
+    if standalone {
+        cli::format::check_standalone(&config)?;
+    }
     let dir = config.data_dir.display();
     let Some(stored) = stored_identity(&config.data_dir)? else {
         node::format(&config, cluster_id)?;
@@ -115,16 +117,7 @@ fn format(config: &Path, cluster_id: &str, ignore_formatted: bool, features: &[S
         print::line(&format!("Formatting metadata directory {dir} with metadata.version {version}."));
         return Ok(());
     };
-    let node_id = config.node.node_id.to_string();
-    for (key, expected, found) in
-        [("cluster.id", cluster_id, stored.cluster_id), ("node.id", node_id.as_str(), stored.node_id)]
-    {
-        if expected != found {
-            return Err(Failure::new(format!(
-                "Invalid {key} in: {dir}/{META_PROPERTIES}. Expected {expected}, but read {found}"
-            )));
-        }
-    }
+    cli::format::check_identity(&config, Some(cluster_id), &stored)?;
     if !ignore_formatted {
         return Err(Failure::new(format!("Log directory {dir} is already formatted."))
             .next("Use --ignore-formatted to accept a formatted directory."));
@@ -150,15 +143,5 @@ fn check_feature(text: &str) -> Outcome {
         formatted => {
             Err(Failure::new(format!("--feature {text} is not supported: the lab formats {name}={formatted}")))
         }
-    }
-}
-
-/// The content of `meta.properties`, or `None` if the directory is not formatted. Nothing is created.
-fn stored_identity(dir: &Path) -> Outcome<Option<MetaProperties>> {
-    let path = dir.join(META_PROPERTIES);
-    let reading = || format!("cannot read {}", path.display());
-    match fs::read_to_string(&path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        text => MetaProperties::parse(&text.doing(reading)?).map(Some).doing(reading),
     }
 }

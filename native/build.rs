@@ -1,0 +1,64 @@
+//! Builds the page for the binary to embed, so that `cargo install` gives the complete program.
+//!
+//! `KAFKA_LAB_PAGE` names a page that is built separately, as `cargo xtask` does. A debug build reads `target/page` at run
+//! time instead, so that `cargo check` and `cargo test` do not wait for the page.
+
+use std::{
+    env, fs,
+    io::Write,
+    path::{Path, PathBuf},
+    process::{Command, ExitCode},
+};
+
+/// What the page is made from, relative to the workspace.
+const SOURCES: [&str; 6] = ["Cargo.lock", "core", "lessons", "static", "web", "xtask/src"];
+
+fn main() -> ExitCode {
+    println!("cargo::rerun-if-env-changed=KAFKA_LAB_PAGE");
+    if env::var_os("CARGO_FEATURE_PAGE").is_none() {
+        return ExitCode::SUCCESS;
+    }
+    match embed_page() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("kafka-lab: {error}\nTo build without the page, add --no-default-features.");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
+    let (root, out) = (Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("..").canonicalize()?, env::var("OUT_DIR")?);
+    let page = match env::var_os("KAFKA_LAB_PAGE") {
+        Some(page) => root.join(page),
+        None if env::var("PROFILE")? == "debug" => root.join("target/page"),
+        None => build_page(&root, &Path::new(&out).join("target"))?,
+    };
+    // With debug assertions the files are read at run time. Without them, a missing page is a compile error.
+    let code = format!(
+        "#[derive(rust_embed::RustEmbed)]\n#[folder = {page:?}]\n#[cfg_attr(debug_assertions, allow_missing = true)]\nstruct Page;\n"
+    );
+    Ok(fs::write(Path::new(&out).join("page.rs"), code)?)
+}
+
+/// Runs `cargo xtask page` with its own target directory, because the outer build has locked the usual one.
+fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error::Error>> {
+    for source in SOURCES {
+        println!("cargo::rerun-if-changed={}", root.join(source).display());
+    }
+    // Cargo shows a build script's output only when it has finished.
+    if let Ok(mut terminal) = fs::File::options().write(true).open("/dev/tty") {
+        let _ = writeln!(terminal, "\r\x1b[K    Building the page as WASM, which takes a few minutes");
+    }
+    let mut cargo = Command::new(env::var("CARGO")?);
+    cargo.args(["run", "--locked", "--package", "xtask", "--", "page", "--target-dir"]).arg(target);
+    cargo.current_dir(root).env("CARGO_TARGET_DIR", target).stdout(std::io::stderr());
+    // These apply to the native build, and would override the flags for WASM in `.cargo/config.toml`.
+    for name in ["CARGO_ENCODED_RUSTFLAGS", "RUSTFLAGS", "CARGO_BUILD_TARGET", "RUSTC_WORKSPACE_WRAPPER"] {
+        cargo.env_remove(name);
+    }
+    if !cargo.status()?.success() {
+        return Err("the page could not be built; the cause is above".into());
+    }
+    Ok(target.join("page"))
+}

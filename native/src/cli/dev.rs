@@ -1,0 +1,115 @@
+//! `dev`: a throw-away cluster for tests, optionally for the duration of one command.
+
+use std::{ffi::OsString, io::ErrorKind, os::unix::process::ExitStatusExt, process::ExitStatus, time::Duration};
+
+use clap::Args;
+use rustix::process::{Pid, Signal, getpgrp, kill_process};
+use tokio::{
+    process::{Child, Command},
+    runtime::Builder,
+    select,
+    time::timeout,
+};
+
+use super::{DEV_BOOTSTRAP, pair, signals::Signals, up};
+use crate::{
+    failure::{Failure, Outcome, While},
+    node,
+    testing::TestCluster,
+};
+
+/// A command that is still running this long after a signal is killed.
+const GRACE: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Args)]
+pub(super) struct DevArgs {
+    /// Broker i listens on PORT+i-1. 0 picks free ports
+    #[arg(long, default_value_t = 9092)]
+    port: u16,
+    /// Number of brokers
+    #[arg(long, default_value_t = 1, value_name = "N")]
+    brokers: u16,
+    /// Create a topic, with up to three replicas. May be repeated
+    #[arg(long, value_name = "NAME[:PARTITIONS]", value_parser = topic)]
+    topic: Vec<(String, Option<i32>)>,
+    /// A key of Kafka's server.properties. May be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
+    config: Vec<(String, String)>,
+    /// Run this with KAFKA_BOOTSTRAP_SERVERS set, then stop and exit with its status
+    #[arg(last = true)]
+    command: Vec<OsString>,
+}
+
+fn topic(text: &str) -> Result<(String, Option<i32>), String> {
+    let Some((name, partitions)) = text.split_once(':') else { return Ok((text.into(), None)) };
+    let partitions = partitions.parse().map_err(|_| format!("{partitions:?} is not a number of partitions"))?;
+    Ok((name.into(), Some(partitions)))
+}
+
+pub(super) fn run(args: &DevArgs) -> Outcome {
+    up::check_config(&args.config)?;
+    let mut builder = TestCluster::builder().port(args.port).brokers(args.brokers);
+    for (name, partitions) in &args.topic {
+        builder = builder.topic_with(name, *partitions);
+    }
+    for (key, value) in &args.config {
+        builder = builder.config(key, value);
+    }
+    node::raise_file_limit();
+    let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
+    runtime.block_on(async {
+        // Before there is anything to clean up.
+        let mut signals = Signals::install()?;
+        let cluster = builder.start()?;
+        if let Ok(status) = timeout(Duration::ZERO, signals.next()).await {
+            return Err(Failure::exit(status));
+        }
+        up::say(&format!("ready bootstrap={}", cluster.bootstrap_servers()));
+        let Some((program, arguments)) = args.command.split_first() else {
+            signals.next().await;
+            return Ok(());
+        };
+        let mut command = Command::new(program);
+        command.args(arguments).kill_on_drop(true);
+        command.envs(["KAFKA_BOOTSTRAP_SERVERS", DEV_BOOTSTRAP].map(|name| (name, cluster.bootstrap_servers())));
+        let child = command.spawn().map_err(|error| {
+            // The statuses that shells use.
+            let status = if error.kind() == ErrorKind::NotFound { 127 } else { 126 };
+            Failure::new(format!("cannot run {}: {error}", program.display())).escaped().with_code(status)
+        })?;
+        let status = wait(child, &mut signals).await.doing(|| format!("cannot wait for {}", program.display()))?;
+        match status.code().or(status.signal().map(|number| 128 + number)) {
+            Some(0) => Ok(()),
+            code => Err(Failure::exit(code.unwrap_or(1) as u8)),
+        }
+    })
+}
+
+/// Waits for the command and passes signals on. The cluster keeps running meanwhile, for the command's own cleanup.
+async fn wait(mut child: Child, signals: &mut Signals) -> std::io::Result<ExitStatus> {
+    let signal = loop {
+        let status = select! {
+            status = child.wait() => return status,
+            status = signals.next() => status,
+        };
+        match Signal::from_named_raw(i32::from(status) - 128) {
+            // The terminal has sent Ctrl-C to the command too, which may handle it and go on.
+            Some(Signal::INT) if is_in_foreground() => {}
+            signal => break signal.unwrap_or(Signal::TERM),
+        }
+    };
+    if let Some(pid) = child.id().and_then(|pid| Pid::from_raw(pid as i32)) {
+        let _ = kill_process(pid, signal);
+    }
+    select! {
+        Ok(status) = timeout(GRACE, child.wait()) => return status,
+        _ = timeout(GRACE, signals.next()) => {}
+    }
+    child.kill().await?;
+    child.wait().await
+}
+
+fn is_in_foreground() -> bool {
+    let terminal = std::fs::File::open("/dev/tty");
+    terminal.is_ok_and(|terminal| rustix::termios::tcgetpgrp(terminal).is_ok_and(|group| group == getpgrp()))
+}

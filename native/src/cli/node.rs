@@ -1,0 +1,89 @@
+//! `node`: one node in the foreground, configured by a file, by `KAFKA_*` variables, or by both.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use clap::Args;
+use lab_core::node::BOOTSTRAP_CHECKPOINT;
+use tracing::{info, warn};
+
+use super::format;
+use crate::{
+    failure::{Failure, Outcome},
+    http, node,
+    properties::{ServerConfig, environment},
+};
+
+/// The `apache/kafka` image uses this id unless `CLUSTER_ID` is set, so compose files rely on a shared default.
+const IMAGE_CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
+
+#[derive(Debug, Args)]
+pub(super) struct NodeArgs {
+    /// Kafka's server.properties. Variables such as KAFKA_NODE_ID override it, or replace it if it is left out
+    #[arg(short, long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Format the data directory if it is empty. This is the default without --config
+    #[arg(long)]
+    format: bool,
+    /// The cluster that the data directory must belong to [default with --format: $CLUSTER_ID]
+    #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
+    cluster_id: Option<String>,
+    /// Serve /metrics and /healthz of this node on this port
+    #[arg(long, value_name = "PORT")]
+    metrics_port: Option<u16>,
+    /// The address that --metrics-port binds [default: 127.0.0.1]
+    #[arg(long, value_name = "HOST", requires = "metrics_port")]
+    metrics_host: Option<String>,
+    #[arg(long, hide = true)]
+    supervised: bool,
+    #[arg(long, hide = true)]
+    origin_us: Option<u64>,
+    /// Record all input of the node, for `kafka-lab replay`; later starts write FILE.2, FILE.3, ...
+    #[arg(long, value_name = "FILE")]
+    record: Option<PathBuf>,
+}
+
+pub(super) fn run(args: NodeArgs) -> Outcome {
+    let NodeArgs { config: file, format, cluster_id, metrics_port, metrics_host, supervised, origin_us, record } = args;
+    let variables = if supervised { Vec::new() } else { environment::settings(std::env::vars_os())? };
+    let config = node::config::read_with_variables(file.as_deref(), &variables)?;
+    let mut options = node::Options { supervised, origin_us, cluster_id, record, metrics_port, metrics_host };
+    if format || file.is_none() {
+        options.cluster_id =
+            options.cluster_id.or_else(|| std::env::var("CLUSTER_ID").ok().filter(|id| !id.is_empty()));
+        if format::stored_identity(&config.data_dir)?.is_none() {
+            format_empty_directory(&config, &options)?;
+        }
+    }
+    node::run_configured(config, file.as_deref().unwrap_or(Path::new("server.properties")), &options)
+}
+
+/// Writes nothing unless the node can start afterwards.
+fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Outcome {
+    let dir = config.data_dir.display();
+    let names = fs::read_dir(&config.data_dir).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    // A new volume may have the first two, and a format that was interrupted leaves the third.
+    let is_harmless =
+        |name: &str| name.starts_with('.') || name == "lost+found" || name.starts_with(BOOTSTRAP_CHECKPOINT);
+    if let Some(name) = names.map(|name| name.to_string_lossy().into_owned()).find(|name| !is_harmless(name)) {
+        return Err(Failure::new(format!("{dir} is not formatted, and it is not empty: it contains {name}"))
+            .escaped()
+            .next("Restore its meta.properties, or choose an empty directory (log.dirs)."));
+    }
+    node::check_ports(config)?;
+    if let Some(port) = options.metrics_port {
+        http::bind_metrics_on(options.metrics_host.as_deref(), port)?;
+    }
+    let id = options.cluster_id.as_deref().unwrap_or(IMAGE_CLUSTER_ID);
+    if id.is_empty() || !id.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c)) {
+        return Err(Failure::usage(format!("the cluster id {id:?} may contain only letters, digits, - and _")));
+    }
+    if options.cluster_id.is_none() && !format::is_only_voter(config) {
+        warn!("CLUSTER_ID is not set, so this node uses {id}. All nodes of a cluster need the same cluster id");
+    }
+    node::format(config, id)?;
+    info!("formatted {dir} for node {} of cluster {id}", config.node.node_id);
+    Ok(())
+}

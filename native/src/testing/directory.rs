@@ -1,0 +1,60 @@
+//! The temporary directory of a test cluster. A process that is killed cannot remove its own, so the next cluster does.
+
+use std::{
+    fs::{self, File},
+    os::unix::fs::{MetadataExt, PermissionsExt},
+    path::Path,
+};
+
+use rustix::process::geteuid;
+use tempfile::TempDir;
+
+use crate::failure::{Failure, Outcome};
+
+const PREFIX: &str = "kafka-lab-dev-";
+/// Locked for as long as the directory is in use.
+const LOCK_FILE: &str = "kafka-lab-dev.lock";
+
+pub(super) struct Directory {
+    dir: TempDir,
+    _lock: File,
+}
+
+impl Directory {
+    pub(super) fn create() -> Outcome<Self> {
+        let parent = std::env::temp_dir();
+        remove_abandoned(&parent);
+        let create = || -> std::io::Result<Self> {
+            let private = fs::Permissions::from_mode(0o700);
+            let dir = tempfile::Builder::new().prefix(PREFIX).permissions(private).tempdir_in(&parent)?;
+            // The file gets its name only once it is locked, so that no other process finds it unlocked.
+            let unnamed = dir.path().join("new.lock");
+            let lock = File::create_new(&unnamed)?;
+            lock.lock()?;
+            fs::rename(unnamed, dir.path().join(LOCK_FILE))?;
+            Ok(Self { dir, _lock: lock })
+        };
+        create().map_err(|error| {
+            Failure::new(format!("cannot create a temporary directory in {}: {error}", parent.display()))
+                .next("Set TMPDIR to a writable directory.")
+        })
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        self.dir.path()
+    }
+}
+
+/// Removes this user's cluster directories whose process has ended.
+fn remove_abandoned(parent: &Path) {
+    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+        let is_ours = entry.file_name().to_string_lossy().starts_with(PREFIX)
+            && entry.metadata().is_ok_and(|found| found.is_dir() && found.uid() == geteuid().as_raw());
+        if is_ours
+            && let Ok(lock) = File::open(entry.path().join(LOCK_FILE))
+            && lock.try_lock().is_ok()
+        {
+            let _ = fs::remove_dir_all(entry.path());
+        }
+    }
+}

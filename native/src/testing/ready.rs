@@ -1,0 +1,103 @@
+//! Brings a new cluster to the point where no client's first request has to be retried.
+
+use std::time::{Duration, Instant};
+
+use lab_core::{
+    config::NodeConfig,
+    id::Endpoint,
+    wire::{
+        create_topics::{CreatableTopic, CreateTopicsRequest},
+        find_coordinator::{FindCoordinatorRequest, GROUP, TRANSACTION},
+        init_producer_id::InitProducerIdRequest,
+        list_groups::ListGroupsRequest,
+        list_transactions::ListTransactionsRequest,
+    },
+};
+
+use crate::{
+    admin::{Client, refused},
+    failure::{Failure, Outcome},
+};
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+const POLL: Duration = Duration::from_millis(2);
+
+/// Creates the topics, the internal ones included, and waits until every broker serves them.
+pub(super) fn prepare(brokers: &[Endpoint], topics: &[(String, Option<i32>)], replication_factor: i16) -> Outcome {
+    let mut clients = Vec::new();
+    for address in brokers {
+        let mut client = retry("a broker to start", TIMEOUT, || Client::connect_to(address).map(Some))?;
+        until("all brokers to register", || Ok(client.metadata(Some(&[]))?.brokers.len() == brokers.len()))?;
+        clients.push(client);
+    }
+    // The first search for a coordinator creates its topic.
+    has_coordinators(&mut clients[0])?;
+    for (name, partitions) in topics {
+        create_topic(&mut clients[0], name, partitions.unwrap_or(-1), replication_factor)?;
+    }
+    let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
+    for client in &mut clients {
+        // A broker fetches its first block of producer ids on demand.
+        let idempotent = InitProducerIdRequest { transactional_id: None, ..Default::default() };
+        until("producer ids", || Ok(client.call(&idempotent)?.error_code == 0))?;
+        until("the internal topics", || has_coordinators(client))?;
+        until("the coordinators to load", || {
+            let groups = client.call(&ListGroupsRequest::default())?.error_code;
+            Ok(groups == 0 && client.call(&ListTransactionsRequest::default())?.error_code == 0)
+        })?;
+        until("the topics to have leaders", || {
+            let found = client.metadata(Some(&names))?.topics;
+            Ok(found.iter().all(|topic| topic.error_code == 0 && topic.partitions.iter().all(|p| p.leader_id >= 0)))
+        })?;
+    }
+    Ok(())
+}
+
+/// Waits until a restarted broker is unfenced.
+pub(super) fn wait_for_broker(config: &NodeConfig) -> Outcome {
+    let limit = TIMEOUT + Duration::from_millis(config.broker_session_timeout_ms);
+    let mut client = retry("the broker to start", limit, || Client::connect_to(&config.advertised).map(Some))?;
+    until("the broker to be unfenced", || {
+        Ok(client.metadata(Some(&[]))?.brokers.iter().any(|broker| broker.node_id == config.node_id.0))
+    })
+}
+
+fn has_coordinators(client: &mut Client) -> Outcome<bool> {
+    let mut has_both = true;
+    for key_type in [GROUP, TRANSACTION] {
+        let request = FindCoordinatorRequest { key_type, coordinator_keys: vec!["any".into()], ..Default::default() };
+        has_both &= client.call(&request)?.coordinators.iter().all(|found| found.error_code == 0);
+    }
+    Ok(has_both)
+}
+
+fn create_topic(client: &mut Client, name: &str, num_partitions: i32, replication_factor: i16) -> Outcome {
+    let topic = CreatableTopic { name: name.into(), num_partitions, replication_factor, ..Default::default() };
+    let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, ..Default::default() };
+    match client.call(&request)?.topics.iter().find(|result| result.error_code != 0) {
+        Some(result) => {
+            Err(refused(&format!("cannot create topic {name}"), result.error_code, result.error_message.as_deref()))
+        }
+        None => Ok(()),
+    }
+}
+
+fn until(what: &str, mut is_ready: impl FnMut() -> Outcome<bool>) -> Outcome {
+    retry(what, TIMEOUT, || Ok(is_ready()?.then_some(())))
+}
+
+/// Repeats `attempt` until it has a result. After `limit`, the failure includes the last error.
+fn retry<T>(what: &str, limit: Duration, mut attempt: impl FnMut() -> Outcome<Option<T>>) -> Outcome<T> {
+    let began = Instant::now();
+    loop {
+        let cause = match attempt() {
+            Ok(Some(result)) => return Ok(result),
+            Ok(None) => String::new(),
+            Err(failure) => format!(": {failure}"),
+        };
+        if began.elapsed() > limit {
+            return Err(Failure::new(format!("waited {} s for {what}{cause}", limit.as_secs())));
+        }
+        std::thread::park_timeout(POLL);
+    }
+}
