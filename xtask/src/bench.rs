@@ -1,7 +1,6 @@
 //! `cargo xtask bench`: prints figures and ratios; gates nothing.
 //!
-//! Each figure of ours stands beside Apache Kafka's from the same run where Java is present. Runs repeat until two in a
-//! row agree within 5 % (at most eight), so that a JVM is compared warm.
+//! Where Java is present, each figure stands beside Apache Kafka's from the same run. `docs/performance.md` has the results.
 
 mod cleaner;
 mod client;
@@ -21,14 +20,14 @@ pub mod usage;
 
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 
 use crate::lab::{self, Build};
 
 type Bench = fn(&Path) -> Result<()>;
 
 /// By name, in the order in which they run.
-const ALL: [(&str, Bench); 12] = [
+const ALL: [(&str, Bench); 13] = [
     ("size", |_| size::size()),
     ("sim", simulator::simulator),
     ("scenes", scenes::scenes),
@@ -41,10 +40,12 @@ const ALL: [(&str, Bench); 12] = [
     ("coordinator", coordinator::coordinator),
     ("cleaner", cleaner::cleaner),
     ("partitions", partitions::partitions),
+    ("partitions-large", partitions::large),
 ];
 
 /// `names`: which benchmarks, else all; after `--binary PATH` with that kafka-lab instead of one built for it.
 pub fn bench(names: &[String]) -> Result<()> {
+    ensure!(cfg!(target_os = "linux"), "the benchmarks read CPU time and memory from /proc, which only Linux has");
     let (names, binary) = match names.iter().position(|name| name == "--binary") {
         Some(at) => (&[&names[..at], &names[names.len().min(at + 2)..]].concat(), names.get(at + 1)),
         None => (&names.to_vec(), None),

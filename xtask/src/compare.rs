@@ -82,7 +82,7 @@ pub fn compare(args: &[String]) -> Result<()> {
     let apis = schema::apis(&schemas)?;
     let binary = match &options.binary {
         Some(binary) => binary.clone(),
-        None => lab::build_for_clients(lab::Build::Quick)?,
+        None => lab::build_for_clients(lab::Build::Checked)?,
     };
     say("starting Apache Kafka and the lab, one node each");
     let (kafka, ours) = pair_up(&libs, &binary)?;

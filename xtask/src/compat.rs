@@ -23,7 +23,7 @@ pub fn compat(args: &[String]) -> Result<()> {
         [flag] if flag == "--record" => true,
         _ => bail!("compat takes only --record"),
     };
-    let binary = crate::lab::build_for_clients(crate::lab::Build::Quick)?;
+    let binary = crate::lab::build_for_clients(crate::lab::Build::Checked)?;
     if !is_recording {
         return check(&binary);
     }

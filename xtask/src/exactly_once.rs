@@ -98,7 +98,7 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
     let trials: Vec<_> = TRIALS.iter().filter(|(name, _)| is_wanted(name)).collect();
     let moves_money = is_wanted(MONEY) && !options.kafka;
     ensure!(!trials.is_empty() || moves_money, "no trial is called {}", options.only.join(" or "));
-    let binary = options.binary.clone().map_or_else(|| lab::build_for_clients(lab::Build::Quick), Ok)?;
+    let binary = options.binary.clone().map_or_else(|| lab::build_for_clients(lab::Build::Checked), Ok)?;
     interrupt::listen()?;
     if !trials.is_empty() {
         with_java(&options, &binary, &trials)?;

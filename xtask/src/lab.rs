@@ -19,9 +19,11 @@ use crate::{
 /// What a build is for.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Build {
-    /// To be run and tested here: quick to build.
+    /// For users of a checkout: optimized, and quick to build.
     Quick,
-    /// To be measured and given away: the smallest page and the fastest binary, whatever they cost to build.
+    /// For tests: with debug assertions and mutations. It reads the page from `target/page` at run time.
+    Checked,
+    /// To be distributed and measured: the smallest page and the fastest binary, whatever they cost to build.
     Dist,
 }
 
@@ -29,8 +31,20 @@ impl Build {
     fn profile(self) -> &'static str {
         match self {
             Self::Quick => "release",
+            Self::Checked => "checked",
             Self::Dist => "dist",
         }
+    }
+
+    pub fn binary(self) -> PathBuf {
+        crate::root().join("target").join(self.profile()).join("kafka-lab")
+    }
+
+    /// `cargo build` of the native package, with the page that `page::build` makes.
+    fn cargo(self, sh: &Shell) -> xshell::Cmd<'_> {
+        let (profile, features) = (self.profile(), (self == Self::Checked).then_some("--features=zoo"));
+        cmd!(sh, "cargo build --profile {profile} --package kafka-lab {features...}")
+            .env("KAFKA_LAB_PAGE", "target/page")
     }
 }
 
@@ -64,8 +78,7 @@ pub fn up(args: &[String]) -> Result<()> {
 pub fn build(build: Build) -> Result<PathBuf> {
     let sh = tools::shell()?;
     // The compiler works through a large crate with one core for long: beside the page there is one to spare.
-    let profile = build.profile();
-    let library = cmd!(sh, "cargo build --quiet --profile {profile} --package kafka-lab --lib").args(without(build));
+    let library = build.cargo(&sh).args(["--quiet", "--lib"]);
     let mut library = Command::from(library).current_dir(crate::root()).stdin(Stdio::null()).spawn()?;
     let page = page::build(&sh, build);
     let built = library.wait();
@@ -83,20 +96,14 @@ pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
 }
 
 pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
-    let profile = build.profile();
-    let usually = if build == Build::Quick { "3 minutes the first time, then seconds" } else { "5 minutes" };
+    let usually = if build == Build::Dist { "5 minutes" } else { "3 minutes the first time, then seconds" };
     say(&format!("building kafka-lab (usually {usually})"));
-    cmd!(sh, "cargo build --profile {profile} --package kafka-lab").args(without(build)).quiet().run()?;
-    Ok(crate::root().join("target").join(profile).join("kafka-lab"))
-}
-
-/// What is given away has no bugs to let out (`kafka-lab zoo`).
-fn without(build: Build) -> &'static [&'static str] {
-    if build == Build::Dist { &["--no-default-features"] } else { &[] }
+    build.cargo(sh).quiet().run()?;
+    Ok(build.binary())
 }
 
 /// Serves on a free port, fetches the page, its script and its WASM, and ends the server it started.
-fn check_page(binary: &Path) -> Result<()> {
+pub fn check_page(binary: &Path) -> Result<()> {
     let (_server, address) = serve(binary)?;
     let page = get(&address, "/")?;
     let assets: Vec<&str> = page

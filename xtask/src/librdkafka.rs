@@ -45,7 +45,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
     let known = known()?;
     let ours = match given {
         _ if kafka => None,
-        None => Some(lab::build_for_clients(lab::Build::Quick)?),
+        None => Some(lab::build_for_clients(lab::Build::Checked)?),
         given => given,
     };
     let mut worse = Vec::new();

@@ -4,7 +4,9 @@ mod bench;
 mod chromium;
 mod compare;
 mod compat;
+mod dist;
 mod exactly_once;
+mod examples;
 mod hammer;
 mod interrupt;
 mod invariants;
@@ -32,6 +34,7 @@ const HELP: &str = "\
 cargo xtask lab [--check] [--http HOST:PORT]   set up what is missing, build, serve the lab
 cargo xtask up [ARGS]                          the same build, then `kafka-lab up ARGS`: a real cluster
 cargo xtask page                               build only the page, into target/page, and check its size
+cargo xtask dist [--site|--check|--check-install]   write the archive and the site to target/dist; only the site; test the archive; test cargo install
 cargo xtask test [STAGE]... [--full]           run every check (or the named stages); --full: all seeds and lessons, not a sample
 cargo xtask pictures [--rewrite]               compare screens of the page with their pictures, or replace the pictures
 cargo xtask animation                          record the home page into docs/home.png, the README's animation
@@ -67,7 +70,8 @@ fn run() -> Result<()> {
     match args.first().map(String::as_str) {
         Some("lab") => lab::lab(rest),
         Some("up") => lab::up(rest),
-        Some("page") => page::build(&tools::shell()?, lab::Build::Quick).and_then(|()| page::check_first_load()),
+        Some("page") => page::page(rest),
+        Some("dist") => dist::dist(rest),
         Some("test") => test::test(rest),
         Some("pictures") => test::pictures(rest),
         Some("animation") => test::animation(),

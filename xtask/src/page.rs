@@ -26,23 +26,37 @@ const SOURCES: [&str; 9] =
 
 /// Builds it where something is newer than the page that is there.
 pub fn build(sh: &Shell, build: Build) -> Result<()> {
-    let folder = crate::root().join("target/page");
+    build_in(sh, build, &crate::root().join("target"))
+}
+
+/// `cargo xtask page [--target-dir DIR]`. The native package's build script uses the flag.
+pub fn page(args: &[String]) -> Result<()> {
+    let sh = tools::shell()?;
+    match args {
+        [] => build(&sh, Build::Quick).and_then(|()| check_first_load()),
+        [flag, target] if flag == "--target-dir" => build_in(&sh, Build::Quick, &std::path::absolute(target)?),
+        _ => bail!("page takes only --target-dir DIR"),
+    }
+}
+
+fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
+    let folder = target.join("page");
     let page = folder.join("index.html");
     // Says what for the page that is there was built. The folder is emptied, so it lies beside.
-    let stamp = crate::root().join("target/page.is-small");
+    let stamp = target.join("page.is-small");
     let begun = SystemTime::now();
     let built = std::fs::metadata(&page).and_then(|page| page.modified());
     if let Ok(built) = built
         && newest(&SOURCES.map(|source| crate::root().join(source)))? < built
-        && (build == Build::Quick || stamp.exists())
+        && (build != Build::Dist || stamp.exists())
     {
         say("the page is up to date");
         return Ok(());
     }
-    tools::ensure_wasm(sh)?;
+    tools::ensure_target(sh, tools::WASM)?;
     sh.remove_path(&stamp)?;
     match build {
-        Build::Quick => say("building the page (usually 3 minutes the first time, then one)"),
+        Build::Quick | Build::Checked => say("building the page (usually 3 minutes the first time, then one)"),
         Build::Dist => say("building the small page (usually 10 minutes)"),
     }
     // A server that runs meanwhile reads the folder, and browsers keep what it sends for ever: no file is there until all are whole.
@@ -103,7 +117,8 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
             "rust" => {
                 let dist = build == Build::Dist;
                 let profile = value(if dist { "data-cargo-profile-release" } else { "data-cargo-profile-dev" })?;
-                let [script, first, later] = program(sh, value("data-bin")?, profile)?;
+                let [script, first, later] =
+                    program(sh, folder.parent().context("no target")?, value("data-bin")?, profile)?;
                 // The second name is there for `static/sw.js`, which keeps what the page names.
                 page.push_str(&format!(
                     "<meta name=\"later\" content=\"./{}\"><script type=\"module\">\n      import init, {{ rest, failed }} from \"./{}\";\n      init({{ module_or_path: \"./{}\" }}).then(rest, failed);\n    </script>",
@@ -130,10 +145,9 @@ type Asset = (String, Vec<u8>);
 
 /// Compiles the page's program: the script that loads it, and the program itself in two files. Sent, they are no smaller after
 /// wasm-opt.
-fn program(sh: &Shell, bin: &str, profile: &str) -> Result<[Asset; 3]> {
-    let target = "wasm32-unknown-unknown";
-    cmd!(sh, "cargo build --package lab-web --bin {bin} --target {target} --profile {profile}").quiet().run()?;
-    let target = crate::root().join("target");
+fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<[Asset; 3]> {
+    let cargo = cmd!(sh, "cargo build --package lab-web --bin {bin} --profile {profile} --target-dir {target}");
+    cargo.args(["--target", tools::WASM]).quiet().run()?;
     let (input, out) = (target.join(target_path(bin, profile)), target.join("wasm-bindgen"));
     // The names of functions say which file they belong to.
     let mut bindgen = Bindgen::new();
@@ -186,8 +200,8 @@ fn compress(folder: &Path, build: Build) -> Result<()> {
             // The last tenth costs ten times the time. A quick build needs a small size only for the first load.
             let quality = match build {
                 Build::Dist => 11,
-                Build::Quick if path.file_name().is_some_and(|name| name.to_string_lossy().contains("_later-")) => 2,
-                Build::Quick => 9,
+                _ if path.file_name().is_some_and(|name| name.to_string_lossy().contains("_later-")) => 2,
+                _ => 9,
             };
             let params = brotli::enc::BrotliEncoderParams { quality, lgwin: 24, ..Default::default() };
             let plain = std::fs::read(&path)?;

@@ -11,7 +11,7 @@ use anyhow::{Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
-    compat, invariants,
+    compat, examples, invariants,
     lab::{self, Build},
     recording, schemas, snippets, tidy,
     tools::{self, Tools, say},
@@ -31,11 +31,12 @@ const STAGES: &[Stage] = &[
     ("tidy", |_, _| tidy::tidy().map(|()| Outcome::Passed)),
     ("invariants", |_, _| invariants::check().map(|()| Outcome::Passed)),
     ("clippy", clippy),
+    ("macos", macos),
     ("docs", docs),
     // With the library of the binary beside it.
     ("page", page),
     ("binary", binary),
-    ("compat", |_, _| compat::check(&crate::root().join("target/release/kafka-lab")).map(|()| Outcome::Passed)),
+    ("compat", |_, _| compat::check(&Build::Checked.binary()).map(|()| Outcome::Passed)),
     ("fuzz", fuzz),
     ("lessons", lessons),
     ("core", core),
@@ -45,6 +46,7 @@ const STAGES: &[Stage] = &[
     ("snippets", snippets),
     ("wasm", wasm),
     ("native", native),
+    ("examples", examples),
     ("browser", browser),
     ("lab", lab_check),
 ];
@@ -117,7 +119,7 @@ pub fn animation() -> Result<()> {
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_all()?;
     let sh = tools::shell()?;
-    crate::page::build(&sh, Build::Quick)?;
+    crate::page::build(&sh, Build::Checked)?;
     let args = ["--test", "pictures", "--", "--nocapture", filter].map(String::from);
     Ok(test_host(&sh, &args).env(variable, value).run()?)
 }
@@ -141,6 +143,11 @@ fn snippets(_: &Shell, _: &Tools) -> Result<Outcome> {
     Ok(if snippets::compile()? { Outcome::Passed } else { Outcome::Skipped("skipped: no JDK or Maven") })
 }
 
+fn examples(_: &Shell, _: &Tools) -> Result<Outcome> {
+    let is_complete = examples::check(&Build::Checked.binary())?;
+    Ok(if is_complete { Outcome::Passed } else { Outcome::Skipped("partly skipped: see the missing programs above") })
+}
+
 fn clippy(sh: &Shell, _: &Tools) -> Result<Outcome> {
     cmd!(sh, "cargo clippy --quiet --workspace --exclude lab-web --all-targets -- -D warnings").quiet().run()?;
     cmd!(sh, "cargo clippy --quiet --no-deps --package lab-web --target wasm32-unknown-unknown -- -D warnings")
@@ -149,20 +156,31 @@ fn clippy(sh: &Shell, _: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
+/// The program, and the tasks that `cargo install` runs, compile for macOS.
+fn macos(sh: &Shell, _: &Tools) -> Result<Outcome> {
+    let target = "aarch64-apple-darwin";
+    if let Err(error) = tools::ensure_target(sh, target) {
+        say(&format!("{error:#}"));
+        return Ok(Outcome::Skipped("skipped: the Apple target could not be installed"));
+    }
+    cmd!(sh, "cargo check --quiet --target {target} --workspace --exclude lab-web").quiet().run()?;
+    Ok(Outcome::Passed)
+}
+
 fn page(_: &Shell, _: &Tools) -> Result<Outcome> {
-    lab::build(Build::Quick)?;
+    lab::build(Build::Checked)?;
     crate::page::check_first_load()?;
     Ok(Outcome::Passed)
 }
 
 fn binary(sh: &Shell, _: &Tools) -> Result<Outcome> {
-    lab::build_binary(sh, Build::Quick)?;
+    lab::build_binary(sh, Build::Checked)?;
     Ok(Outcome::Passed)
 }
 
 /// Worlds of all kinds, with the assertions of core.
 fn fuzz(sh: &Shell, _: &Tools) -> Result<Outcome> {
-    let binary = crate::root().join("target/release/kafka-lab");
+    let binary = Build::Checked.binary();
     let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
     for (scenario, start, seeds) in [("all", "0", 100_u32), ("any", "100", 500), ("built", "0", 1000)] {
         let seeds = seeds.div_ceil(divisor).to_string();
@@ -172,7 +190,7 @@ fn fuzz(sh: &Shell, _: &Tools) -> Result<Outcome> {
 }
 
 fn lessons(sh: &Shell, _: &Tools) -> Result<Outcome> {
-    let binary = crate::root().join("target/release/kafka-lab");
+    let binary = Build::Checked.binary();
     let effort = ["--seeds", "2", "--moments", "4"];
     if sh.var_os(FULL).is_some() {
         cmd!(sh, "{binary} lesson check {effort...}").run()?;
@@ -215,7 +233,7 @@ fn test_host<'a>(sh: &'a Shell, args: &[String]) -> xshell::Cmd<'a> {
 }
 
 /// What tests are made of. They have core with its bugs (`zoo`), none of which is let out.
-pub const HOST: [&str; 5] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask"];
+pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
 
 /// The names of a package's integration tests, if it has some.
 fn test_files(package: &str) -> Result<Vec<String>> {
@@ -256,7 +274,7 @@ fn wasm(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     if tools.node.is_none() {
         return Ok(Outcome::Skipped("skipped: no node"));
     }
-    let binary = crate::root().join("target/release/kafka-lab");
+    let binary = Build::Checked.binary();
     let session = std::fs::read_to_string(crate::root().join("core/testdata/golden/session.txt"))?;
     let session = session.trim();
     let printed = cmd!(sh, "{binary} replay {session} --json").quiet().read()?;
@@ -268,9 +286,9 @@ fn wasm(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
-/// Real processes on loopback. The tests use the release binary: it is what people run.
+/// Real processes on loopback. The tests use the optimized binary.
 fn native(sh: &Shell, tools: &Tools) -> Result<Outcome> {
-    let binary = crate::root().join("target/release/kafka-lab");
+    let binary = Build::Checked.binary();
     let names = test_files("native")?.into_iter().filter(|name| name != "browser" && name != "pictures");
     let targets: Vec<String> = names.flat_map(|name| ["--test".to_owned(), name]).collect();
     test_host(sh, &targets).env("KAFKA_LAB", binary).run()?;
@@ -282,7 +300,7 @@ fn browser(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     if tools.chromium.is_none() || tools.chromedriver.is_none() {
         return Ok(Outcome::Skipped("skipped: no chromium or chromedriver"));
     }
-    let binary = crate::root().join("target/release/kafka-lab");
+    let binary = Build::Checked.binary();
     let axe = tools::ensure_axe(sh);
     let run = test_host(sh, &["--test", "browser"].map(String::from)).env("KAFKA_LAB", binary);
     match &axe {
@@ -301,6 +319,6 @@ fn docs(sh: &Shell, _: &Tools) -> Result<Outcome> {
 }
 
 fn lab_check(_: &Shell, _: &Tools) -> Result<Outcome> {
-    lab::lab(&["--check".to_owned()])?;
+    lab::check_page(&Build::Checked.binary())?;
     Ok(Outcome::Passed)
 }

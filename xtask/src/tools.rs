@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail};
 use xshell::{Shell, cmd};
 
+pub const WASM: &str = "wasm32-unknown-unknown";
 const AXE: &str = "4.14.1";
 
 /// What of the optional tools is there. What is absent was printed with the command that installs it.
@@ -25,11 +26,12 @@ pub fn shell() -> Result<Shell> {
     Ok(sh)
 }
 
-/// The compiler's part for the page.
-pub fn ensure_wasm(sh: &Shell) -> Result<()> {
-    if !cmd!(sh, "rustup target list --installed").quiet().read()?.contains("wasm32-unknown-unknown") {
-        say("installing the WASM target with rustup");
-        cmd!(sh, "rustup target add wasm32-unknown-unknown").run()?;
+/// Installs the standard library for a target, or names the command that does.
+pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
+    if !PathBuf::from(cmd!(sh, "rustc --print target-libdir --target {target}").quiet().read()?).is_dir() {
+        say(&format!("installing the target {target} with rustup"));
+        let advice = || format!("the target {target} is missing; install it with `rustup target add {target}`");
+        cmd!(sh, "rustup target add {target}").run().with_context(advice)?;
     }
     Ok(())
 }
@@ -47,12 +49,11 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
 /// The WASM target and the optional tools of the tests.
 pub fn ensure_all() -> Result<Tools> {
     let sh = shell()?;
-    ensure_wasm(&sh)?;
-    let names = ["chromium", "chromedriver", "kcat"];
+    ensure_target(&sh, WASM)?;
+    let names = ["chromium", "chromedriver", "kcat", "shellcheck", "ip"];
     let missing: Vec<&str> = names.into_iter().filter(|name| which(name).is_none()).collect();
     if !missing.is_empty() {
-        let packages: Vec<&str> =
-            missing.iter().map(|&n| if n == "chromedriver" { "chromium-driver" } else { n }).collect();
+        let packages: Vec<&str> = missing.iter().map(|&name| debian_package(name)).collect();
         if which("apt-get").is_some() && cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0") {
             say(&format!("installing {} with apt", packages.join(", ")));
             let installed = cmd!(sh, "apt-get update -q").quiet().ignore_stdout().run().and_then(|()| {
@@ -83,6 +84,14 @@ pub fn ensure_all() -> Result<Tools> {
         say("not found: node. The golden traces on wasm32 are skipped; install Node.js 20 or newer to run them.");
     }
     Ok(tools)
+}
+
+fn debian_package(program: &str) -> &str {
+    match program {
+        "chromedriver" => "chromium-driver",
+        "ip" => "iproute2",
+        same => same,
+    }
 }
 
 /// The accessibility checker, a script that the browser tests run in the page; kept in `target`.

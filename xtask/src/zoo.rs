@@ -207,7 +207,7 @@ fn shell() -> Result<Shell> {
 /// The binary with the bugs in it.
 fn build() -> Result<PathBuf> {
     let sh = shell()?;
-    lab::build_binary(&sh, Build::Quick)
+    lab::build_binary(&sh, Build::Checked)
 }
 
 fn bugs(program: &Path) -> Result<Vec<Bug>> {

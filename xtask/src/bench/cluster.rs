@@ -33,19 +33,32 @@ impl Ours {
     pub fn up_with(binary: &Path, nodes: usize, config: &[(&str, &str)]) -> Result<Self> {
         let dir = tempfile::tempdir()?;
         let port = free_range()?;
-        let mut child = Command::new(binary)
+        let mut command = Command::new(binary);
+        command
             .args(["up", "--brokers", &nodes.to_string(), "--combined", "--port", &port.to_string(), "--dir"])
             .arg(dir.path())
             .args(["--http", &format!("127.0.0.1:{}", peer::free_port()?)])
-            .args(config.iter().flat_map(|(key, value)| ["--config".to_owned(), format!("{key}={value}")]))
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()?;
+            .args(config.iter().flat_map(|(key, value)| ["--config".to_owned(), format!("{key}={value}")]));
+        Self::start(binary, command, dir)
+    }
+
+    /// `kafka-lab dev` on a free port. It is one process, and takes no orders.
+    pub fn dev(binary: &Path, args: &[&str]) -> Result<Self> {
+        let (dir, mut command) = (tempfile::tempdir()?, Command::new(binary));
+        command.args(["dev", "--port", "0"]).args(args).env("TMPDIR", dir.path());
+        Self::start(binary, command, dir)
+    }
+
+    pub fn process_id(&self) -> u32 {
+        self.child.id()
+    }
+
+    fn start(binary: &Path, mut command: Command, dir: tempfile::TempDir) -> Result<Self> {
+        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
         let lines = BufReader::new(child.stdout.take().context("stdout was piped")?).lines();
         let ready =
             lines.map_while(Result::ok).find_map(|line| line.strip_prefix("ready bootstrap=").map(str::to_owned));
-        let bootstrap = ready.context("`up` ended before it was ready")?;
+        let bootstrap = ready.context("the cluster ended before it was ready")?;
         Ok(Self { child, dir, bootstrap, binary: binary.to_owned() })
     }
 

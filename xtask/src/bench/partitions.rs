@@ -20,28 +20,33 @@ use crate::{
     peer::{self, Peer},
 };
 
-const SIZES: [usize; 3] = [100, 1000, 10_000];
 /// More than Apache Kafka's open files and memory maps allow on this kind of machine.
 const ALONE: usize = 50_000;
 /// A topic has at most so many.
 const PER_TOPIC: usize = 1000;
-const IDLE: Duration = Duration::from_secs(20);
+const IDLE: Duration = Duration::from_secs(10);
 const PATIENCE: Duration = Duration::from_secs(900);
 
-/// One node at every size, then three nodes at the size whose members come back.
+/// 1,000 partitions on one node, and on three with three replicas each.
 pub fn partitions(binary: &Path) -> Result<()> {
+    compare(binary, 1000)
+}
+
+/// Takes half an hour, most of it for Apache Kafka.
+pub fn large(binary: &Path) -> Result<()> {
+    measure("kafka-lab", binary, &mut Ours::up(binary, 1)?, 1, ALONE)?;
+    compare(binary, 10_000)
+}
+
+fn compare(binary: &Path, size: usize) -> Result<()> {
     println!("partitions: {}", load()?);
     let libs = peer::jars()?;
-    for (nodes, sizes) in [(1, &SIZES[..]), (3, &[1000, 10_000])] {
-        for &size in sizes {
-            let ours = measure("kafka-lab", binary, &mut Ours::up(binary, nodes)?, nodes, size)?;
-            let Some(libs) = &libs else { continue };
-            let theirs = measure("Apache Kafka", binary, &mut Peer::up(libs, nodes)?, nodes, size)?;
-            print_ratios(&format!("partitions: {size} on {nodes} node(s)"), &ours, &theirs);
-        }
+    for nodes in [1, 3] {
+        let ours = measure("kafka-lab", binary, &mut Ours::up(binary, nodes)?, nodes, size)?;
+        let Some(libs) = &libs else { continue };
+        let theirs = measure("Apache Kafka", binary, &mut Peer::up(libs, nodes)?, nodes, size)?;
+        print_ratios(&format!("partitions: {size} on {nodes} node(s)"), &ours, &theirs);
     }
-    measure("kafka-lab", binary, &mut Ours::up(binary, 1)?, 1, ALONE)?;
-    println!("partitions: {}", load()?);
     Ok(())
 }
 

@@ -1,28 +1,59 @@
-//! How long a node takes to serve.
+//! The time from starting a cluster until a consumer group has read its first record.
 
-use std::{path::Path, time::Instant};
+use std::{path::Path, process::Command, time::Instant};
 
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 
-use super::cluster::{Ours, wait_port};
-use crate::peer::{self, Peer};
+use super::{
+    cluster::{Ours, create_topic, wait_port},
+    usage::{Figures, median, print_ratios, rss_mib},
+};
+use crate::{
+    peer::{self, Peer},
+    tools,
+};
 
-/// From exec to the first answered connection of one combined node.
+/// The lab has it as a preset, so Apache Kafka gets it too.
+const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
+const RUNS: usize = 5;
+/// `$0` is the address.
+const ROUND_TRIP: &str =
+    "echo coffee | kcat -b $0 -t orders -P && kcat -b $0 -q -c 1 -X auto.offset.reset=earliest -G billing orders";
+
+/// One broker with a topic, then kcat writes a record and reads it in a group. Kafka's time includes formatting.
 pub fn startup(binary: &Path) -> Result<()> {
-    let mut times = Vec::new();
-    for _ in 0..5 {
-        let begun = Instant::now();
-        let cluster = Ours::up(binary, 1)?;
-        times.push(begun.elapsed().as_secs_f64());
-        drop(cluster);
-    }
-    times.sort_by(f64::total_cmp);
-    println!("start-up: one node `up` to ready {:.2} s (median of 5; aim: 0.3 s to serving)", times[2]);
-    if let Some(libs) = peer::jars()? {
-        let begun = Instant::now();
-        let peer = Peer::up(&libs, 1)?;
+    tools::which("kcat").context("this benchmark needs kcat")?;
+    let ours = measure("kafka-lab dev", || {
+        let began = Instant::now();
+        let cluster = Ours::dev(binary, &["--topic", "orders"])?;
+        first_record(began, &cluster.bootstrap, &[cluster.process_id()])
+    })?;
+    let Some(libs) = peer::jars()? else { return Ok(()) };
+    let theirs = measure("Apache Kafka", || {
+        let began = Instant::now();
+        let peer = Peer::up_with(&libs, 1, &CONFIG)?;
         wait_port(&peer.bootstrap)?;
-        println!("start-up: Apache Kafka, one node, format and start {:.2} s", begun.elapsed().as_secs_f64());
-    }
+        create_topic(binary, &peer.bootstrap, "orders", 1, 1)?;
+        first_record(began, &peer.bootstrap, &peer.pids())
+    })?;
+    print_ratios("start-up", &ours, &theirs);
     Ok(())
+}
+
+/// Seconds until the topic existed, seconds until the record was read, and the memory in MiB.
+fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3]> {
+    let ready = began.elapsed().as_secs_f64();
+    let output = Command::new("sh").args(["-c", ROUND_TRIP, bootstrap]).output()?;
+    let read = began.elapsed().as_secs_f64();
+    ensure!(output.stdout == b"coffee\n", "kcat did not read its record");
+    Ok([ready, read, rss_mib(pids)])
+}
+
+fn measure(who: &str, run: impl Fn() -> Result<[f64; 3]>) -> Result<Figures> {
+    let runs = (0..RUNS).map(|_| run()).collect::<Result<Vec<_>>>()?;
+    let names = ["topic ready, s", "first record read by a group, s", "memory, MiB"];
+    let column = |index: usize| median(&runs.iter().map(|run| run[index]).collect::<Vec<_>>());
+    let figures: Figures = names.into_iter().enumerate().map(|(index, name)| (name, column(index))).collect();
+    figures.iter().for_each(|(what, value)| println!("{who}: {what} {value:.3} (median of {RUNS})"));
+    Ok(figures)
 }

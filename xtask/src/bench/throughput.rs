@@ -1,4 +1,4 @@
-//! Throughput, broker CPU, latency and memory under a producer in C.
+//! Produce and consume throughput, broker CPU, latency and memory, on the lab and on Apache Kafka.
 
 use std::{path::Path, process::Command};
 
@@ -6,87 +6,77 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
 use super::{
-    client,
     cluster::{Ours, create_topic, wait_port},
-    usage::{cpu_seconds, rss_mib},
+    usage::{Figures, cpu_seconds, median, print_ratios, rss_mib},
 };
 use crate::peer::{self, Peer};
 
-const RECORD_SIZE_BYTES: u64 = 100;
 const PARTITIONS: usize = 6;
+const RUNS: usize = 5;
+const RECORDS: u32 = 3_000_000;
 
-/// Produce with the C client, acks=all, to ours and to Apache Kafka.
+/// `kafka-lab perf` with 100-byte records and `acks=all`, then the Java client's latency right after that load.
 pub fn throughput(binary: &Path, nodes: usize) -> Result<()> {
-    let Some(client) = client::compiled("produce")? else { return Ok(()) };
+    let libs = peer::jars()?;
     let ours = {
         let cluster = Ours::up(binary, nodes)?;
-        measure("kafka-lab", binary, &client, &cluster.bootstrap, &cluster.pids()?, nodes)?
+        measure("kafka-lab", binary, libs.as_deref(), &cluster.bootstrap, &cluster.pids()?)?
     };
-    let Some(libs) = peer::jars()? else { return Ok(()) };
+    let Some(libs) = libs else { return Ok(()) };
     let peer = Peer::up(&libs, nodes)?;
     wait_port(&peer.bootstrap)?;
-    let theirs = measure("Apache Kafka", binary, &client, &peer.bootstrap, &peer.pids(), nodes)?;
-    println!(
-        "{nodes} node(s): throughput {:.2}x of Apache Kafka's, CPU {:.2}x, memory {:.2}x",
-        ours.rate / theirs.rate,
-        ours.cpu / theirs.cpu,
-        ours.rss / theirs.rss
-    );
+    let theirs = measure("Apache Kafka", binary, Some(&libs), &peer.bootstrap, &peer.pids())?;
+    print_ratios(&format!("{nodes} node(s)"), &ours, &theirs);
     Ok(())
 }
 
-struct Figures {
-    rate: f64,
-    cpu: f64,
-    rss: f64,
-}
-
-fn measure(who: &str, binary: &Path, client: &Path, bootstrap: &str, pids: &[u32], nodes: usize) -> Result<Figures> {
-    let topic = "bench";
-    create_topic(binary, bootstrap, topic, PARTITIONS, nodes.min(3))?;
-    // Leaders are known and connections open before the clock runs.
-    produce(client, bootstrap, topic, 1000, None)?;
-    let records = if nodes == 1 { 5_000_000 } else { 2_000_000 };
-    let mut previous: Option<(f64, f64)> = None;
-    let mut result = None;
-    for run in 1..=8 {
-        let before = cpu_seconds(pids);
-        let out = produce(client, bootstrap, topic, records, None)?;
-        let rate = out["records"].as_f64().unwrap_or(0.0) / out["seconds"].as_f64().unwrap_or(1.0);
-        let cpu = (cpu_seconds(pids) - before) / (records as f64 / 1e6);
-        println!(
-            "  {who}, {nodes} node(s), run {run}: {:.2} million records/s, {cpu:.2} s of broker CPU per million",
-            rate / 1e6
-        );
-        let agrees = previous.is_some_and(|(r, _): (f64, f64)| (rate / r - 1.0).abs() < 0.05);
-        previous = Some((rate, cpu));
-        result = previous;
-        if agrees {
-            break;
+fn measure(who: &str, binary: &Path, libs: Option<&Path>, bootstrap: &str, pids: &[u32]) -> Result<Figures> {
+    let perf = |command: &str, topic: &str, records: u32| -> Result<Value> {
+        let args = ["perf", command, topic, "--json", "--bootstrap", bootstrap, "--records", &records.to_string()];
+        let output = Command::new(binary).args(args).output()?;
+        ensure!(output.status.success(), "perf {command}: {}", String::from_utf8_lossy(&output.stderr));
+        Ok(serde_json::from_slice(&output.stdout)?)
+    };
+    // Million records per second in each run, and the median CPU seconds of the nodes per million records.
+    let runs = |command: &str| -> Result<(Vec<f64>, f64)> {
+        let (mut rates, mut cpu) = (Vec::new(), Vec::new());
+        for _ in 0..RUNS {
+            let before = cpu_seconds(pids);
+            rates.push(perf(command, "load", RECORDS)?["records_per_second"].as_f64().context("no rate")? / 1e6);
+            cpu.push((cpu_seconds(pids) - before) / (f64::from(RECORDS) / 1e6));
         }
+        println!("  {who}, {command}: {rates:.2?} million records/s");
+        Ok((rates, median(&cpu)))
+    };
+    for topic in ["load", "paced"] {
+        create_topic(binary, bootstrap, topic, PARTITIONS, pids.len().min(3))?;
+        // The leaders are serving before the clock runs.
+        perf("produce", topic, 1000)?;
     }
-    let (rate, cpu) = result.context("no run")?;
-    let paced = produce(client, bootstrap, topic, 10_000, Some(1000))?;
-    let rss = rss_mib(pids);
-    println!(
-        "{who}, {nodes} node(s): {:.2} million records/s, {cpu:.2} s CPU per million, at 1,000/s p50 {} us p99 {} us, RSS {rss:.0} MiB in all",
-        rate / 1e6,
-        paced["p50_us"],
-        paced["p99_us"]
-    );
-    Ok(Figures { rate, cpu, rss })
+    let (produced, produce_cpu) = runs("produce")?;
+    let p99 = libs.map(|libs| java_p99_ms(libs, bootstrap)).transpose()?;
+    let (consumed, consume_cpu) = runs("consume")?;
+    let latency = perf("e2e", "paced", 2000)?["latency_ms"]["p50"].as_f64().context("no latency")?;
+    let mut figures = vec![
+        ("produce, million records/s", median(&produced)),
+        ("produce, slowest run", produced.iter().copied().fold(f64::MAX, f64::min)),
+        ("produce, CPU s per million", produce_cpu),
+        ("consume, million records/s", median(&consumed)),
+        ("consume, CPU s per million", consume_cpu),
+        ("end to end, median ms", latency),
+        ("memory, MiB", rss_mib(pids)),
+    ];
+    figures.extend(p99.map(|ms| ("Java p99 at 1,000/s, ms", ms)));
+    figures.iter().for_each(|(what, value)| println!("{who}, {} node(s): {what} {value:.3}", pids.len()));
+    Ok(figures)
 }
 
-fn produce(client: &Path, bootstrap: &str, topic: &str, records: u64, rate: Option<u64>) -> Result<Value> {
-    let mut command = Command::new(client);
-    command.args([bootstrap, topic, &records.to_string(), &RECORD_SIZE_BYTES.to_string()]);
-    command.args(rate.map(|r| r.to_string()));
-    let out = command.output()?;
-    ensure!(
-        out.status.success(),
-        "the C client failed: {}{}",
-        String::from_utf8_lossy(&out.stdout),
-        String::from_utf8_lossy(&out.stderr)
-    );
-    Ok(serde_json::from_slice(&out.stdout)?)
+/// Kafka's `ProducerPerformance` at 1,000 records a second for 30 seconds.
+fn java_p99_ms(libs: &Path, bootstrap: &str) -> Result<f64> {
+    let mut tool = peer::java(libs, "org.apache.kafka.tools.ProducerPerformance");
+    tool.args("--topic paced --num-records 30000 --throughput 1000 --record-size 100".split(' '));
+    let output = tool.args(["--bootstrap-server", bootstrap]).output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let p99 = printed.split(", ").find_map(|part| part.strip_suffix(" ms 99th")?.parse().ok());
+    p99.with_context(|| format!("ProducerPerformance: {printed}{}", String::from_utf8_lossy(&output.stderr)))
 }

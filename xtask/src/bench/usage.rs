@@ -18,11 +18,17 @@ pub fn rss_mib(pids: &[u32]) -> f64 {
     kib.sum::<f64>() / 1024.0
 }
 
+pub fn median(values: &[f64]) -> f64 {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    sorted[sorted.len() / 2]
+}
+
 /// What was measured, by its name.
 pub type Figures = Vec<(&'static str, f64)>;
 
 pub fn print_ratios(of: &str, ours: &Figures, theirs: &Figures) {
     for ((what, ours), (_, theirs)) in ours.iter().zip(theirs) {
-        println!("{of}: {what} {:.2}x of Apache Kafka's", ours / theirs);
+        println!("{of}: {what} {:.3}x of Apache Kafka's", ours / theirs);
     }
 }

@@ -1,0 +1,45 @@
+# Builds an archive for each platform when a version is tagged, and attaches them to a release.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  archive:
+    strategy:
+      matrix:
+        # The binary needs the glibc of the machine that builds it, or a newer one.
+        os: [ubuntu-22.04, ubuntu-22.04-arm, macos-15]
+    runs-on: ${{ matrix.os }}
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install 1.95.0 --profile minimal && rustup default 1.95.0
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update && sudo apt-get install -y kcat
+      - if: runner.os == 'macOS'
+        run: brew install kcat
+      - run: cargo xtask dist --check
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.os }}
+          path: target/dist/*.tar.gz
+
+  publish:
+    needs: archive
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          mkdir release
+          # Every platform builds the site, and one copy is enough.
+          for archive in ./*/*.tar.gz; do cp "$archive" release/; done
+          (cd release && sha256sum ./*.tar.gz > SHA256SUMS)
+          gh release create "$GITHUB_REF_NAME" release/* --repo "$GITHUB_REPOSITORY" --generate-notes

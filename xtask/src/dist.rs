@@ -1,0 +1,101 @@
+//! `cargo xtask dist`: the release archive and the static site, and checks that an installed program works.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail, ensure};
+use xshell::{Shell, cmd};
+
+use crate::{
+    lab::{self, Build},
+    page,
+    tools::{self, say},
+};
+
+const NAME: &str = concat!("kafka-lab-", env!("CARGO_PKG_VERSION"));
+/// Each shell, and the file name under which it looks for completions.
+const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
+
+pub fn dist(args: &[String]) -> Result<()> {
+    let sh = tools::shell()?;
+    match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        [] => archive(&sh).map(drop),
+        ["--site"] => site(&sh),
+        ["--check"] => check_archive(&sh, &archive(&sh)?),
+        ["--check-install"] => check_install(&sh),
+        _ => bail!("dist takes one of --site, --check and --check-install"),
+    }
+}
+
+fn site(sh: &Shell) -> Result<()> {
+    page::build(sh, Build::Dist)?;
+    sh.remove_path("target/dist/site")?;
+    let site = sh.create_dir("target/dist/site")?;
+    for file in sh.read_dir("target/page")? {
+        sh.copy_file(file, &site)?;
+    }
+    sh.copy_file("LICENSE", &site)?;
+    say(&format!("the static site is in {}", site.display()));
+    pack(sh, "site", &format!("{NAME}-site")).map(drop)
+}
+
+/// Writes the site too.
+fn archive(sh: &Shell) -> Result<PathBuf> {
+    let binary = lab::build(Build::Dist)?;
+    site(sh)?;
+    let name = format!("{NAME}-{}", cmd!(sh, "rustc --print host-tuple").quiet().read()?);
+    let dir = crate::root().join("target/dist").join(&name);
+    sh.remove_path(&dir)?;
+    sh.create_dir(&dir)?;
+    for file in [&binary, Path::new("LICENSE"), Path::new("README.md")] {
+        sh.copy_file(file, &dir)?;
+    }
+    for (shell, file) in COMPLETIONS {
+        let script = cmd!(sh, "{binary} completions {shell}").quiet().output()?.stdout;
+        sh.write_file(dir.join("completions").join(file), script)?;
+    }
+    cmd!(sh, "{binary} manual {dir}/man/man1").quiet().run()?;
+    pack(sh, &name, &name)
+}
+
+/// Packs a directory of `target/dist` into `NAME.tar.gz` beside it.
+fn pack(sh: &Shell, directory: &str, name: &str) -> Result<PathBuf> {
+    let archive = crate::root().join(format!("target/dist/{name}.tar.gz"));
+    cmd!(sh, "tar -czf {archive} -C target/dist {directory}").quiet().run()?;
+    say(&format!("wrote {}", archive.display()));
+    Ok(archive)
+}
+
+fn check_archive(sh: &Shell, archive: &Path) -> Result<()> {
+    let empty = tempfile::tempdir()?;
+    cmd!(sh, "tar -xzf {archive} --strip-components=1 -C").arg(empty.path()).quiet().run()?;
+    for file in ["LICENSE", "completions/_kafka-lab", "man/man1/kafka-lab.1", "man/man1/kafka-lab-dev.1"] {
+        ensure!(empty.path().join(file).is_file(), "the archive lacks {file}");
+    }
+    check_program(&empty.path().join("kafka-lab"))
+}
+
+/// Installs the last commit from a git URL, as a user would.
+fn check_install(sh: &Shell) -> Result<()> {
+    let (empty, url) = (tempfile::tempdir()?, format!("file://{}", crate::root().display()));
+    let (root, commit) = (empty.path(), cmd!(sh, "git rev-parse HEAD").quiet().read()?);
+    let _outside = sh.push_dir(root);
+    cmd!(sh, "cargo install --locked --git {url} --rev {commit} --root {root} kafka-lab").run()?;
+    check_program(&root.join("bin/kafka-lab"))
+}
+
+/// Outside the checkout, the program serves its page, starts a cluster for kcat, and has no mutations.
+fn check_program(binary: &Path) -> Result<()> {
+    let sh = Shell::new()?;
+    sh.change_dir(binary.parent().context("a binary has a directory")?);
+    lab::check_page(binary)?;
+    tools::which("kcat").context("the check needs kcat (Debian: apt-get install kcat)")?;
+    let cluster = crate::bench::cluster::Ours::up(binary, 3)?;
+    let bootstrap = &cluster.bootstrap;
+    cmd!(sh, "kcat -b {bootstrap} -t orders -P").stdin("coffee\n").quiet().run()?;
+    let read = cmd!(sh, "kcat -b {bootstrap} -t orders -C -e -q").quiet().read()?;
+    ensure!(read == "coffee", "kcat read {read:?}");
+    let zoo = cmd!(sh, "{binary} zoo").quiet().read_stderr()?;
+    ensure!(zoo.contains("cannot switch mutations on"), "the binary has mutations");
+    say(&format!("{} served the page and passed a kcat round trip", binary.display()));
+    Ok(())
+}

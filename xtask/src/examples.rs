@@ -1,0 +1,61 @@
+//! Runs the Python and Java examples under `kafka-lab dev`, and lints the code that is not Rust.
+
+use std::path::Path;
+
+use anyhow::Result;
+use xshell::{Shell, cmd};
+
+use crate::{
+    peer,
+    tools::{self, say, which},
+};
+
+const DEV: [&str; 6] = ["dev", "--port", "0", "--topic", "orders:3", "--"];
+const RUFF: &str = "ruff>=0.14,<1";
+const OXLINT: &str = "oxlint@1.25.0";
+
+type Check = fn(&Shell, &Path) -> Result<()>;
+
+/// Each check, with the program that it needs.
+const CHECKS: [(&str, Check); 5] = [
+    ("python3", python),
+    ("mvn", java),
+    ("npx", |sh, _| Ok(cmd!(sh, "npx --yes {OXLINT} --deny-warnings xtask/src/bench/scenes.js").quiet().run()?)),
+    ("shellcheck", |sh, _| Ok(cmd!(sh, "shellcheck .ci/run xtask/failover/measure.sh").quiet().run()?)),
+    ("actionlint", |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
+];
+
+/// Returns whether every check could run.
+pub fn check(binary: &Path) -> Result<bool> {
+    let (sh, mut is_complete) = (tools::shell()?, true);
+    for (program, check) in CHECKS {
+        if which(program).is_some() {
+            check(&sh, binary)?;
+        } else {
+            say(&format!("not found: {program}. Its check is skipped."));
+            is_complete = false;
+        }
+    }
+    Ok(is_complete)
+}
+
+fn python(sh: &Shell, binary: &Path) -> Result<()> {
+    // The native tests install the same client here.
+    let venv = crate::root().join("target/tmp/venv");
+    let python = venv.join("bin/python3");
+    if !python.exists() {
+        cmd!(sh, "python3 -m venv {venv}").quiet().run()?;
+    }
+    let pip = cmd!(sh, "{python} -m pip install --quiet --disable-pip-version-check {RUFF}");
+    pip.args(["-r", "examples/python/requirements.txt"]).quiet().run()?;
+    cmd!(sh, "{python} -m ruff check --quiet --no-cache examples/python").quiet().run()?;
+    Ok(cmd!(sh, "{binary} {DEV...} {python} -m pytest --quiet examples/python").quiet().run()?)
+}
+
+fn java(sh: &Shell, binary: &Path) -> Result<()> {
+    cmd!(sh, "{binary} {DEV...} mvn --quiet --batch-mode --file examples/java/pom.xml test").quiet().run()?;
+    let Some(libs) = peer::jars()? else { return Ok(()) };
+    let (classes, jar) = (sh.create_temp_dir()?, libs.join(format!("kafka-clients-{}.jar", peer::VERSION)));
+    let javac = cmd!(sh, "javac -Xlint:all -Werror -proc:none -cp {jar} xtask/failover/Failover.java -d");
+    Ok(javac.arg(classes.path()).quiet().run()?)
+}
