@@ -11,10 +11,13 @@ permissions:
 jobs:
   archive:
     strategy:
+      fail-fast: false
       matrix:
         # The binary needs the glibc of the machine that builds it, or a newer one.
         os: [ubuntu-22.04, ubuntu-22.04-arm, macos-15]
     runs-on: ${{ matrix.os }}
+    # macOS is only compiled in the tests, so a failure there does not hold back the other archives.
+    continue-on-error: ${{ startsWith(matrix.os, 'macos') }}
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install 1.95.0 --profile minimal && rustup default 1.95.0

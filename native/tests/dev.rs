@@ -98,6 +98,20 @@ fn the_next_run_removes_the_data_of_one_that_was_killed() {
 }
 
 #[test]
+fn of_two_that_race_for_a_port_only_one_is_ready() {
+    let (tmp, port) = (tempfile::tempdir().unwrap(), lab::free_ports().to_string());
+    let start = |()| dev(tmp.path(), &["--port", &port]).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let mut both = [(); 2].map(start);
+    let is_ready = |child: &mut Child| BufReader::new(child.stdout.as_mut().unwrap()).lines().next().is_some();
+    let ready = both.iter_mut().map(is_ready).filter(|is_ready| *is_ready).count();
+    for child in &mut both {
+        signal(child.id(), "TERM");
+        child.wait().unwrap();
+    }
+    assert_eq!((ready, entries(tmp.path())), (1, 0));
+}
+
+#[test]
 fn bad_input_names_the_cause_and_leaves_nothing() {
     let (tmp, taken) = (tempfile::tempdir().unwrap(), TcpListener::bind("127.0.0.1:0").unwrap());
     let in_use = format!("--port {}", taken.local_addr().unwrap().port());

@@ -87,14 +87,15 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
 
 /// Waits for the command and passes signals on. The cluster keeps running meanwhile, for the command's own cleanup.
 async fn wait(mut child: Child, signals: &mut Signals) -> std::io::Result<ExitStatus> {
+    let mut was_interrupted = false;
     let signal = loop {
         let status = select! {
             status = child.wait() => return status,
             status = signals.next() => status,
         };
         match Signal::from_named_raw(i32::from(status) - 128) {
-            // The terminal has sent Ctrl-C to the command too, which may handle it and go on.
-            Some(Signal::INT) if is_in_foreground() => {}
+            // The terminal has sent Ctrl-C to the command too, and a second one would interrupt its cleanup.
+            Some(Signal::INT) if !was_interrupted && is_in_foreground() => was_interrupted = true,
             signal => break signal.unwrap_or(Signal::TERM),
         }
     };

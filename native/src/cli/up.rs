@@ -42,9 +42,12 @@ pub(super) struct UpArgs {
     /// Broker i listens on PORT+i-1, controller 101 on PORT+100 [default: 9092, or as stored in DIR]
     #[arg(long)]
     port: Option<u16>,
-    /// The address that brokers advertise. With a name or 0.0.0.0 they listen on all addresses [default: 127.0.0.1, or as stored in DIR]
+    /// The address that brokers advertise. 0.0.0.0 advertises this machine's name [default: 127.0.0.1, or as stored in DIR]
     #[arg(long, value_parser = host)]
     host: Option<String>,
+    /// The address that brokers bind [default: --host if it is an IP address or localhost, else all addresses]
+    #[arg(long, value_name = "HOST", value_parser = host, requires = "host")]
+    bind: Option<String>,
     /// Address of the page
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
@@ -86,7 +89,15 @@ impl UpArgs {
     /// The requested cluster. Flags that are left out keep the values of the cluster in `dir`.
     fn wish(&self, dir: &Path) -> Outcome<Wish> {
         let stored = if self.fresh { None } else { layout::read(dir)?.as_ref().map(Wish::stored) };
-        let new = || Wish { brokers: 3, controllers: 3, combined: false, port: 9092, config: Vec::new(), host: None };
+        let new = || Wish {
+            brokers: 3,
+            controllers: 3,
+            combined: false,
+            port: 9092,
+            config: Vec::new(),
+            host: None,
+            bind: None,
+        };
         let base = stored.unwrap_or_else(new);
         Ok(Wish {
             brokers: self.brokers.unwrap_or(base.brokers),
@@ -94,7 +105,8 @@ impl UpArgs {
             combined: self.combined || base.combined,
             port: self.port.unwrap_or(base.port),
             config: self.config.clone(),
-            host: self.host.clone().or(base.host),
+            host: self.host.clone(),
+            bind: self.bind.clone(),
         })
     }
 

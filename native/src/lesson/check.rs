@@ -120,7 +120,8 @@ fn on_a_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16
 fn layout(dir: &Path, scenario: &Scenario, port: u16) -> Outcome<Layout> {
     let (brokers, controllers) = (scenario.brokers.len() as u16, scenario.controllers.len() as u16);
     let config = scenario.presets().into_iter().map(|preset| (preset.key, preset.value)).collect();
-    let layout = Layout::open(dir, &Wish { brokers, controllers, combined: false, port, config, host: None })?;
+    let layout =
+        Layout::open(dir, &Wish { brokers, controllers, combined: false, port, config, host: None, bind: None })?;
     layout.format_nodes()?;
     Ok(layout)
 }

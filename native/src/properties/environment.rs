@@ -6,6 +6,8 @@ use crate::failure::{Failure, Outcome};
 
 type Pairs = Vec<(String, String)>;
 
+const ADVERTISED: &str = "advertised.listeners";
+
 /// Variables that configure the JVM or logging in the image, after `KAFKA_`.
 const NOT_SETTINGS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS JMX_HOSTNAME \
                             LOG4J_ROOT_LOGLEVEL LOG4J_LOGGERS TOOLS_LOG4J_LOGLEVEL";
@@ -14,14 +16,15 @@ const NOT_SETTINGS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFO
 const SINGLE_NODE: &str = "process.roles=broker,controller
 node.id=1
 controller.listener.names=CONTROLLER
-listeners=PLAINTEXT://:9092,CONTROLLER://localhost:9093
-advertised.listeners=PLAINTEXT://localhost:9092
 controller.quorum.bootstrap.servers=localhost:9093
-log.dirs=/tmp/kraft-combined-logs
+log.dir=/tmp/kraft-combined-logs
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
 ";
+
+const SINGLE_ADVERTISED: &str = "PLAINTEXT://localhost:9092";
+const SINGLE_CONTROLLER: &str = "CONTROLLER://localhost:9093";
 
 /// The settings among these variables, sorted by key.
 pub(crate) fn settings(variables: impl Iterator<Item = (OsString, OsString)>) -> Outcome<Pairs> {
@@ -50,27 +53,38 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     let variable = |key: &str| variables.iter().find(|(known, _)| known == key).map(|(_, value)| value);
     let mut pairs = match file {
         Some(pairs) => pairs,
-        None if variable("process.roles").is_none() => super::parse(SINGLE_NODE),
+        None if variable("process.roles").is_none() => {
+            single_node(variable(super::LISTENERS).is_some(), variable(ADVERTISED))
+        }
         None => Vec::new(),
     };
     pairs.retain(|(key, _)| variable(key).is_none());
     pairs.extend_from_slice(variables);
     let has_listeners = pairs.iter().any(|(key, _)| key == super::LISTENERS);
-    if let Some(advertised) = variable("advertised.listeners").filter(|_| !has_listeners) {
-        pairs.push((
-            super::LISTENERS.into(),
-            advertised.split(',').map(on_all_interfaces).collect::<Vec<_>>().join(","),
-        ));
+    if let Some(advertised) = variable(ADVERTISED).filter(|_| !has_listeners) {
+        pairs.push((super::LISTENERS.into(), on_all_interfaces(advertised)));
     }
     pairs
 }
 
-/// Replaces the host of `NAME://HOST:PORT` with `0.0.0.0`.
-fn on_all_interfaces(listener: &str) -> String {
-    match (listener.split_once("://"), listener.rsplit_once(':')) {
+/// [`SINGLE_NODE`] with default listeners, unless a variable sets them. They follow the advertised ones.
+fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
+    let mut pairs = super::parse(SINGLE_NODE);
+    if !has_listeners {
+        let advertised = advertised.map_or(SINGLE_ADVERTISED, String::as_str);
+        pairs.push((ADVERTISED.into(), advertised.into()));
+        pairs.push((super::LISTENERS.into(), format!("{},{SINGLE_CONTROLLER}", on_all_interfaces(advertised))));
+    }
+    pairs
+}
+
+/// Replaces the host of each `NAME://HOST:PORT` with `0.0.0.0`.
+fn on_all_interfaces(listeners: &str) -> String {
+    let replace = |listener: &str| match (listener.split_once("://"), listener.rsplit_once(':')) {
         (Some((name, _)), Some((_, port))) => format!("{name}://0.0.0.0:{port}"),
         _ => listener.into(),
-    }
+    };
+    listeners.split(',').map(replace).collect::<Vec<_>>().join(",")
 }
 
 #[cfg(test)]
@@ -90,11 +104,19 @@ mod tests {
     #[test]
     fn variables_override_the_file_and_the_single_node() {
         let variables = parse("num.partitions=6");
-        let file = parse(&format!("{SINGLE_NODE}num.partitions=3\nnode.id=7"));
+        let file = [single_node(false, None), parse("num.partitions=3\nnode.id=7")].concat();
         let node = read(&merge(Some(file), &variables)).unwrap().node;
         assert_eq!((node.num_partitions, node.node_id.0), (6, 7));
         let node = read(&merge(None, &variables)).unwrap().node;
         assert_eq!((node.num_partitions, node.node_id.0, node.voters.len()), (6, 1, 1));
+    }
+
+    #[test]
+    fn the_single_node_follows_related_variables() {
+        let config = |variables: &str| read(&merge(None, &parse(variables))).unwrap();
+        assert_eq!(config("log.dir=/data").data_dir.to_str(), Some("/data"));
+        assert_eq!(config("advertised.listeners=PLAINTEXT://h:29092").broker_listeners[0].port, 29092);
+        assert_eq!(config("listeners=PLAINTEXT://h:7,CONTROLLER://:9093").node.advertised.to_string(), "h:7");
     }
 
     #[test]

@@ -37,8 +37,10 @@ pub struct Wish {
     pub combined: bool,
     pub port: u16,
     pub config: Vec<(String, String)>,
-    /// The host that brokers advertise. The default is 127.0.0.1.
+    /// The host that brokers advertise. The default is 127.0.0.1, or what an existing cluster has.
     pub host: Option<String>,
+    /// The address that brokers bind, if it does not follow from `host`.
+    pub bind: Option<String>,
 }
 
 impl Wish {
@@ -51,9 +53,10 @@ impl Wish {
             brokers: count(NodeKind::Controller),
             controllers: count(NodeKind::Broker),
             combined: file.nodes.iter().any(|node| node.kind == NodeKind::Combined),
-            port: first.as_ref().map_or(0, |endpoint| endpoint.port),
+            port: first.map_or(0, |endpoint| endpoint.port),
             config: Vec::new(),
-            host: first.map(|endpoint| endpoint.host),
+            host: None,
+            bind: None,
         }
     }
 
@@ -64,10 +67,27 @@ impl Wish {
         properties::reachable(&Endpoint { host: if is_wildcard { String::new() } else { host.into() }, port })
     }
 
-    /// The address that a broker binds: the one that it advertises, or all addresses if it advertises a name.
+    /// The address that a broker binds: the one that it advertises, or all addresses for a name other than `localhost`.
     fn bound(&self, port: u16) -> Endpoint {
-        let advertised = self.advertised(port);
-        if advertised.host.parse::<IpAddr>().is_ok() { advertised } else { Endpoint { host: String::new(), port } }
+        let advertised = self.advertised(port).host;
+        let is_address = advertised == "localhost" || advertised.parse::<IpAddr>().is_ok();
+        Endpoint { host: self.bind.clone().unwrap_or(if is_address { advertised } else { String::new() }), port }
+    }
+
+    /// The value of `listeners` for a node.
+    fn listeners(&self, entry: &NodeEntry) -> String {
+        let port = port_of(&entry.address);
+        match entry.kind {
+            NodeKind::Controller => format!("CONTROLLER://{HOST}:{port}"),
+            NodeKind::Combined => {
+                format!(
+                    "PLAINTEXT://{},CONTROLLER://{HOST}:{}",
+                    self.bound(port),
+                    controller_port(self, combined_index(entry))
+                )
+            }
+            _ => format!("PLAINTEXT://{}", self.bound(port)),
+        }
     }
 }
 
@@ -210,8 +230,12 @@ impl Layout {
         let there = read(&dir)?;
         let existed = there.is_some();
         let file = there.map_or_else(|| plan(&dir, wish), Ok)?;
-        let layout = Self { dir, file, existed, _lock: lock };
+        let mut layout = Self { dir, file, existed, _lock: lock };
         layout.agree(wish)?;
+        if wish.host.is_some() {
+            let ClusterFile { bootstrap, nodes, .. } = plan(&layout.dir, wish)?;
+            (layout.file.bootstrap, layout.file.nodes) = (bootstrap, nodes);
+        }
         let configs = layout.file.nodes.iter().map(|entry| {
             let config = if existed { edited_config(entry, wish)? } else { layout.first_config(entry, wish)? };
             confine::check_links(&entry.dir, &layout.file.cluster_id)?;
@@ -274,12 +298,12 @@ impl Layout {
     /// An existing cluster keeps its shape: to be asked for another is a misunderstanding to be cleared up.
     fn agree(&self, wish: &Wish) -> Outcome {
         let wanted = plan(&self.dir, wish)?;
-        let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, String)> {
-            file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), n.address.clone())).collect()
+        let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
+            file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), port_of(&n.address))).collect()
         };
         if shape(&wanted) != shape(&self.file) {
             let list = |file: &ClusterFile| {
-                let nodes = shape(file).into_iter().map(|(id, roles, address)| format!("{id} ({roles}) {address}"));
+                let nodes = shape(file).into_iter().map(|(id, roles, port)| format!("{id} ({roles}) on port {port}"));
                 nodes.collect::<Vec<_>>().join(", ")
             };
             let dir = self.dir.display();
@@ -331,12 +355,16 @@ impl Layout {
     }
 }
 
-/// The validated `server.properties` of an existing node, with `--config` applied.
+/// The validated `server.properties` of an existing node, with `--host` and `--config` applied.
 fn edited_config(entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
     if let Some(recorded) = config::recorded_dir(&entry.dir) {
         bytes = config::with_relative_log_dirs(bytes, &recorded);
+    }
+    if wish.host.is_some() && entry.kind != NodeKind::Controller {
+        bytes = properties::set(&bytes, "listeners", &wish.listeners(entry));
+        bytes = properties::set(&bytes, "advertised.listeners", &format!("PLAINTEXT://{}", entry.address));
     }
     let bytes = wish.config.iter().fold(bytes, |bytes, (key, value)| properties::set(&bytes, key, value));
     confine::check_log_dirs(&entry.dir, &config::parse_config(&path, &bytes, Some(&entry.dir))?)?;
@@ -345,15 +373,6 @@ fn edited_config(entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
 
 fn server_properties(file: &ClusterFile, entry: &NodeEntry, wish: &Wish) -> String {
     let voters = voters(wish);
-    let (broker, controller) = (entry.kind != NodeKind::Controller, entry.kind != NodeKind::Broker);
-    let mut listeners = Vec::new();
-    if broker {
-        listeners.push(format!("PLAINTEXT://{}", wish.bound(port_of(&entry.address))));
-    }
-    if controller {
-        let port = if broker { controller_port(wish, combined_index(entry)) } else { port_of(&entry.address) };
-        listeners.push(format!("CONTROLLER://{HOST}:{port}"));
-    }
     let mut text = format!(
         "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.3.1.\n\
          process.roles={}\nnode.id={}\ncontroller.quorum.voters={voters}\ncontroller.listener.names=CONTROLLER\n\
@@ -361,9 +380,9 @@ fn server_properties(file: &ClusterFile, entry: &NodeEntry, wish: &Wish) -> Stri
         entry.id,
         process_roles::text(entry.kind),
         entry.id,
-        listeners.join(",")
+        wish.listeners(entry)
     );
-    if broker {
+    if entry.kind != NodeKind::Controller {
         text.push_str(&format!("advertised.listeners=PLAINTEXT://{}\n", entry.address));
     }
     text.push_str(&format!(

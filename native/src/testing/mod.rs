@@ -100,7 +100,7 @@ impl Builder {
         let controller = EmbeddedNode::start(&controller, controller_ports)?;
         let mut cluster = TestCluster { bootstrap, brokers, _controller: controller, _directory: directory };
         cluster.brokers.iter_mut().try_for_each(Broker::start)?;
-        ready::prepare(&addresses, &self.topics, self.replication_factor(&cluster.brokers[0].config))?;
+        ready::prepare(&cluster_id, &addresses, &self.topics, self.replication_factor(&cluster.brokers[0].config))?;
         Ok(cluster)
     }
 

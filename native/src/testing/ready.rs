@@ -23,10 +23,20 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(2);
 
 /// Creates the topics, the internal ones included, and waits until every broker serves them.
-pub(super) fn prepare(brokers: &[Endpoint], topics: &[(String, Option<i32>)], replication_factor: i16) -> Outcome {
+pub(super) fn prepare(
+    cluster_id: &str,
+    brokers: &[Endpoint],
+    topics: &[(String, Option<i32>)],
+    replication_factor: i16,
+) -> Outcome {
     let mut clients = Vec::new();
     for address in brokers {
         let mut client = retry("a broker to start", TIMEOUT, || Client::connect_to(address).map(Some))?;
+        // Two processes can reserve the same port. Only the first of them to listen gets it.
+        if client.metadata(Some(&[]))?.cluster_id.as_deref() != Some(cluster_id) {
+            return Err(Failure::new(format!("port {} is in use by another cluster", address.port))
+                .next("Choose another port, or port 0 for a free one."));
+        }
         until("all brokers to register", || Ok(client.metadata(Some(&[]))?.brokers.len() == brokers.len()))?;
         clients.push(client);
     }

@@ -34,7 +34,7 @@ struct Progress<'a> {
     /// The record that its owner is processing.
     working_on: Option<i64>,
     /// Its owner's worker pool.
-    pool: Option<&'a PoolView>,
+    pool: Option<PoolView>,
     /// The next offset that its owner reads, if it has one that runs.
     position: Option<i64>,
     /// For how long it has had no such owner, if that is known.
@@ -59,7 +59,7 @@ impl Progress<'_> {
             |pool: &PoolView| pool.unfinished.iter().position(|(name, it)| *name == self.log.name && *it == offset);
         match offset {
             _ if offset >= self.next() => Chip { tag, ..chip }.hollow(offset >= self.log.high_watermark),
-            _ if let Some(pool) = self.pool => match task(pool) {
+            _ if let Some(pool) = &self.pool => match task(pool) {
                 Some(index) if index < pool.workers => Chip { is_lit: true, tag, ..chip },
                 None if tag.is_none() => Chip { look: Look::Read, ..chip },
                 _ => Chip { is_faded: true, tag, ..chip },
@@ -117,7 +117,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
 fn progress<'a>(
     cx: &Cx<'a>,
     (id, group): (&str, Option<&GroupView>),
-    members: &[Member<'a>],
+    members: &[Member<'_>],
     name: &TopicPartition,
 ) -> Option<Progress<'a>> {
     let committed = group.and_then(|group| group.committed.iter().find(|(partition, _)| partition == name));
@@ -142,7 +142,7 @@ fn progress<'a>(
             .and_then(|it| it.working_on.as_ref())
             .filter(|(it, _)| it == name)
             .map(|(_, offset)| *offset),
-        pool: reader.and_then(|it| it.pool.as_ref()),
+        pool: reader.and_then(|it| it.pool.clone()),
         committed: committed.map(|(_, offset)| *offset),
         position,
         paused_ms: paused_ms.flatten().map(|((), ms)| ms),
