@@ -11,7 +11,7 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "kill-the-leader", "--native"]);
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{said}{}", stderr(&output));
-    assert!(said.contains("whole on a real cluster: 4 goals, 2 right scripts"), "{said}");
+    assert!(said.contains("whole on a real cluster: 4 goals, 3 right scripts"), "{said}");
     assert!(said.contains("whole as an exercise"), "{said}");
 }
 
@@ -21,7 +21,7 @@ fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{said}{}", stderr(&output));
-    assert!(said.contains("whole on a real cluster: 3 goals, 2 right scripts"), "{said}");
+    assert!(said.contains("whole on a real cluster: 3 goals, 3 right scripts"), "{said}");
     assert!(said.contains("whole as an exercise"), "{said}");
 }
 
