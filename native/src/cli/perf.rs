@@ -230,11 +230,21 @@ fn producer_config(acks: Acks) -> ProducerConfig {
     }
 }
 
+/// Makes the record with a given number.
+fn records(args: &ProduceArgs) -> impl Fn(u64) -> Record {
+    let values: Vec<Bytes> = (0..16).map(|n| value(args.size, n)).collect();
+    move |n| Record {
+        topic: args.load.topic.clone(),
+        key: (args.keys > 0).then(|| Bytes::from(format!("key-{}", n % args.keys))),
+        value: Some(values[(n % 16) as usize].clone()),
+        ..Record::default()
+    }
+}
+
 async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
     let config = ProducerConfig { linger_ms: args.linger, batch_size: args.batch_size, ..producer_config(args.acks) };
     let producer = RunningProducer::start(bootstrap, config)?;
     producer.confirm_writes();
-    let values: Vec<Bytes> = (0..16).map(|n| value(args.size, n)).collect();
     let mut meter = Meter::new(args.load.json);
     // When the record of each handle was handed over; handles count from 0.
     let mut sent_at: VecDeque<Option<Instant>> = VecDeque::new();
@@ -254,15 +264,7 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
         }
         clients::check(&deliveries).map_err(|failure| producer.explain(failure))
     };
-    let record = |n: u64| {
-        let key = (args.keys > 0).then(|| Bytes::from(format!("key-{}", n % args.keys)));
-        Record {
-            topic: args.load.topic.clone(),
-            key,
-            value: Some(values[(n % 16) as usize].clone()),
-            ..Record::default()
-        }
-    };
+    let record = records(args);
     let mut n = 0;
     while n < args.load.records {
         if let Some(rate) = args.rate {
@@ -275,7 +277,7 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
             }
         }
         let (now, most) = (Instant::now(), if args.rate.is_some() { 1 } else { TURN });
-        let taken = producer.send_many((n..args.load.records.min(n + most)).map(record))?;
+        let taken = producer.send_many((n..args.load.records.min(n + most)).map(&record))?;
         sent_at.extend((0..taken).map(|_| Some(now)));
         n += taken;
         if taken == 0 {

@@ -119,7 +119,9 @@ fn lesson(lesson: &Entry) -> Item {
         // An incident's title tells a story: its "orders" are no match for "ordering".
         item.phrases[0].source = Source::Context;
     }
-    item.with(Source::Term, lesson.terms.iter().copied())
+    // An incident's key terms would reveal its cause.
+    let terms = if lesson.boss { &["troubleshooting"] } else { lesson.terms };
+    item.with(Source::Term, terms.iter().copied())
         .with(Source::Keyword, errors.flat_map(|error| &error.aliases))
         .with(Source::Keyword, introduced.copied().chain(lesson.keywords()))
         .with(Source::Context, [lesson.module])
