@@ -1,6 +1,6 @@
 //! Produce and consume throughput, broker CPU, latency and memory, on the lab and on Apache Kafka.
 
-use std::{path::Path, process::Command};
+use std::{path::Path, process::Command, time::Duration};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
@@ -50,7 +50,8 @@ fn measure(who: &str, binary: &Path, libs: Option<&Path>, bootstrap: &str, pids:
     };
     for topic in ["load", "paced"] {
         create_topic(binary, bootstrap, topic, PARTITIONS, pids.len().min(3))?;
-        // The leaders are serving before the clock runs.
+        // Apache Kafka names a new partition's leader before that broker accepts records for it.
+        std::thread::sleep(Duration::from_secs(3));
         perf("produce", topic, 1000)?;
     }
     let (produced, produce_cpu) = runs("produce")?;
