@@ -60,8 +60,7 @@ use lab_core::{
 mod ask;
 #[path = "answers/fields.rs"]
 mod fields;
-#[path = "../src/testdata/files.rs"]
-mod files;
+use lab_testkit::files;
 #[path = "answers/groups.rs"]
 mod groups;
 #[path = "answers/logs.rs"]

@@ -2,7 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 
-use crate::{
+use lab_core::{
     client::ClientConfig,
     id::{NodeId, TopicPartition},
     sim::{Answer, Scenario, TopicSpec, World},

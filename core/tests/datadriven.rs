@@ -1,7 +1,6 @@
 //! The simulator's stories: `core/testdata/sim/*.txt`, in the language of `lab_core::sim::script`.
 
-#[path = "../src/testdata/files.rs"]
-mod files;
+use lab_testkit::files;
 
 #[test]
 fn stories_end_as_they_are_written() {

@@ -1,6 +1,6 @@
 //! Members of a group in a simulated cluster: who reads what when members come, go and die.
 
-use crate::{
+use lab_core::{
     id::NodeId,
     seam::Time,
     sim::{Scenario, World},
@@ -73,7 +73,7 @@ fn a_group_survives_its_coordinator() {
 #[test]
 fn promises_to_groups_hold_under_faults() {
     for seed in 0..3 {
-        let outcome = crate::sim::fuzz::run(seed, "groups").unwrap();
+        let outcome = lab_core::sim::fuzz::run(seed, "groups").unwrap();
         assert_eq!(outcome.violations, [""; 0], "seed {seed}: {}", outcome.link);
     }
 }

@@ -16,8 +16,7 @@ use lab_core::{
     view::Action,
 };
 
-#[path = "../src/testdata/files.rs"]
-mod files;
+use lab_testkit::files;
 
 /// As long as the slowest of Kafka's tools waits for its cluster.
 const DONE_WITHIN_MS: u64 = 90_000;

@@ -11,7 +11,6 @@ mod hammer;
 mod interrupt;
 mod invariants;
 mod lab;
-mod layers;
 mod librdkafka;
 mod page;
 mod peer;

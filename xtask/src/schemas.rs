@@ -63,7 +63,7 @@ fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<()> {
         say("skipped: comparing configuration keys needs a folder with all of Kafka's jars");
         return Ok(());
     }
-    generated_table(folder, "core/testdata/configs/Definitions.java", "core/src/config/keys.txt", renew)?;
+    generated_table(folder, "core/testdata/configs/Definitions.java", "core/protocol/src/config/keys.txt", renew)?;
     let (program, table) = ("web/src/site/reference/ClientDefaults.java", "web/src/site/reference/client_defaults.txt");
     generated_table(folder, program, table, renew)
 }

@@ -8,7 +8,6 @@ pub fn tidy() -> Result<()> {
     let mut complaints = Vec::new();
     let files = files(&crate::root())?;
     ensure!(!files.is_empty(), "git lists no files");
-    complaints.extend(crate::layers::complaints(&files)?);
     for file in files {
         let Ok(text) = std::fs::read_to_string(crate::root().join(&file)) else { continue };
         complaints.extend(check(&file, &text).into_iter().map(|complaint| format!("{}: {complaint}", file.display())));

@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-#[allow(deprecated)]
-pub use crate::deprecated::Command;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 

@@ -9,11 +9,11 @@ const MAX_COMPILED_BYTES: usize = 128 * 1024;
 
 /// A regular expression that must match the whole text, like Java's `Matcher.matches`.
 #[derive(Clone, Debug)]
-pub(crate) struct Pattern(Regex);
+pub struct Pattern(Regex);
 
 /// The reason why a pattern was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum PatternError {
+pub enum PatternError {
     #[error("the pattern is too large")]
     TooLarge,
     /// Java's `java.util.regex` has the construct, such as look-around or a backreference.
@@ -24,7 +24,7 @@ pub(crate) enum PatternError {
 }
 
 impl Pattern {
-    pub(crate) fn new(pattern: &str) -> Result<Self, PatternError> {
+    pub fn new(pattern: &str) -> Result<Self, PatternError> {
         if pattern.len() > MAX_PATTERN_BYTES {
             return Err(PatternError::TooLarge);
         }
@@ -34,7 +34,7 @@ impl Pattern {
         compile(&format!(r"\A(?:{pattern})\z")).map(Self)
     }
 
-    pub(crate) fn matches(&self, text: &str) -> bool {
+    pub fn matches(&self, text: &str) -> bool {
         self.0.is_match(text)
     }
 }

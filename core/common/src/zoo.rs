@@ -5,6 +5,7 @@
 //! build, the page and what is given away, `bug!` is `false` before the compiler is done, and nothing is left of them.
 
 /// Whether this process has the bug of that name.
+#[macro_export]
 macro_rules! bug {
     ($bug:ident) => {
         $crate::zoo::has($crate::zoo::Bug::$bug)

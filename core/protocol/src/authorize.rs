@@ -4,8 +4,6 @@
 
 use serde::{Deserialize, Serialize};
 
-#[allow(deprecated)]
-pub use crate::deprecated::authorize;
 use crate::wire::{api::ApiKey, error::ErrorCode};
 
 /// What a request wants to do; names and numbers are Kafka's (`AclOperation`).
@@ -105,7 +103,7 @@ pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Re
 }
 
 /// The place for an authorizer (`Authorizer.authorize`).
-pub(crate) fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
+pub fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))
 }
@@ -208,7 +206,7 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::seam::Listener;
+    use lab_common::id::Listener;
 
     /// What Kafka's brokers answer to everybody. SASL comes before anybody is known, and delegation tokens are their owner's.
     const FREE: &[ApiKey] = &[

@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    authorize::Acl,
-    id::{Endpoint, NodeId, Uuid},
-};
+use crate::authorize::Acl;
+use lab_common::id::{Endpoint, NodeId, Uuid};
 
 pub mod fields;
 pub mod table;
@@ -22,7 +20,7 @@ pub struct Voter {
 }
 
 /// The name of a broker's listener unless `listeners` says otherwise.
-pub(crate) const DEFAULT_LISTENER: &str = "PLAINTEXT";
+pub const DEFAULT_LISTENER: &str = "PLAINTEXT";
 
 /// One entry of `advertised.listeners` (KIP-103).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::log::{
+use lab_storage::log::{
     cleaner::work::{Work, Worked},
     refusal::Refusal,
     validator::{RecordRules, ValidBatch, validate},

@@ -14,10 +14,10 @@ pub use clients::add_clients;
 pub use sections::{Assembly, Changes, Section, Update};
 
 use crate::{
-    id::EventId,
     trace::Event,
     view::{Action, Typed},
 };
+use lab_common::id::EventId;
 
 /// The answer of `GET /api/session`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,7 +100,7 @@ pub fn from_hex(text: &str) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::NodeId;
+    use lab_common::id::NodeId;
 
     #[test]
     fn a_client_message_is_what_it_asks_with_an_id() {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::{
+use crate::seam::{Ctx, Output, Part};
+use lab_common::id::{ConnId, EventId};
+use lab_protocol::{
     config::DEFAULT_LISTENER,
-    id::{ConnId, EventId},
-    seam::{Ctx, Output, Part},
     wire::{
         api::{ApiKey, Request},
         envelope::{EnvelopeRequest, EnvelopeResponse},
@@ -42,7 +42,7 @@ impl Reply {
     }
 
     /// The name of the listener whose addresses the response may contain (KIP-103).
-    pub(crate) fn listener_name(&self) -> &str {
+    pub fn listener_name(&self) -> &str {
         self.listener.as_deref().unwrap_or(DEFAULT_LISTENER)
     }
 

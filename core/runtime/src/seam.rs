@@ -9,16 +9,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     command::Command,
-    disk::{Disk, DiskError, SyncTarget},
-    id::{ConnId, Endpoint, EventId, NodeId, Token},
     job::{Job, JobResult},
     trace::EventKind,
 };
-pub use crate::{
-    disk::Part,
+use lab_common::id::{ConnId, Endpoint, EventId, NodeId, Token};
+pub use lab_common::{
     id::Listener,
     time::{Now, Time},
 };
+pub use lab_storage::disk::Part;
+use lab_storage::disk::{Disk, DiskError, SyncTarget};
 
 /// Everything that can happen to a node. Closed and owned: a run of one is a list of these.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

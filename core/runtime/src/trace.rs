@@ -16,9 +16,7 @@ pub use payload::{Payload, RecordPreview};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-#[allow(deprecated)]
-pub use crate::deprecated::node_name;
-use crate::{
+use lab_common::{
     id::{EventId, NodeId, TopicPartition},
     time::Time,
 };

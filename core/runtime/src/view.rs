@@ -27,12 +27,12 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use strum::{EnumString, IntoStaticStr};
 
-use crate::{
+use crate::trace::QuorumRole;
+use lab_common::{
     id::{NodeId, NodeKind, TopicPartition},
     time::Time,
-    trace::QuorumRole,
-    wire::batch::{Batch, EndMarker},
 };
+use lab_protocol::wire::batch::{Batch, EndMarker};
 
 /// The cluster at one instant.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -440,7 +440,7 @@ pub struct LinkView {
 /// A frame on its way. `event` is the id of its `Sent` event, which fetches its bytes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FrameView {
-    pub event: crate::id::EventId,
+    pub event: lab_common::id::EventId,
     pub sent_at: Time,
     #[serde(flatten)]
     pub facts: crate::trace::FrameFacts,

@@ -7,11 +7,10 @@ use bytes::Bytes;
 use thiserror::Error;
 
 pub use crate::metadata::features::METADATA_VERSION_LEVEL;
-use crate::{
+use crate::metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord};
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
     config::NodeConfig,
-    disk::{Disk, DiskError},
-    id::{NodeId, Uuid},
-    metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord},
     wire::{
         batch::{BatchBuilder, ControlType, batches},
         control_records::{SnapshotFooterRecord, SnapshotHeaderRecord},
@@ -19,6 +18,7 @@ use crate::{
         metadata_records::FeatureLevelRecord,
     },
 };
+use lab_storage::disk::{Disk, DiskError};
 
 pub const META_PROPERTIES: &str = "meta.properties";
 pub const BOOTSTRAP_CHECKPOINT: &str = "bootstrap.checkpoint";
@@ -210,7 +210,7 @@ pub fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::disk::MemDisk;
+    use lab_storage::disk::MemDisk;
 
     fn config() -> NodeConfig {
         NodeConfig { cluster_id: "lab".into(), node_id: NodeId(101), seed: 5, ..Default::default() }

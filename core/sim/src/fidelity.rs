@@ -2,7 +2,8 @@
 //!
 //! Whoever simplifies something adds a line here in the same change; whoever builds it takes the line away.
 
-use crate::{seam::Listener, wire::api::ApiKey};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::seam::Listener;
 
 /// One thing that Kafka does otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

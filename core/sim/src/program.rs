@@ -5,19 +5,17 @@ pub mod toy;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    broker::Broker,
+use lab_client::{
     client::{
         Admin, AdminConfig, Application, ApplicationConfig, Client, ClientConfig, Consumer, ConsumerConfig, Producer,
         ProducerConfig, Results,
     },
-    config::NodeConfig,
-    controller::Controller,
-    id::NodeId,
-    node::StartError,
-    seam::{Ctx, Input, Machine, Time},
     tool::{Tool, ToolConfig},
 };
+use lab_common::id::NodeId;
+use lab_protocol::config::NodeConfig;
+use lab_runtime::seam::{Ctx, Input, Machine, Time};
+use lab_server::{broker::Broker, controller::Controller, node::StartError};
 
 /// Which machine, and its configuration: with a disk and a list of inputs, all that decides what it does.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

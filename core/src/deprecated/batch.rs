@@ -1,10 +1,8 @@
 //! Former functions of `wire::batch`.
 
-use bytes::Bytes;
-
 use crate::{
     log::{LogConfig, RecordRules, validator},
-    wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN},
+    wire::batch::{Batch, BatchError},
 };
 
 /// Writes the base offset and the leader epoch into a batch. Neither is covered by the checksum.
@@ -38,17 +36,4 @@ pub fn validate_records(batch: &Batch, limit: usize) -> Result<(), BatchError> {
     let offsets = offsets.collect::<Result<Vec<i64>, BatchError>>()?;
     let is_dense = offsets.into_iter().eq(batch.header.base_offset..batch.header.next_offset());
     if is_dense { Ok(()) } else { Err(BatchError::Invalid("record offsets do not match the header")) }
-}
-
-impl BatchHeader {
-    /// The header of `batch` with a `LogAppendTime` timestamp and a new checksum.
-    ///
-    /// # Panics
-    /// If `batch` does not start with a header.
-    #[deprecated(since = "0.2.0", note = "use `set_max_timestamp`")]
-    pub fn with_log_append_time(batch: &Bytes, now_ms: i64) -> [u8; HEADER_LEN] {
-        let mut header = Self::decode(batch).expect("a parsed batch has its header");
-        header.set_max_timestamp(true, now_ms, &batch[HEADER_LEN..]);
-        header.encode()
-    }
 }

@@ -1,24 +1,18 @@
-//! Public names of release 0.1.0 that have since moved or been replaced, as aliases and thin wrappers. Their former modules
-//! re-export them, so this module is exempt from the order of layers. Nothing else in the lab uses it.
+//! Items of release 0.1.0 that have since been replaced, as thin wrappers. `paths` puts them in their former modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
 pub(crate) mod batch;
 pub(crate) mod configs;
 pub(crate) mod group;
+pub(crate) mod paths;
 pub mod validate;
 
 #[cfg(test)]
 mod tests;
 
-use std::ops::Deref;
-
 use crate::{
     authorize::{Operation, Resource, is_allowed},
-    client::{ClientConfig, Delivery, FetchedRecord},
-    id::{NodeId, TopicPartition},
-    program::Process,
-    sim::Scenario,
-    view::{ClientView, ClusterView, ConnectedClient, PartitionView, PositionView, ReplicaView},
+    id::NodeId,
 };
 
 #[deprecated(since = "0.2.0", note = "use `command::Command`")]
@@ -64,69 +58,3 @@ pub fn node_name(id: NodeId) -> String {
         _ => format!("broker {id}"),
     }
 }
-
-impl Scenario {
-    #[deprecated(since = "0.2.0", note = "add `,quiet` to the scenario's text")]
-    #[must_use]
-    pub fn quiet(mut self) -> Self {
-        self.traffic.clear();
-        self.loads.clear();
-        self.name.push_str(",quiet");
-        self
-    }
-
-    #[deprecated(since = "0.2.0", note = "add `,linger=MS` to the scenario's text")]
-    #[must_use]
-    pub fn with_linger(mut self, linger_ms: u64) -> Self {
-        for client in &mut self.clients {
-            if let ClientConfig::Producer(producer) = client {
-                producer.linger_ms = linger_ms;
-            }
-        }
-        self.name = format!("{},linger={linger_ms}", self.name);
-        self
-    }
-}
-
-impl Process {
-    #[deprecated(since = "0.2.0", note = "use `take_results`")]
-    pub fn take_deliveries(&mut self) -> Vec<Delivery> {
-        if let Self::Producer(producer) = self { producer.take_deliveries() } else { Vec::new() }
-    }
-
-    #[deprecated(since = "0.2.0", note = "use `take_results`")]
-    pub fn take_records(&mut self) -> Vec<FetchedRecord> {
-        if let Self::Consumer(consumer) = self { consumer.take_records() } else { Vec::new() }
-    }
-}
-
-impl ClusterView {
-    #[deprecated(since = "0.2.0", note = "use `connected_clients`")]
-    pub fn clients(&self) -> Vec<ConnectedClient> {
-        self.connected_clients()
-    }
-}
-
-impl ClientView {
-    #[deprecated(since = "0.2.0", note = "use `NodeId::FIRST_CLIENT`")]
-    pub const FIRST_ID: i32 = NodeId::FIRST_CLIENT;
-
-    #[deprecated(since = "0.2.0", note = "use `ConnectedClient::id_of`")]
-    pub fn id_of(client_id: &str, address: &str) -> NodeId {
-        ConnectedClient::id_of(client_id, address)
-    }
-}
-
-/// These views had the fields `topic` and `partition`, which are now inside `name`. They can still be read directly.
-macro_rules! deref_to_name {
-    ($($view:ty),*) => {$(
-        impl Deref for $view {
-            type Target = TopicPartition;
-
-            fn deref(&self) -> &TopicPartition {
-                &self.name
-            }
-        }
-    )*};
-}
-deref_to_name!(PartitionView, PositionView, ReplicaView);

@@ -10,7 +10,7 @@ use std::{
 
 /// Prints every file of `core/testdata/FOLDER` anew, on all cores, and names what differs. An error of `print` is a
 /// difference, too.
-pub(crate) fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sync) {
+pub fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sync) {
     let only = env::var("ONLY").unwrap_or_default();
     let mut files = files(folder);
     files.retain(|file| file.file_stem().unwrap().to_string_lossy().contains(&only));
@@ -41,8 +41,8 @@ fn compare_file(file: &Path, print: impl Fn(&str) -> Result<String, String>) -> 
 }
 
 /// The files of `core/testdata/FOLDER`, of which there are some.
-pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
-    let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("testdata").join(folder);
+pub fn files(folder: &str) -> Vec<PathBuf> {
+    let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../testdata").join(folder);
     let entries = fs::read_dir(&dir).unwrap_or_else(|why| panic!("{}: {why}", dir.display()));
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     files.sort();

@@ -1,11 +1,11 @@
 //! Plays the behaviour tests of core's own modules: blocks of commands, `----`, and what they printed (`core/testdata/*`).
 
-// Tests outside of the crate take this file by its path.
-pub(crate) mod files;
+pub mod files;
+pub mod random;
 
 /// Plays every file of `core/testdata/FOLDER`, each to a story of its own (see [`files::compare`]). A story is given one
 /// command at a time and answers with lines, or with nothing.
-pub(crate) fn play<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
+pub fn play<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
     files::compare(folder, |text| Ok(tell(text, new_story())));
 }
 
@@ -33,37 +33,37 @@ fn tell(text: &str, mut story: impl FnMut(&str) -> String) -> String {
 }
 
 /// The words after a command: `key=value`, or plain.
-pub(crate) struct Words<'a>(pub Vec<&'a str>);
+pub struct Words<'a>(pub Vec<&'a str>);
 
 impl<'a> Words<'a> {
     /// The verb of a command, and the words behind it.
-    pub(crate) fn of(command: &'a str) -> (&'a str, Self) {
+    pub fn of(command: &'a str) -> (&'a str, Self) {
         let mut words = command.split_whitespace();
         (words.next().unwrap_or_default(), Self(words.collect()))
     }
 
-    pub(crate) fn text(&self, key: &str) -> Option<&'a str> {
+    pub fn text(&self, key: &str) -> Option<&'a str> {
         self.0.iter().find_map(|word| word.split_once('=').filter(|(k, _)| *k == key).map(|(_, v)| v))
     }
 
-    pub(crate) fn number<T: std::str::FromStr>(&self, key: &str) -> Option<T> {
+    pub fn number<T: std::str::FromStr>(&self, key: &str) -> Option<T> {
         self.text(key).map(|v| v.parse().unwrap_or_else(|_| panic!("{key}={v} is no number")))
     }
 
-    pub(crate) fn flag(&self, name: &str) -> bool {
+    pub fn flag(&self, name: &str) -> bool {
         self.0.contains(&name)
     }
 
-    pub(crate) fn plain(&self) -> impl Iterator<Item = &'a str> {
+    pub fn plain(&self) -> impl Iterator<Item = &'a str> {
         self.0.iter().copied().filter(|word| !word.contains('='))
     }
 
-    pub(crate) fn ids(&self) -> Vec<i32> {
+    pub fn ids(&self) -> Vec<i32> {
         self.plain().map(|word| word.parse().unwrap()).collect()
     }
 
     /// Pairs with keys that are not among `known`.
-    pub(crate) fn others(&self, known: &[&str]) -> Vec<(&'a str, &'a str)> {
+    pub fn others(&self, known: &[&str]) -> Vec<(&'a str, &'a str)> {
         self.0.iter().filter_map(|word| word.split_once('=')).filter(|(k, _)| !known.contains(k)).collect()
     }
 }

@@ -1,11 +1,10 @@
 //! The codec against itself, against the `kafka-protocol` crate and against hostile bytes: every message, every version.
 
 mod captured;
-#[path = "../../src/testdata/files.rs"]
-mod files;
+use lab_testkit::files;
 mod hostile;
 mod memory;
 mod messages;
 mod mutate;
-mod random;
+use lab_testkit::random;
 mod round_trip;

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use fastrand::Rng;
 
 /// Every key of Apache Kafka 4.3.1, read from its jars: `resource | name | type | default | allowed | ...`.
-const KEYS: &str = include_str!("../../../core/src/config/keys.txt");
+const KEYS: &str = include_str!("../../../core/protocol/src/config/keys.txt");
 
 pub struct Key {
     /// `topic`, `broker`, `group` or `client-metrics`.

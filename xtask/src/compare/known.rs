@@ -7,7 +7,7 @@ use super::{
     value::Value,
 };
 
-const ROWS: &str = include_str!("../../../core/src/known_differences.txt");
+const ROWS: &str = include_str!("../../../core/sim/src/known_differences.txt");
 
 pub struct Row {
     /// Names, each perhaps with what the request must be like: `Produce:null-records`.

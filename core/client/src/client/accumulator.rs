@@ -6,11 +6,10 @@ use std::collections::VecDeque;
 use bytes::{Bytes, BytesMut};
 
 use super::producer::Record;
-use crate::{
-    id::EventId,
-    view::RecordPreview,
-    wire::batch::{self, BatchBuilder},
-};
+use lab_common::bug;
+use lab_common::id::EventId;
+use lab_protocol::wire::batch::{self, BatchBuilder};
+use lab_runtime::view::RecordPreview;
 
 /// Overhead of a record beside key, value and headers, estimated from above as Kafka does.
 const RECORD_OVERHEAD: usize = 21;

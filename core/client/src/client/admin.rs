@@ -5,15 +5,15 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use super::{AdminConfig, links::Links};
-use crate::{
+use lab_protocol::wire::{
+    create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    error::ErrorCode,
+    frame,
+};
+use lab_runtime::{
     command::Command,
     net::NetworkEvent,
     seam::{Ctx, Input, Machine, Output, Time},
-    wire::{
-        create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        error::ErrorCode,
-        frame,
-    },
 };
 
 #[derive(Clone, Debug)]

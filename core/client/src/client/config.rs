@@ -3,12 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::PollingConfig;
-use crate::{
-    assign::Assignor,
-    command::OffsetReset,
-    id::{Endpoint, NodeId, TopicPartition},
-    net::NetworkSettings,
-};
+use lab_common::id::{Endpoint, NodeId, TopicPartition};
+use lab_protocol::assign::Assignor;
+use lab_runtime::{command::OffsetReset, net::NetworkSettings};
 
 /// How many replicas must have a record before the leader answers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::{
-    id::{Endpoint, NodeId},
+use lab_common::id::{Endpoint, NodeId};
+use lab_protocol::wire::api::Request;
+use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
     seam::{Ctx, Input, Now, Time},
     trace::EventKind,
-    wire::api::Request,
 };
 
 /// A broker as the client names it: its id, or a negative number for an address it was told to start from.

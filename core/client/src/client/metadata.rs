@@ -5,17 +5,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::links::{Links, Peer};
-use crate::{
-    id::{Endpoint, NodeId, TopicPartition, Uuid},
-    net::backoff_ms,
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        frame,
-        metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse},
-    },
+use lab_common::id::{Endpoint, NodeId, TopicPartition, Uuid};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    frame,
+    metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse},
 };
+use lab_runtime::{net::backoff_ms, seam::Ctx, trace::EventKind};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MetadataSettings {

@@ -21,8 +21,6 @@ mod admin;
 
 mod registry;
 
-#[allow(deprecated)]
-pub use crate::deprecated::{ConsumerCommand, OffsetReset};
 pub use admin::Admin;
 pub use application::{APPLICATION_SETTINGS, Application, ApplicationConfig, source_of};
 pub use config::{Acks, AdminConfig, ConsumerConfig, ProducerConfig};

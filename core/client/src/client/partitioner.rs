@@ -51,9 +51,9 @@ impl Sticky {
         let partition = *self.partition.get_or_insert_with(|| {
             let available = (0..count).filter(|&p| has_leader(p)).count();
             if available == 0 {
-                return crate::random::index(rng, count);
+                return lab_common::random::index(rng, count);
             }
-            let nth = crate::random::index(rng, available);
+            let nth = lab_common::random::index(rng, available);
             (0..count).filter(|&p| has_leader(p)).nth(nth).expect("counted above")
         });
         partition.min(count - 1)

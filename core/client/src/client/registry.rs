@@ -5,8 +5,8 @@ use super::{
     APPLICATION_SETTINGS, Application, ApplicationConfig, CONSUMER_SETTINGS, Consumer, ConsumerConfig, Delivery,
     FetchedRecord, PRODUCER_SETTINGS, Producer, ProducerConfig,
 };
-use crate::{
-    id::{Endpoint, NodeId, NodeKind},
+use lab_common::id::{Endpoint, NodeId, NodeKind};
+use lab_runtime::{
     seam::Machine,
     view::{ApplicationView, ClientView, ConsumerView, ProcessState, ProducerView},
 };

@@ -9,18 +9,17 @@ use std::{collections::BTreeMap, fmt};
 use bytes::Bytes;
 
 use super::streams::Out;
-use crate::{
-    client::{AdminConfig, Links},
-    id::Endpoint,
+use crate::client::{AdminConfig, Links};
+use lab_common::{id::Endpoint, printable::printable};
+use lab_protocol::wire::{
+    api::Request,
+    error::ErrorCode,
+    frame,
+    metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse},
+};
+use lab_runtime::{
     net::{NetworkEvent, NetworkSettings},
-    printable::printable,
     seam::{Ctx, Input},
-    wire::{
-        api::Request,
-        error::ErrorCode,
-        frame,
-        metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse},
-    },
 };
 
 /// `default.api.timeout.ms` of Kafka's admin client.

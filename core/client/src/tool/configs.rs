@@ -10,13 +10,11 @@ use super::{
     topics::first,
     words::exception,
 };
-use crate::{
-    printable::printable,
-    wire::{
-        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult as Config},
-        error::ErrorCode,
-        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-    },
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult as Config},
+    error::ErrorCode,
+    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
 };
 
 pub(super) const CONFIGS: Spec = Spec {
@@ -238,7 +236,7 @@ fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: 
 
 fn print(config: &Config, out: &mut Out) -> Result<(), Stop> {
     let value = |value: &Option<String>| value.clone().unwrap_or_else(|| "null".into());
-    let synonym = |synonym: &crate::wire::describe_configs::DescribeConfigsSynonym| {
+    let synonym = |synonym: &lab_protocol::wire::describe_configs::DescribeConfigsSynonym| {
         let source = SOURCES.get(synonym.source as usize).unwrap_or(&SOURCES[0]);
         format!("{source}:{}={}", synonym.name, value(&synonym.value))
     };

@@ -8,10 +8,10 @@ mod options;
 
 use self::format::Format;
 use super::{INTERRUPT, Run, Spec, cluster::Stop, flags::Flags, streams::Out};
-use crate::{
-    client::{AdminConfig, Consumer, FetchedRecord},
+use crate::client::{AdminConfig, Consumer, FetchedRecord};
+use lab_common::printable::printable;
+use lab_runtime::{
     command::{Command, OffsetReset},
-    printable::printable,
     seam::{Ctx, Input, Machine, Output, Time},
 };
 

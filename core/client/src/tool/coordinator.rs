@@ -1,7 +1,7 @@
 //! Who looks after a group or a transactional id.
 
 use super::cluster::{Cluster, Stop, To, check};
-use crate::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP, TRANSACTION};
+use lab_protocol::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP, TRANSACTION};
 
 pub(super) fn coordinator_of_group(group: &str, cluster: &mut Cluster<'_, '_>) -> Result<Coordinator, Stop> {
     find(GROUP, group, cluster)

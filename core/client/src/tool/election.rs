@@ -14,12 +14,9 @@ use super::{
     topics::first,
     words::exception,
 };
-use crate::{
-    command::admin::elect,
-    id::TopicPartition,
-    printable::printable,
-    wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode},
-};
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode};
+use lab_runtime::command::admin::elect;
 
 pub(super) const LEADER_ELECTION: Spec = Spec {
     name: "kafka-leader-election",

@@ -9,11 +9,9 @@ use super::{
     streams::Out,
     versions::api_versions_of,
 };
-use crate::{
-    metadata::features::level_name,
-    printable::printable,
-    wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
-};
+use lab_common::printable::printable;
+use lab_protocol::features::level_name;
+use lab_protocol::wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest};
 
 pub(super) const FEATURES: Spec = Spec {
     name: "kafka-features",

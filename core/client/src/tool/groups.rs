@@ -20,18 +20,15 @@ use super::{
     topics::first,
     words::exception,
 };
-use crate::{
-    id::TopicPartition,
-    printable::printable,
-    wire::{
-        consumer_protocol::{self, ConsumerProtocolAssignment},
-        delete_groups::DeleteGroupsRequest,
-        describe_groups::{DescribeGroupsRequest, DescribedGroup},
-        error::ErrorCode,
-        list_groups::{ListGroupsRequest, ListedGroup},
-        offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
-        offset_fetch::OffsetFetchRequest,
-    },
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    consumer_protocol::{self, ConsumerProtocolAssignment},
+    delete_groups::DeleteGroupsRequest,
+    describe_groups::{DescribeGroupsRequest, DescribedGroup},
+    error::ErrorCode,
+    list_groups::{ListGroupsRequest, ListedGroup},
+    offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
+    offset_fetch::OffsetFetchRequest,
 };
 
 pub(super) const CONSUMER_GROUPS: Spec = Spec {

@@ -1,6 +1,6 @@
 //! The surroundings of a tool: its files, and the cluster that an address stands for.
 
-use crate::id::Endpoint;
+use lab_common::id::Endpoint;
 
 /// The environment in which a tool starts. Errors are complete messages.
 pub trait Host {

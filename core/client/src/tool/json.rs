@@ -10,7 +10,7 @@ use super::{
     cluster::{Stop, failed},
     host::Host,
 };
-use crate::id::TopicPartition;
+use lab_common::id::TopicPartition;
 
 /// JSON text, from a file or from the command line.
 #[derive(Clone, Debug, Default)]

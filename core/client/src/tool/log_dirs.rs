@@ -11,7 +11,7 @@ use super::{
     topics::ids,
     words::exception,
 };
-use crate::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResult};
+use lab_protocol::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResult};
 
 pub(super) const LOG_DIRS: Spec = Spec {
     name: "kafka-log-dirs",

@@ -53,10 +53,10 @@ use self::{
     produce::ConsoleProducer,
     streams::Out,
 };
-use crate::{
-    client::AdminConfig,
+use crate::client::AdminConfig;
+use lab_common::printable::printable;
+use lab_runtime::{
     command::Command,
-    printable::printable,
     seam::{Ctx, Input, Machine, Output, Time},
 };
 

@@ -11,15 +11,11 @@ use super::{
     topics::first,
     words::sentence,
 };
-use crate::{
-    id::TopicPartition,
-    pattern::Pattern,
-    printable::printable,
-    wire::{
-        api::ApiKey,
-        error::ErrorCode,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-    },
+use lab_common::{id::TopicPartition, pattern::Pattern, printable::printable};
+use lab_protocol::wire::{
+    api::ApiKey,
+    error::ErrorCode,
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
 
 pub(super) const GET_OFFSETS: Spec = Spec {

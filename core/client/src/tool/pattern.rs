@@ -1,7 +1,7 @@
 //! Regular expressions for topic names (Kafka: `TopicFilter.IncludeList`).
 
 use super::cluster::{Stop, failed};
-use crate::pattern::Pattern;
+use lab_common::pattern::Pattern;
 
 /// Compiles a topic filter, in which a comma is another `|`, and spaces and enclosing quotes are dropped.
 pub(super) fn topic_filter(text: &str) -> Result<Pattern, Stop> {

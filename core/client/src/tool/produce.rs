@@ -17,12 +17,12 @@ use super::{
     streams::Out,
     words::exception,
 };
-use crate::{
-    client::{Acks, AdminConfig, Producer, ProducerConfig, Record, SendError},
+use crate::client::{Acks, AdminConfig, Producer, ProducerConfig, Record, SendError};
+use lab_common::printable::printable;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     command::Command,
-    printable::printable,
     seam::{Ctx, Input, Machine, Output, Time},
-    wire::error::ErrorCode,
 };
 
 pub(super) const CONSOLE_PRODUCER: Spec = Spec {

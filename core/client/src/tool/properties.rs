@@ -7,11 +7,9 @@ use super::{
     flags::Flags,
     streams::Out,
 };
-use crate::{
-    assign::Assignor,
-    client::{ConsumerConfig, ProducerConfig},
-    printable::printable,
-};
+use crate::client::{ConsumerConfig, ProducerConfig};
+use lab_common::printable::printable;
+use lab_protocol::assign::Assignor;
 
 /// The flags that give client properties, in rising precedence. The first four name files.
 const SOURCES: [&str; 7] = [

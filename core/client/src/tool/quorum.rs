@@ -9,15 +9,12 @@ use super::{
     streams::Out,
     words::exception,
 };
-use crate::{
-    printable::printable,
-    wire::{
-        describe_quorum::{
-            DescribeQuorumRequest, DescribeQuorumResponse, PartitionData, ReplicaState, ResponsePartitionData,
-            TopicData,
-        },
-        error::ErrorCode,
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    describe_quorum::{
+        DescribeQuorumRequest, DescribeQuorumResponse, PartitionData, ReplicaState, ResponsePartitionData, TopicData,
     },
+    error::ErrorCode,
 };
 
 pub(super) const METADATA_QUORUM: Spec = Spec {

@@ -18,17 +18,14 @@ use super::{
     streams::Out,
     topics::ids,
 };
-use crate::{
-    command::admin::reassign,
-    id::TopicPartition,
-    printable::printable,
-    wire::{
-        alter_partition_reassignments::AlterPartitionReassignmentsRequest,
-        describe_log_dirs::DescribeLogDirsResult,
-        list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
-        metadata::MetadataResponse,
-    },
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    alter_partition_reassignments::AlterPartitionReassignmentsRequest,
+    describe_log_dirs::DescribeLogDirsResult,
+    list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
+    metadata::MetadataResponse,
 };
+use lab_runtime::command::admin::reassign;
 
 pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     name: "kafka-reassign-partitions",

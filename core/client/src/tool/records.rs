@@ -13,7 +13,9 @@ use super::{
     topics::first,
     words::exception,
 };
-use crate::{command::admin::delete_records, id::TopicPartition, printable::printable, wire::error::ErrorCode};
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::command::admin::delete_records;
 
 pub(super) const DELETE_RECORDS: Spec = Spec {
     name: "kafka-delete-records",

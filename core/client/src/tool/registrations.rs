@@ -9,9 +9,9 @@ use super::{
     streams::{MAX_WIDTH, Out},
     words::exception,
 };
-use crate::{
-    printable::printable,
-    wire::{describe_cluster::DescribeClusterRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest},
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    describe_cluster::DescribeClusterRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest,
 };
 
 pub(super) const CLUSTER: Spec = Spec {

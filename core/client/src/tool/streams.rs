@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, fmt};
 
-use crate::printable::printable;
+use lab_common::printable::printable;
 
 /// The widest column of a table. Formatting panics at widths above 65535, which an escaped name can exceed.
 pub(super) const MAX_WIDTH: usize = 1000;

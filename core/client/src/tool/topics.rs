@@ -11,16 +11,14 @@ use super::{
     pattern::topic_filter,
     streams::Out,
 };
-use crate::{
-    command::admin::delete_topic,
-    printable::printable,
-    wire::{
-        create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
-        create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        delete_topics::DeleteTopicsRequest,
-        error::ErrorCode,
-    },
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
+    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    delete_topics::DeleteTopicsRequest,
+    error::ErrorCode,
 };
+use lab_runtime::command::admin::delete_topic;
 
 pub(super) const TOPICS: Spec = Spec {
     name: "kafka-topics",

@@ -13,18 +13,15 @@ use super::{
     streams::{MAX_WIDTH, Out},
     topics::first,
 };
-use crate::{
-    id::TopicPartition,
-    printable::printable,
-    wire::{
-        describe_producers::{DescribeProducersRequest, ProducerState, TopicRequest},
-        describe_transactions::{DescribeTransactionsRequest, TransactionState},
-        error::ErrorCode,
-        init_producer_id::InitProducerIdRequest,
-        list_transactions::ListTransactionsRequest,
-        metadata::MetadataResponse,
-        write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest},
-    },
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    describe_producers::{DescribeProducersRequest, ProducerState, TopicRequest},
+    describe_transactions::{DescribeTransactionsRequest, TransactionState},
+    error::ErrorCode,
+    init_producer_id::InitProducerIdRequest,
+    list_transactions::ListTransactionsRequest,
+    metadata::MetadataResponse,
+    write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest},
 };
 
 pub(super) const TRANSACTIONS: Spec = Spec {
@@ -119,7 +116,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
 fn listed(
     request: &ListTransactionsRequest,
     cluster: &mut Cluster<'_, '_>,
-) -> Result<Vec<(i32, crate::wire::list_transactions::TransactionState)>, Stop> {
+) -> Result<Vec<(i32, lab_protocol::wire::list_transactions::TransactionState)>, Stop> {
     let mut brokers: Vec<i32> = cluster.metadata("listNodes", Some(&[]))?.brokers.iter().map(|b| b.node_id).collect();
     brokers.sort_unstable();
     let mut all = Vec::new();
@@ -295,7 +292,7 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         transaction_version: 0,
     };
     let request = WriteTxnMarkersRequest { markers: vec![marker] };
-    let code = |answer: &<WriteTxnMarkersRequest as crate::wire::api::Request>::Response| {
+    let code = |answer: &<WriteTxnMarkersRequest as lab_protocol::wire::api::Request>::Response| {
         first(&answer.markers, |marker| first(&marker.topics, |t| first(&t.partitions, |p| p.error_code)))
     };
     let answer = cluster.ask("abortTransaction", To::Broker(leader), &request, code)?;

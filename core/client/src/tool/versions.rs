@@ -8,12 +8,10 @@ use super::{
     flags::Flags,
     streams::Out,
 };
-use crate::{
-    printable::printable,
-    wire::{
-        api::ApiKey,
-        api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
-    },
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    api::ApiKey,
+    api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
 };
 
 pub(super) const BROKER_API_VERSIONS: Spec = Spec {
@@ -44,7 +42,7 @@ pub(super) fn api_versions(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result
 pub(super) fn api_versions_of(to: To, cluster: &mut Cluster<'_, '_>) -> Result<ApiVersionsResponse, Stop> {
     let request = ApiVersionsRequest {
         client_software_name: "kafka-lab".into(),
-        client_software_version: crate::net::CLIENT_SOFTWARE_VERSION.into(),
+        client_software_version: lab_runtime::net::CLIENT_SOFTWARE_VERSION.into(),
     };
     let answer = cluster.ask("apiVersions", to, &request, |answer| answer.error_code)?;
     check(answer.error_code, None)?;

@@ -2,7 +2,7 @@
 //! (`org.apache.kafka.common.protocol.Errors`).
 
 use super::cluster::Refusal;
-use crate::wire::error::ErrorCode::{self, *};
+use lab_protocol::wire::error::ErrorCode::{self, *};
 
 /// Those that tools meet, with the class of the exception.
 const ERRORS: &[(ErrorCode, &str, &str)] = &[

@@ -16,13 +16,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    id::TopicPartition,
-    wire::{
-        consumer_protocol::{ConsumerProtocolSubscription, TopicPartitions},
-        primitive::{Format, Reader, Value, Writer},
-    },
+use crate::wire::{
+    consumer_protocol::{ConsumerProtocolSubscription, TopicPartitions},
+    primitive::{Format, Reader, Value, Writer},
 };
+use lab_common::id::TopicPartition;
 
 /// What a member is given.
 pub type Assignment = BTreeMap<String, Vec<TopicPartition>>;

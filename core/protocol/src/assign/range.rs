@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use super::{Assignment, Member, in_order, nothing_yet};
-use crate::id::TopicPartition;
+use lab_common::bug;
+use lab_common::id::TopicPartition;
 
 pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
     let mut assignment = nothing_yet(members);

@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Assignment, Member, general::General, nothing_yet};
-use crate::{hash::java_hash, id::TopicPartition};
+use lab_common::bug;
+use lab_common::{hash::java_hash, id::TopicPartition};
 
 /// A member that owns nothing of any generation.
 const NO_GENERATION: i32 = -1;

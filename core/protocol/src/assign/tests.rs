@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::{Assignor, Member};
-use crate::id::TopicPartition;
+use lab_common::id::TopicPartition;
 
 fn partition(text: &str) -> TopicPartition {
     let (topic, partition) = text.rsplit_once('-').unwrap();
@@ -13,7 +13,7 @@ fn partition(text: &str) -> TopicPartition {
 
 #[test]
 fn partitions_go_where_the_java_client_sends_them() {
-    let cases = include_str!("../../testdata/assign/kafka.txt");
+    let cases = include_str!("../../../testdata/assign/kafka.txt");
     let mut count = 0;
     for case in cases.split("\n\n").filter(|c| !c.trim().is_empty() && !c.starts_with('#')) {
         let (input, expected) = case.split_once("\n----\n").unwrap();

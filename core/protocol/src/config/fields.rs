@@ -73,7 +73,7 @@ pub(crate) const CONNECTION_LIMITS: &[&str] =
     &["max.connection.creation.rate", "max.connections", "max.connections.per.ip", "max.connections.per.ip.overrides"];
 
 /// The keys that also take effect with the prefix `listener.name.NAME.`.
-pub(crate) const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
+pub const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
 
 pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])

@@ -116,7 +116,7 @@ impl ConfigKey {
     }
 
     /// Kafka applies a change at run time, but the lab takes the key only from the node's file.
-    pub(crate) fn is_read_at_start_only(&self) -> bool {
+    pub fn is_read_at_start_only(&self) -> bool {
         self.scope == Scope::Broker && self.update != Update::ReadOnly && fields::NODE_ACTED_ON.contains(&self.name)
     }
 

@@ -67,7 +67,7 @@ fn is_class(name: &str) -> bool {
 }
 
 /// Kafka: `ConfigException`.
-pub(crate) fn invalid(value: &str, name: &str, why: impl std::fmt::Display) -> String {
+pub fn invalid(value: &str, name: &str, why: impl std::fmt::Display) -> String {
     format!("Invalid value {value} for configuration {name}: {why}")
 }
 

@@ -15,7 +15,8 @@ use super::{
     primitive::{DecodeError, Format, Reader, decode_text},
     schema::{Field, Kind, Schema},
 };
-use crate::{id::Uuid, wire::error::ErrorCode};
+use crate::wire::error::ErrorCode;
+use lab_common::id::Uuid;
 
 /// What a frame is, which its bytes alone do not tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::message::Message;
 use super::primitive::DecodeError;
 use super::schema::Schema;
-use crate::id::Listener;
+use lab_common::id::Listener;
 
 /// A request; its response goes with it.
 pub trait Request: Message {

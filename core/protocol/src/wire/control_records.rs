@@ -3,7 +3,7 @@
 use lab_derive::Message;
 
 use super::schema::Schema;
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 /// Name of a control record's type, and the fields of its value where those are known here.
 pub fn by_type(code: i16) -> Option<(&'static str, Option<&'static Schema>)> {

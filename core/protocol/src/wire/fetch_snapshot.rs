@@ -4,7 +4,7 @@ use lab_derive::Message;
 
 use super::records::Records;
 
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 59, versions = "0-1", flexible = "0+")]

@@ -9,7 +9,7 @@ use super::{
     message::Message,
     primitive::{DecodeError, EncodeError, Reader, Writer},
 };
-use crate::disk::Part;
+use lab_common::part::Part;
 
 /// What a request's header says.
 #[derive(Clone, Debug, PartialEq, Eq)]

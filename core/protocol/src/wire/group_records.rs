@@ -5,7 +5,7 @@ use bytes::Bytes;
 use lab_derive::Message;
 
 use super::schema::Schema;
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 /// Keys and values, in pairs.
 pub const SCHEMAS: &[&Schema] =

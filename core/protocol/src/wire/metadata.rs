@@ -2,7 +2,7 @@
 
 use lab_derive::Message;
 
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 3, versions = "0-13", flexible = "9+")]

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use lab_derive::Message;
 
 use super::schema::Schema;
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 /// The fields of the record with that type number, if it is one of those below.
 pub fn schema(api_key: i16) -> Option<&'static Schema> {

@@ -3,7 +3,7 @@
 use lab_derive::Message;
 
 use super::records::Records;
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 0, versions = "3-13", flexible = "9+")]

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use lab_derive::Message;
 
-use crate::id::Uuid;
+use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 72, versions = "0", flexible = "0+")]

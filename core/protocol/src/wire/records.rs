@@ -4,7 +4,7 @@ use bytes::{Bytes, BytesMut};
 
 use super::primitive::{DecodeError, EncodeError, Format, Reader, Value, Writer};
 use super::schema::Kind;
-use crate::disk::Part;
+use lab_common::part::Part;
 
 /// Decoding gives `Bytes` (a slice of the frame, not a copy); a sender may give `Parts`, which leave as they are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,19 +3,17 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    id::TopicPartition,
-    wire::{
-        alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
-        api::Request,
-        create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
-        delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
-        delete_topics::{DeleteTopicState, DeleteTopicsRequest},
-        elect_leaders::{ElectLeadersRequest, TopicPartitions},
-        frame,
-        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-        records::Records,
-    },
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
+    api::Request,
+    create_partitions::{CreatePartitionsRequest, CreatePartitionsTopic},
+    delete_records::{DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic},
+    delete_topics::{DeleteTopicState, DeleteTopicsRequest},
+    elect_leaders::{ElectLeadersRequest, TopicPartitions},
+    frame,
+    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+    records::Records,
 };
 
 const TIMEOUT_MS: i32 = 30_000;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::TopicPartition;
+use lab_common::id::TopicPartition;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -89,4 +89,61 @@ pub enum OffsetReset {
     Offset(i64),
     /// The first record at or after this timestamp (Unix milliseconds), or the end.
     Timestamp(i64),
+}
+
+impl OffsetReset {
+    /// The value of `auto.offset.reset`, in the form that [`Self::parse`] reads.
+    pub fn name(self) -> String {
+        match self {
+            Self::Earliest => "earliest".into(),
+            Self::None => "none".into(),
+            Self::ByDuration(ms) => format!("by_duration:PT{}S", ms / 1000),
+            // Offsets and timestamps are seek targets, not configuration values.
+            Self::Latest | Self::Offset(_) | Self::Timestamp(_) => "latest".into(),
+        }
+    }
+
+    /// Reads the values of `auto.offset.reset` (KIP-1106 for the last).
+    pub fn parse(text: &str) -> Option<Self> {
+        match text {
+            "earliest" => Some(Self::Earliest),
+            "latest" => Some(Self::Latest),
+            "none" => Some(Self::None),
+            _ => text.strip_prefix("by_duration:").and_then(duration_ms).map(Self::ByDuration),
+        }
+    }
+}
+
+/// An ISO 8601 duration of days, hours, minutes and whole seconds: `P1DT2H3M4S`.
+fn duration_ms(text: &str) -> Option<u64> {
+    let (days, time) = text.strip_prefix('P')?.split_once('T').unwrap_or((text.strip_prefix('P')?, ""));
+    let (mut total, mut seen) = (0_u64, false);
+    for (mut rest, units) in [(days, &[('D', 86_400_000)][..]), (time, &[('H', 3_600_000), ('M', 60_000), ('S', 1000)])]
+    {
+        for &(unit, ms) in units {
+            if let Some((number, after)) = rest.split_once(unit) {
+                total = total.checked_add(number.parse::<u64>().ok()?.checked_mul(ms)?)?;
+                (rest, seen) = (after, true);
+            }
+        }
+        if !rest.is_empty() {
+            return None;
+        }
+    }
+    seen.then_some(total)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_are_those_of_iso_8601() {
+        assert_eq!(duration_ms("PT1H30M"), Some(5_400_000));
+        assert_eq!(duration_ms("P2DT5S"), Some(172_805_000));
+        assert_eq!(duration_ms("P1D"), Some(86_400_000));
+        for wrong in ["", "P", "PT", "1H", "PT1", "PTH", "PT1M2H", "P1H", "PT-1S", "PT99999999999999999999S"] {
+            assert_eq!(duration_ms(wrong), None, "{wrong}");
+        }
+    }
 }

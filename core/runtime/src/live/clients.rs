@@ -112,10 +112,10 @@ fn settled<'a>(
 mod tests {
     use super::*;
     use crate::{
-        id::{NodeId, TopicPartition},
         seam::Time,
         view::{BrokerView, NodeView},
     };
+    use lab_common::id::{NodeId, TopicPartition};
 
     fn at(partitions: &[(i32, i64)]) -> Vec<PositionView> {
         let position = |&(partition, position)| PositionView {

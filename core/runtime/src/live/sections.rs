@@ -3,13 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    id::{NodeId, NodeKind, TopicPartition},
     seam::Time,
     view::{
         BrokerView, ClientView, ClusterView, ConnectionView, ControllerView, LinkView, NodeView, Preset, ProcessState,
         ReplicaView,
     },
 };
+use lab_common::id::{NodeId, NodeKind, TopicPartition};
 
 /// The sections that changed between two versions of a view.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::wire::{api::Request, api_versions::ApiVersionsResponse};
+use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
 
 /// What is spoken to a node that is not asked: all nodes of a cluster are taken to have the newest version that this program
 /// has (Kafka: `NodeApiVersions.create`). Kafka's followers know it from `metadata.version`; its quorum and its channels to

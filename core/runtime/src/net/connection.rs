@@ -3,7 +3,8 @@
 use std::collections::VecDeque;
 
 use super::api_versions::NodeApiVersions;
-use crate::{id::ConnId, seam::Time};
+use crate::seam::Time;
+use lab_common::id::ConnId;
 
 /// A node that was spoken to, or tried.
 #[derive(Clone, Debug)]

@@ -11,12 +11,12 @@ use super::{
     limits::{Admission, Limits, Quotas},
 };
 use crate::{
-    id::{ConnId, EventId, NodeId},
     reply::Reply,
     seam::{Ctx, Output, Part, Time},
     trace::EventKind,
-    wire::api::Request,
 };
+use lab_common::id::{ConnId, EventId, NodeId};
+use lab_protocol::wire::api::Request;
 
 /// Frames that may wait behind the one that is worked on. A driver stops reading when it is told to mute, so only what
 /// it had in its hands arrives after that.
@@ -68,7 +68,7 @@ impl<C: Default> Connections<C> {
     }
 
     /// Registers a connection, or leaves it waiting or closes it as the connection limits require.
-    pub(crate) fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, session: Session) {
+    pub fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, session: Session) {
         self.insert(conn, peer, session, ctx.now.mono).busy = true;
         self.backlog.push_back(conn);
         self.admit(ctx);
@@ -79,7 +79,7 @@ impl<C: Default> Connections<C> {
     }
 
     /// Admits waiting connections as far as the limits allow.
-    pub(crate) fn admit(&mut self, ctx: &mut Ctx) {
+    pub fn admit(&mut self, ctx: &mut Ctx) {
         while let Some(&conn) = self.backlog.front() {
             let c = self.conns.get_mut(&conn).expect("a closed connection leaves the backlog");
             match self.quotas.admit(&c.peer, ctx.now.mono) {
@@ -102,13 +102,13 @@ impl<C: Default> Connections<C> {
     }
 
     /// The time at which [`Self::admit`] can admit the next waiting connection.
-    pub(crate) fn admission_deadline(&self) -> Option<Time> {
+    pub fn admission_deadline(&self) -> Option<Time> {
         self.backlog.front().and_then(|_| self.quotas.next_admission())
     }
 
     /// Applies new limits. Returns the least recently used connections above `max.connections`, for the caller to close.
     #[must_use]
-    pub(crate) fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
+    pub fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
         self.quotas.limits = limits;
         let mut admitted: Vec<_> = self.conns.iter().filter(|(_, c)| c.admitted).collect();
         admitted.sort_by_key(|(_, c)| c.last_active);
@@ -266,7 +266,7 @@ impl<C: Default> Connections<C> {
     }
 
     /// The earliest time at which any connection, open now or later, can have been idle for `idle_ms`.
-    pub(crate) fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
+    pub fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
         self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
     }
 }

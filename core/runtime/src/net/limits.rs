@@ -2,17 +2,15 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use crate::{
-    config::value::items,
-    seam::{Listener, Time},
-};
+use crate::seam::{Listener, Time};
+use lab_protocol::config::value::items;
 
 /// Kafka measures the creation rate over ten seconds, so this much of the allowance can be spent in one burst.
 const RATE_WINDOW_US: u64 = 10_000_000;
 
 /// The limits in force on one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Limits {
+pub struct Limits {
     /// `max.connections` of the whole server. Connections above it are closed when it is lowered.
     server: Option<u64>,
     /// `max.connections` with a listener's prefix.
@@ -24,7 +22,7 @@ pub(crate) struct Limits {
 
 impl Limits {
     /// Reads the limits of a broker or a controller. `value` returns the value in force of a broker's key.
-    pub(crate) fn read(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Self {
+    pub fn read(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Self {
         let number = |key: &str| value(key)?.trim().parse::<u64>().ok().filter(|&n| n < i32::MAX as u64);
         let listener = only_listener(kind, &value);
         let of_listener = |key: &str| number(&format!("listener.name.{}.{key}", listener.as_ref()?));

@@ -13,21 +13,19 @@ use super::{
     api_versions::{NodeApiVersions, assumed_version},
     connection::{ConnectionState, InFlight, Node},
 };
-use crate::{
-    id::{ConnId, NodeId},
-    seam::{Ctx, Input, Part, Time},
-    wire::{
-        api::{ApiKey, Request},
-        api_versions::ApiVersionsRequest,
-        error::ErrorCode,
-        frame,
-        message::Message,
-    },
+use crate::seam::{Ctx, Input, Part, Time};
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::wire::{
+    api::{ApiKey, Request},
+    api_versions::ApiVersionsRequest,
+    error::ErrorCode,
+    frame,
+    message::Message,
 };
 
 /// The version that clients report in ApiVersions. It is part of simulated frames, so it changes only when the clients'
 /// requests do; that keeps the hashes of links and recordings valid across releases.
-pub(crate) const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
+pub const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
 /// How a client behaves, by the names of Kafka's keys.
 #[derive(Clone, Debug)]
@@ -144,7 +142,7 @@ impl<T> NetworkClient<T> {
     }
 
     /// Why the last request that could not be encoded was not sent.
-    pub(crate) fn encode_error(&self) -> Option<&str> {
+    pub fn encode_error(&self) -> Option<&str> {
         self.encode_error.as_deref()
     }
 

@@ -6,10 +6,8 @@ use super::{
     NetworkClient, NetworkEvent, backoff_ms,
     connection::{Connection, ConnectionState},
 };
-use crate::{
-    id::{ConnId, Endpoint, NodeId},
-    seam::{Ctx, Output, Time},
-};
+use crate::seam::{Ctx, Output, Time};
+use lab_common::id::{ConnId, Endpoint, NodeId};
 
 impl<T> NetworkClient<T> {
     /// Whether requests can be sent to `node` now. If not, it is being connected to, unless it must rest first.
@@ -82,7 +80,7 @@ impl<T> NetworkClient<T> {
         let can_connect =
             |id: &NodeId| self.nodes.get(id).is_none_or(|node| node.connection.is_none() && node.retry_at <= now);
         let nodes: Vec<NodeId> = nodes.filter(can_connect).collect();
-        (!nodes.is_empty()).then(|| nodes[crate::random::index(&mut self.rng, nodes.len())])
+        (!nodes.is_empty()).then(|| nodes[lab_common::random::index(&mut self.rng, nodes.len())])
     }
 
     /// When `node` may be connected to again.

@@ -5,19 +5,18 @@ use bytes::Bytes;
 
 use super::Connections;
 use crate::{
-    id::ConnId,
-    printable::printable,
     seam::{Ctx, Listener},
     trace::EventKind,
-    wire::frame::{RequestHead, parse_request},
 };
+use lab_common::{id::ConnId, printable::printable};
+use lab_protocol::wire::frame::{RequestHead, parse_request};
 
 /// Longer client ids are truncated in the log.
 const CLIENT_ID_MAX_CHARS: usize = 100;
 
 impl<C: Default> Connections<C> {
     /// Reports that `conn` is about to be closed because of the request in `frame`.
-    pub(crate) fn note_rejected(&self, ctx: &mut Ctx, conn: ConnId, listener: Listener, frame: &Bytes) {
+    pub fn note_rejected(&self, ctx: &mut Ctx, conn: ConnId, listener: Listener, frame: &Bytes) {
         if let Some(connection) = self.get(conn) {
             ctx.out
                 .note(|| EventKind::ConnectionRejected { remote: connection.peer.clone(), why: why(listener, frame) });

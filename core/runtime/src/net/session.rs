@@ -16,7 +16,7 @@ pub struct Session {
 }
 
 impl Session {
-    pub(crate) fn new(listener: Option<Arc<str>>, principal: String) -> Self {
+    pub fn new(listener: Option<Arc<str>>, principal: String) -> Self {
         Self { listener, principal, throttled_until: Time::ZERO }
     }
 }

@@ -5,24 +5,22 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 
 use super::{NetworkClient, NetworkEvent, NetworkSettings};
-use crate::{
-    disk::MemDisk,
-    id::{ConnId, Endpoint, NodeId},
-    seam::{Ctx, Input, Now, Outbox, Output, Part, Time},
-    testdata::{self, Words},
-    wire::{
-        api::ApiKey,
-        api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
-        error::ErrorCode,
-        find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse},
-        frame::{parse_request, response_parts},
-        records::Records,
-    },
+use crate::seam::{Ctx, Input, Now, Outbox, Output, Part, Time};
+use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_protocol::wire::{
+    api::ApiKey,
+    api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
+    error::ErrorCode,
+    find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse},
+    frame::{parse_request, response_parts},
+    records::Records,
 };
+use lab_storage::disk::MemDisk;
+use lab_testkit::Words;
 
 #[test]
 fn text_files() {
-    testdata::play("net", || {
+    lab_testkit::play("net", || {
         let mut world = World::new(&Words(Vec::new()));
         move |command| world.run(command)
     });

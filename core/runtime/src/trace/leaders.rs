@@ -1,7 +1,7 @@
 //! Who led a partition, and when nobody did, told from events.
 
 use super::{Event, EventKind};
-use crate::{
+use lab_common::{
     id::{NodeId, TopicPartition},
     time::Time,
 };

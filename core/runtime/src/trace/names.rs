@@ -1,6 +1,6 @@
 //! Who is who: what sentences call a node or a client.
 
-use crate::id::{NodeId, NodeKind};
+use lab_common::id::{NodeId, NodeKind};
 
 /// Knows the nodes and clients of a cluster, because whoever made them said what they are.
 pub trait Names {

@@ -3,7 +3,8 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::{id::TopicPartition, wire::batch::Batch};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::batch::Batch;
 
 /// The start of a record's key and value, enough to recognize it on screen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,13 +20,13 @@ impl RecordPreview {
     /// Bytes kept of a key or a value.
     const MAX_BYTES: usize = 32;
 
-    pub(crate) fn new(key: Option<&Bytes>, value: Option<&Bytes>) -> Self {
+    pub fn new(key: Option<&Bytes>, value: Option<&Bytes>) -> Self {
         let text = |bytes: &Bytes| String::from_utf8_lossy(&bytes[..bytes.len().min(Self::MAX_BYTES)]).into_owned();
         Self { key: key.map(text), value: value.map(text) }
     }
 
     /// Previews the first records of a batch. A compressed batch has no preview, because it would have to be decompressed whole.
-    pub(crate) fn of(batch: &Batch) -> Vec<Self> {
+    pub fn of(batch: &Batch) -> Vec<Self> {
         if batch.header.is_compressed() || batch.header.is_control() {
             return Vec::new();
         }

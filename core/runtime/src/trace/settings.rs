@@ -1,9 +1,7 @@
 //! By which settings something was decided: whoever asks why wants to know who changed them.
 
-use crate::{
-    trace::{Claim, Elected, EventKind},
-    wire::error::ErrorCode,
-};
+use crate::trace::{Claim, Elected, EventKind};
+use lab_protocol::wire::error::ErrorCode;
 
 impl EventKind {
     /// Settings that topics have and brokers have defaults for, which this went by. Empty: no setting that can be changed

@@ -1,6 +1,7 @@
 //! What sort of event it is: who shows it, and to which partition it belongs.
 
-use crate::{id::TopicPartition, trace::EventKind};
+use crate::trace::EventKind;
+use lab_common::id::TopicPartition;
 
 impl EventKind {
     /// What a person did, from the outside.

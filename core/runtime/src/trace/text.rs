@@ -3,11 +3,9 @@
 //! The same sentences are the caption under the stage, the clauses of "Why?", the announcements of a screen reader and the
 //! lines of a trace file, so that all of them tell the same story.
 
-use crate::{
-    id::{NodeId, NodeKind, TopicPartition},
-    trace::{Event, EventKind, Names, QuorumRole},
-    wire::error::ErrorCode,
-};
+use crate::trace::{Event, EventKind, Names, QuorumRole};
+use lab_common::id::{NodeId, NodeKind, TopicPartition};
+use lab_protocol::wire::error::ErrorCode;
 
 impl Event {
     /// One sentence, without a full stop, that begins with who did it: "Broker 2 opened epoch 4 of orders-0 at offset 42".
@@ -401,11 +399,8 @@ fn capital(text: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        id::EventId,
-        time::Time,
-        trace::{Claim, Elected, Occasion},
-    };
+    use crate::trace::{Claim, Elected, Occasion};
+    use lab_common::{id::EventId, time::Time};
 
     /// Numbers that tell nothing: two brokers look like clients or controllers of the lab's own clusters.
     struct Cluster;

@@ -2,10 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    command::{AdminCommand, ConsumerCommand},
-    id::NodeId,
-};
+use crate::command::{AdminCommand, ConsumerCommand};
+use lab_common::id::NodeId;
 
 /// What a person may do. The simulator carries all of it out; a backend that cannot says so in the returned text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

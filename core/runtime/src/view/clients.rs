@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
 use super::{PendingBatch, PositionView, ProcessState};
-use crate::{
+use lab_common::{
     id::{NodeId, NodeKind, TopicPartition},
     time::Time,
 };

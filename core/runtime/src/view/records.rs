@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{id::TopicPartition, time::Time, trace::RecordPreview};
+use crate::trace::RecordPreview;
+use lab_common::{id::TopicPartition, time::Time};
 
 /// A batch in a producer's buffer that has not been acknowledged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

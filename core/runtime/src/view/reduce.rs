@@ -8,10 +8,8 @@ use super::{
     ApplicationView, ClientView, ClusterView, ConnectedClient, ConsumerView, GroupView, NodeView, PartitionView,
     ProcessState, ProducerView, ReplicaView, TransactionView, clients::host_of,
 };
-use crate::{
-    id::{NodeId, NodeKind, TopicPartition},
-    trace::Names,
-};
+use crate::trace::Names;
+use lab_common::id::{NodeId, NodeKind, TopicPartition};
 
 /// One line of a partition for large letters: the newest belief of the active controller, with the offsets of its leader.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

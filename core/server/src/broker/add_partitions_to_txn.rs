@@ -4,12 +4,10 @@
 use std::collections::BTreeMap;
 
 use super::{Broker, api::Api, metadata::is_internal, transactions::older_fence};
-use crate::{
+use crate::transaction::{Asker, EPOCH_BUMP, Producer, add_partitions::Add};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     authorize::Resource,
-    id::TopicPartition,
-    reply::Reply,
-    seam::Ctx,
-    transaction::{Asker, EPOCH_BUMP, Producer, add_partitions::Add},
     wire::{
         add_partitions_to_txn::{
             AddPartitionsToTxnPartitionResult, AddPartitionsToTxnRequest, AddPartitionsToTxnResponse,
@@ -18,6 +16,7 @@ use crate::{
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// From here on brokers ask.
 const OF_BROKERS_SINCE: i16 = 4;

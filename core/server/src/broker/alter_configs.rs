@@ -4,21 +4,21 @@
 use std::collections::BTreeMap;
 
 use super::{Broker, api::Asked};
-use crate::{
+use crate::metadata::{
+    alter_configs::{
+        APPEND, AlterRequest, DELETE, Refusal, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list, check_keys,
+        repeated,
+    },
+    configs::Layers,
+    dynamic_config,
+    image::{ConfigResource, ResourceType},
+};
+use lab_protocol::{
     authorize::Resource,
     config::value,
-    metadata::{
-        alter_configs::{
-            APPEND, AlterRequest, DELETE, Refusal, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list,
-            check_keys, repeated,
-        },
-        configs::Layers,
-        dynamic_config,
-        image::{ConfigResource, ResourceType},
-    },
-    seam::Ctx,
     wire::{error::ErrorCode, frame, records::Records},
 };
+use lab_runtime::seam::Ctx;
 
 const LOGGER: i8 = 8;
 

@@ -6,12 +6,9 @@
 use bytes::Bytes;
 
 use super::Broker;
-use crate::{
+use crate::{metadata::alter_configs::AlterRequest, security};
+use lab_protocol::{
     authorize::{self, Resource},
-    metadata::alter_configs::AlterRequest,
-    reply::Reply,
-    seam::{Ctx, Listener},
-    security,
     wire::{
         add_offsets_to_txn::AddOffsetsToTxnRequest,
         add_partitions_to_txn::AddPartitionsToTxnRequest,
@@ -56,6 +53,10 @@ use crate::{
         txn_offset_commit::TxnOffsetCommitRequest,
         write_txn_markers::WriteTxnMarkersRequest,
     },
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Listener},
 };
 
 /// A request that a broker answers itself.

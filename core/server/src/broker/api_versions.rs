@@ -1,11 +1,11 @@
 //! ApiVersions: what this broker serves (KIP-35, KIP-511).
 
 use super::{Broker, api::Api};
-use crate::{
-    controller::api_versions,
+use crate::controller::api_versions;
+use lab_protocol::wire::api_versions::ApiVersionsRequest;
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Listener},
-    wire::api_versions::ApiVersionsRequest,
 };
 
 impl Api for ApiVersionsRequest {

@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::{
     config::NodeConfig,
-    id::{ConnId, NodeId},
-    metadata::image::MetadataImage,
+    wire::{api::Request, frame::parse_response},
+};
+use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
     seam::{Ctx, Input, Time},
-    wire::{api::Request, frame::parse_response},
 };
 
 /// Before a connection that was lost is opened again.

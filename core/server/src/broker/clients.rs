@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 
 use super::Broker;
 use crate::{
-    id::TopicPartition,
     metadata::image::MetadataImage,
     replica::{PartitionKey, fetch::PlannedPartition},
+};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{api::ApiKey, api_versions::ApiVersionsRequest, frame::RequestHead};
+use lab_runtime::{
     seam::Time,
     view::{ConnectionView, PositionView},
-    wire::{api::ApiKey, api_versions::ApiVersionsRequest, frame::RequestHead},
 };
 
 const SOFTWARE_CHARS: usize = 80;

@@ -7,12 +7,14 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use crate::{
+use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
+use lab_protocol::{
     config::NodeConfig,
-    id::{ConnId, Endpoint, EventId, NodeId},
+    wire::{api::Request, frame::parse_response},
+};
+use lab_runtime::{
     net::{ClientRequest, NetworkClient, NetworkEvent, NetworkSettings, assumed_version},
     seam::{Ctx, Input, Part, Time},
-    wire::{api::Request, frame::parse_response},
 };
 
 /// Wait after a connection was lost or refused, or the controller turned out to be another.

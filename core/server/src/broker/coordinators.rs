@@ -6,12 +6,12 @@ use std::collections::BTreeSet;
 use super::Broker;
 use crate::{
     coordinator::{Append, CoordinatorRuntime, CoordinatorShard, Effect, Within},
-    log::Origin,
     metadata::image::MetadataImage,
     replica::{PartitionKey, produce::PlannedBatch},
-    seam::Ctx,
-    wire::error::ErrorCode,
 };
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::seam::Ctx;
+use lab_storage::log::Origin;
 
 /// At most so much of a log is replayed in one step, so that the broker goes on answering meanwhile.
 const REPLAY_BYTES: usize = 1 << 20;

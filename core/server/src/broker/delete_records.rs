@@ -1,16 +1,15 @@
 //! DeleteRecords: the head of a partition's log goes (`KafkaApis.handleDeleteRecordsRequest`).
 
 use super::{Broker, api::Api, metadata::is_internal, once::Once};
-use crate::{
+use crate::replica::delete_records::PlannedDeletion;
+use lab_protocol::{
     authorize::Resource,
-    replica::delete_records::PlannedDeletion,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         delete_records::{DeleteRecordsRequest, DeleteRecordsTopic},
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for DeleteRecordsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

@@ -1,15 +1,14 @@
 //! DescribeCluster: the brokers, fenced ones too when asked for (KIP-700, KIP-1073).
 
 use super::{Broker, api::Api};
-use crate::{
+use lab_protocol::{
     authorize::Resource,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         describe_cluster::{DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse},
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;

@@ -4,17 +4,16 @@ use super::{
     Broker,
     api::{Api, Guarded},
 };
-use crate::{
+use crate::metadata::describe_configs::{self, Asked};
+use lab_protocol::{
     authorize::Resource,
-    metadata::describe_configs::{self, Asked},
-    reply::Reply,
-    seam::Ctx,
     wire::{
         describe_configs::DescribeConfigsRequest,
         error::ErrorCode,
         list_config_resources::{ListConfigResourcesRequest, ListConfigResourcesResponse},
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for DescribeConfigsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

@@ -2,13 +2,9 @@
 //! (KIP-664; Kafka: `KafkaApis.handleDescribeProducersRequest`, `Partition.activeProducerState`).
 
 use super::{Broker, api::Api};
-use crate::{
+use crate::{metadata::topic_name, replica::PartitionKey};
+use lab_protocol::{
     authorize::Resource,
-    log::ProducerEntry,
-    metadata::topic_name,
-    replica::PartitionKey,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         describe_producers::{
             DescribeProducersRequest, DescribeProducersResponse, PartitionResponse, ProducerState, TopicRequest,
@@ -17,6 +13,8 @@ use crate::{
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
+use lab_storage::log::ProducerEntry;
 
 impl Api for DescribeProducersRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

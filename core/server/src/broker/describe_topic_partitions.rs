@@ -3,16 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::{Broker, api::Api, metadata};
-use crate::{
+use crate::metadata::{
+    image::{MetadataImage, TopicImage},
+    registration::{NO_LEADER, PartitionRegistration, numbers},
+    topic_name,
+};
+use lab_common::id::NodeId;
+use lab_protocol::{
     authorize::Resource,
-    id::NodeId,
-    metadata::{
-        image::{MetadataImage, TopicImage},
-        registration::{NO_LEADER, PartitionRegistration, numbers},
-        topic_name,
-    },
-    reply::Reply,
-    seam::Ctx,
     wire::{
         describe_topic_partitions::{
             Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
@@ -21,6 +19,7 @@ use crate::{
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// `max.request.partition.size.limit`.
 const PARTITIONS_MAX: usize = 2000;

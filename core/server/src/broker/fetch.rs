@@ -3,21 +3,20 @@
 use bytes::Bytes;
 
 use super::{Broker, api::Api};
-use crate::{
+use crate::replica::{
+    fetch::{FetchPlan, PlannedPartition, Replica},
+    session::{self, Asker},
+};
+use lab_common::id::NodeId;
+use lab_protocol::{
     authorize::Resource,
-    id::NodeId,
-    replica::{
-        fetch::{FetchPlan, PlannedPartition, Replica},
-        session::{self, Asker},
-    },
-    reply::Reply,
-    seam::Ctx,
     wire::{
         error::ErrorCode,
         fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse, PartitionData},
         records::Records,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 const BY_ID_SINCE: i16 = 13;
 /// The replica's identity moved into a struct of its own (KIP-903).

@@ -3,20 +3,17 @@
 //! `AutoTopicCreationManager`).
 
 use super::{Broker, api::Api};
-use crate::{
+use crate::{coordinator::placement, group::OFFSETS_TOPIC, transaction::TRANSACTION_STATE_TOPIC};
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
     authorize::Resource,
-    coordinator::placement,
-    group::OFFSETS_TOPIC,
-    id::{NodeId, Uuid},
-    reply::Reply,
-    seam::Ctx,
-    transaction::TRANSACTION_STATE_TOPIC,
     wire::{
         create_topics::{CreatableTopic, CreatableTopicConfig},
         error::ErrorCode,
         find_coordinator::{Coordinator, FindCoordinatorRequest, FindCoordinatorResponse, GROUP, SHARE, TRANSACTION},
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 const BATCHED_SINCE: i16 = 4;
 /// First version that may ask for a share coordinator (KIP-932).

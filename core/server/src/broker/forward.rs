@@ -10,11 +10,11 @@ use super::{
     controller_channel::Question,
 };
 use crate::{
-    authorize::Resource,
     controller,
     metadata::alter_configs::{AlterRequest, Refusal, ResourceResult},
-    reply::Reply,
-    seam::{Ctx, Part},
+};
+use lab_protocol::{
+    authorize::Resource,
     wire::{
         alter_configs::AlterConfigsRequest,
         api::ApiKey,
@@ -25,6 +25,10 @@ use crate::{
         incremental_alter_configs::IncrementalAlterConfigsRequest,
         primitive::{DecodeError, Writer},
     },
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Part},
 };
 
 /// A client's request on its way to the controller.

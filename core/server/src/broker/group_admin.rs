@@ -1,10 +1,8 @@
 //! DescribeGroups, ListGroups and DeleteGroups (`KafkaApis.handleDescribeGroupsRequest` and its siblings).
 
 use super::{Broker, api::Api};
-use crate::{
+use lab_protocol::{
     authorize::Resource,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         delete_groups::{DeletableGroupResult, DeleteGroupsRequest, DeleteGroupsResponse},
         describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse, DescribedGroup},
@@ -12,6 +10,7 @@ use crate::{
         list_groups::{ListGroupsRequest, ListGroupsResponse},
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for DescribeGroupsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

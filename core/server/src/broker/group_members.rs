@@ -5,10 +5,8 @@ use super::{
     Broker,
     api::{Api, Guarded},
 };
-use crate::{
+use lab_protocol::{
     authorize::Resource,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         error::ErrorCode,
         heartbeat::{HeartbeatRequest, HeartbeatResponse},
@@ -17,6 +15,7 @@ use crate::{
         sync_group::{SyncGroupRequest, SyncGroupResponse},
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// From this version on a member says by which protocol it means to be in the group (KIP-559).
 const PROTOCOL_IN_SYNC_SINCE: i16 = 5;
@@ -44,7 +43,7 @@ impl Guarded for JoinGroupRequest {
 
 impl Api for SyncGroupRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        if self.names_its_protocol(reply.version) {
+        if names_its_protocol(&self, reply.version) {
             broker.groups.sync(ctx, &broker.image, reply, self);
         } else {
             let response = self.refuse(reply.version, ErrorCode::InconsistentGroupProtocol);
@@ -56,7 +55,7 @@ impl Api for SyncGroupRequest {
 impl Guarded for SyncGroupRequest {
     /// Kafka looks at the protocol before it asks who may.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
-        self.names_its_protocol(version).then_some(Resource::Group(&self.group_id))
+        names_its_protocol(&self, version).then_some(Resource::Group(&self.group_id))
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> SyncGroupResponse {
@@ -64,10 +63,8 @@ impl Guarded for SyncGroupRequest {
     }
 }
 
-impl SyncGroupRequest {
-    fn names_its_protocol(&self, version: i16) -> bool {
-        version < PROTOCOL_IN_SYNC_SINCE || (self.protocol_type.is_some() && self.protocol_name.is_some())
-    }
+fn names_its_protocol(request: &SyncGroupRequest, version: i16) -> bool {
+    version < PROTOCOL_IN_SYNC_SINCE || (request.protocol_type.is_some() && request.protocol_name.is_some())
 }
 
 impl Api for HeartbeatRequest {

@@ -7,11 +7,9 @@ use super::{
     Broker,
     api::{Api, Guarded},
 };
-use crate::{
+use lab_common::id::Uuid;
+use lab_protocol::{
     authorize::{self, Resource},
-    id::Uuid,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         api::ApiKey,
         error::ErrorCode,
@@ -28,6 +26,7 @@ use crate::{
         },
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// Topics by id from here on (KIP-848).
 const BY_ID_SINCE: i16 = 10;
@@ -89,7 +88,7 @@ impl Api for OffsetFetchRequest {
         let by_id = reply.version >= BY_ID_SINCE;
         let mut groups = self.groups;
         if reply.version < BATCHED_SINCE {
-            let topic = |t: crate::wire::offset_fetch::OffsetFetchRequestTopic| OffsetFetchRequestTopics {
+            let topic = |t: lab_protocol::wire::offset_fetch::OffsetFetchRequestTopic| OffsetFetchRequestTopics {
                 name: t.name,
                 partition_indexes: t.partition_indexes,
                 ..Default::default()

@@ -5,13 +5,12 @@ use crate::{
     coordinator::CoordinatorRuntime,
     group::{Answer, Caller, Effect, Shard, several::Gathered},
     metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        delete_groups::DeleteGroupsRequest, heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest,
-        offset_fetch::OffsetFetchRequest, sync_group::SyncGroupRequest, txn_offset_commit::TxnOffsetCommitRequest,
-    },
 };
+use lab_protocol::wire::{
+    delete_groups::DeleteGroupsRequest, heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest,
+    offset_fetch::OffsetFetchRequest, sync_group::SyncGroupRequest, txn_offset_commit::TxnOffsetCommitRequest,
+};
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Coordinator for Shard {
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage) {

@@ -4,17 +4,19 @@
 use std::collections::VecDeque;
 
 use super::{Broker, Purpose, api::Api, controller_channel::Question};
-use crate::{
+use crate::transaction::{Producer, init_producer_id::Init};
+use lab_protocol::{
     authorize::Resource,
-    reply::Reply,
-    seam::{Ctx, Time},
-    trace::EventKind,
-    transaction::{Producer, init_producer_id::Init},
     wire::{
         allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse},
         error::ErrorCode,
         init_producer_id::{InitProducerIdRequest, InitProducerIdResponse},
     },
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Time},
+    trace::EventKind,
 };
 
 const RETRY_MS: u64 = 100;

@@ -2,15 +2,15 @@
 //! over before it goes (KIP-631; Kafka: `BrokerLifecycleManager`).
 
 use super::{Broker, Purpose, controller_channel::Question};
-use crate::{
-    metadata::features,
+use crate::metadata::features;
+use lab_protocol::wire::{
+    broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
+    broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse, Feature, Listener},
+    error::ErrorCode,
+};
+use lab_runtime::{
     seam::{Ctx, Output, Time},
     trace::EventKind,
-    wire::{
-        broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
-        broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse, Feature, Listener},
-        error::ErrorCode,
-    },
 };
 
 /// First and longest wait before a registration that was refused is tried again.
@@ -109,7 +109,7 @@ impl Broker {
 
     fn registration(&self) -> BrokerRegistrationRequest {
         let config = &self.config;
-        let listener = |name: &str, endpoint: &crate::id::Endpoint| Listener {
+        let listener = |name: &str, endpoint: &lab_common::id::Endpoint| Listener {
             name: name.into(),
             host: endpoint.host.clone(),
             port: endpoint.port,

@@ -1,13 +1,9 @@
 //! ListOffsets: first, last, or by time (KIP-79, KIP-734). What is not yet safe is not listed to clients.
 
 use super::{Broker, api::Api, once::Once};
-use crate::{
+use crate::replica::PartitionKey;
+use lab_protocol::{
     authorize::Resource,
-    disk::Disk,
-    log::{LookupError, TimestampOffset},
-    replica::PartitionKey,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         error::ErrorCode,
         list_offsets::{
@@ -15,6 +11,11 @@ use crate::{
             ListOffsetsTopic, ListOffsetsTopicResponse,
         },
     },
+};
+use lab_runtime::{reply::Reply, seam::Ctx};
+use lab_storage::{
+    disk::Disk,
+    log::{LookupError, TimestampOffset},
 };
 
 const CONSUMER_REPLICA: i32 = -1;

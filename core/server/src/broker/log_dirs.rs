@@ -7,11 +7,9 @@ use super::{
     Broker,
     api::{Api, Guarded},
 };
-use crate::{
+use crate::replica::{PartitionKey, partition::Partition};
+use lab_protocol::{
     authorize::Resource,
-    replica::{PartitionKey, partition::Partition},
-    reply::Reply,
-    seam::Ctx,
     wire::{
         alter_replica_log_dirs::{
             AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult, AlterReplicaLogDirsRequest,
@@ -24,6 +22,7 @@ use crate::{
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// Of `topic-partition`: the folder of a log on its way has an id and an ending behind it, and a file system's 255
 /// characters must do (`ReplicaManager.alterReplicaLogDirs`).

@@ -4,15 +4,13 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Broker, Purpose, api::Api};
-use crate::{
+use crate::metadata::{
+    image::{MetadataImage, TopicImage},
+    registration::{NO_LEADER, PartitionRegistration, numbers},
+    topic_name,
+};
+use lab_protocol::{
     authorize::Resource,
-    metadata::{
-        image::{MetadataImage, TopicImage},
-        registration::{NO_LEADER, PartitionRegistration, numbers},
-        topic_name,
-    },
-    reply::Reply,
-    seam::Ctx,
     wire::{
         api::ApiKey,
         create_topics::{CreatableTopic, CreateTopicsRequest},
@@ -23,6 +21,7 @@ use crate::{
         },
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// Topics by id from here on; before, the field is there and must be empty.
 const BY_ID_SINCE: i16 = 12;
@@ -230,7 +229,7 @@ fn describe_partition(
     reply: &Reply,
 ) -> MetadataResponsePartition {
     let version = reply.version;
-    let unfenced = |id: i32| image.broker(crate::id::NodeId(id)).filter(|b| !b.fenced);
+    let unfenced = |id: i32| image.broker(lab_common::id::NodeId(id)).filter(|b| !b.fenced);
     let is_alive = |id: i32| unfenced(id).is_some_and(|b| b.client_endpoint(reply.listener_name()).is_some());
     let has_leader = is_alive(p.leader);
     let error = match unfenced(p.leader) {
@@ -239,7 +238,8 @@ fn describe_partition(
         _ => ErrorCode::LeaderNotAvailable,
     };
     // Version 0 lists only replicas that can be reached.
-    let list = |ids: &[crate::id::NodeId]| numbers(ids).into_iter().filter(|&id| version > 0 || is_alive(id)).collect();
+    let list =
+        |ids: &[lab_common::id::NodeId]| numbers(ids).into_iter().filter(|&id| version > 0 || is_alive(id)).collect();
     MetadataResponsePartition {
         error_code: error.code(),
         partition_index: index,

@@ -66,22 +66,19 @@ use self::{
     forward::Forwarded, init_producer_id::ProducerIds, lifecycle::Lifecycle, produce::Validating, shutdown::Shutdown,
     txn_markers::MarkerChannel, verification::Verifier, write_txn_markers::Marking,
 };
-#[allow(deprecated)]
-pub use crate::deprecated::{HEARTBEAT_VERSION, REGISTRATION_VERSION};
-pub use crate::reply::Reply;
 use crate::{
-    config::NodeConfig,
     controller,
     group::{self, GroupCoordinator},
-    id::{ConnId, Token},
-    log::checkpoint,
     metadata::{configs::Layers, image::MetadataImage, loggers::Loggers},
-    net::{Connections, Limits, Session},
     node::{StartError, check_formatted},
     raft::Raft,
     replica::manager::{Answer, ReplicaManager},
-    seam::{Ctx, Input, Listener, Machine, Output, Time},
     transaction::{self, TransactionCoordinator},
+};
+use lab_common::bug;
+use lab_common::id::{ConnId, Token};
+use lab_protocol::{
+    config::NodeConfig,
     wire::{
         allocate_producer_ids::AllocateProducerIdsRequest,
         alter_partition::AlterPartitionRequest,
@@ -98,6 +95,12 @@ use crate::{
         frame::{self, FrameError},
     },
 };
+pub use lab_runtime::reply::Reply;
+use lab_runtime::{
+    net::{Connections, Limits, Session},
+    seam::{Ctx, Input, Listener, Machine, Output, Time},
+};
+use lab_storage::log::checkpoint;
 
 /// Where a broker keeps its copy of the metadata log; the controller of a combined node has its own beside it.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";

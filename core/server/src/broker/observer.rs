@@ -8,17 +8,17 @@ use bytes::Bytes;
 use super::Broker;
 use crate::{
     group,
-    id::{NodeId, Uuid},
     metadata::{
         image::{Change, MetadataImage, ResourceType},
         record::MetadataRecord,
     },
     raft::RaftEvent,
     replica::PartitionKey,
-    seam::Ctx,
-    trace::EventKind,
     transaction,
 };
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 /// What a batch of records touched.
 #[derive(Debug, Default)]

@@ -1,11 +1,9 @@
 //! OffsetForLeaderEpoch: where an epoch ended, by which consumers notice that what they read was cut off (KIP-320).
 
 use super::{Broker, api::Api};
-use crate::{
+use crate::replica::PartitionKey;
+use lab_protocol::{
     authorize::Resource,
-    replica::PartitionKey,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         error::ErrorCode,
         offset_for_leader_epoch::{
@@ -14,6 +12,7 @@ use crate::{
         },
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for OffsetForLeaderEpochRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

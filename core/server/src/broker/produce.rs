@@ -4,26 +4,30 @@ use bytes::Bytes;
 
 use super::{Broker, api::Api, metadata::is_internal, once::Once};
 use crate::{
-    authorize::Resource,
-    id::{TopicPartition, Uuid},
-    job::{Job, JobResult},
-    log::{
-        RecordRules,
-        refusal::{Refusal, is_transactional, the_batch, throws_early},
-    },
     metadata::image::TopicImage,
     replica::{
         PartitionKey,
         produce::{PlannedAppend, PlannedBatch, PlannedTopic, ProducePlan, Produced},
     },
-    reply::Reply,
-    seam::Ctx,
-    trace::EventKind,
+};
+use lab_common::id::{TopicPartition, Uuid};
+use lab_protocol::{
+    authorize::Resource,
     wire::{
         api::ApiKey,
         error::ErrorCode,
         produce::{PartitionProduceData, ProduceRequest, ProduceResponse, TopicProduceData},
     },
+};
+use lab_runtime::{
+    job::{Job, JobResult},
+    reply::Reply,
+    seam::Ctx,
+    trace::EventKind,
+};
+use lab_storage::log::{
+    RecordRules,
+    refusal::{Refusal, is_transactional, the_batch, throws_early},
 };
 
 /// Topics by id from here on.

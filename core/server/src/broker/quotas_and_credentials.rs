@@ -5,17 +5,16 @@ use super::{
     Broker,
     api::{Api, Guarded},
 };
-use crate::{
+use crate::metadata::{quotas, scram};
+use lab_protocol::{
     authorize::Resource,
-    metadata::{quotas, scram},
-    reply::Reply,
-    seam::Ctx,
     wire::{
         describe_client_quotas::{DescribeClientQuotasRequest, DescribeClientQuotasResponse},
         describe_user_scram_credentials::{DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse},
         error::ErrorCode,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for DescribeClientQuotasRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

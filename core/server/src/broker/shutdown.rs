@@ -4,10 +4,8 @@
 //! gone before it; this one goes after a few seconds, and its partitions are then moved when its session ends.
 
 use super::Broker;
-use crate::{
-    log::checkpoint,
-    seam::{Ctx, Output, Time},
-};
+use lab_runtime::seam::{Ctx, Output, Time};
+use lab_storage::log::checkpoint;
 
 /// The controller must say something this often while it hands our partitions over.
 const SILENCE_MAX_MS: u64 = 2000;

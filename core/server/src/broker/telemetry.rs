@@ -2,16 +2,13 @@
 //! plug-in). Like Kafka's, this broker does not advertise them, so that no client asks; who asks all the same is answered.
 
 use super::{Broker, api::Api};
-use crate::{
-    id::Uuid,
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        error::ErrorCode,
-        get_telemetry_subscriptions::{GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse},
-        push_telemetry::{PushTelemetryRequest, PushTelemetryResponse},
-    },
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    get_telemetry_subscriptions::{GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse},
+    push_telemetry::{PushTelemetryRequest, PushTelemetryResponse},
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 const PUSH_INTERVAL_MS: i32 = 300_000;
 /// `telemetry.max.bytes`.

@@ -3,12 +3,10 @@
 use bytes::Bytes;
 
 use super::Broker;
-use crate::{
+use crate::node;
+use lab_common::id::{ConnId, Endpoint, NodeId, Uuid};
+use lab_protocol::{
     config::{NodeConfig, Voter},
-    disk::MemDisk,
-    id::{ConnId, Endpoint, NodeId, Uuid},
-    node,
-    seam::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time},
     wire::{
         api::{ApiKey, Request},
         api_versions::{ApiVersionsRequest, ApiVersionsResponse},
@@ -19,6 +17,8 @@ use crate::{
         produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
     },
 };
+use lab_runtime::seam::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time};
+use lab_storage::disk::MemDisk;
 
 const CONN: ConnId = ConnId(1);
 

@@ -8,18 +8,17 @@ use super::{
     coordinators::Coordinator,
 };
 use crate::{
-    authorize::Resource,
     coordinator::CoordinatorRuntime,
     group::OFFSETS_TOPIC,
-    id::TopicPartition,
     metadata::image::MetadataImage,
-    pattern::Pattern,
-    reply::Reply,
-    seam::Ctx,
     transaction::{
         Asker, EPOCH_BUMP, Effect, Producer, Shard, TransactionState, add_partitions::Add, end::End,
         init_producer_id::Init,
     },
+};
+use lab_common::{id::TopicPartition, pattern::Pattern};
+use lab_protocol::{
+    authorize::Resource,
     wire::{
         add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse},
         api::ApiKey,
@@ -31,6 +30,7 @@ use crate::{
         list_transactions::{ListTransactionsRequest, ListTransactionsResponse},
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// Before these versions clients do not know `PRODUCER_FENCED`, and are told of an old epoch.
 const FENCED_SINCE: i16 = 2;

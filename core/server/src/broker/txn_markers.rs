@@ -7,11 +7,11 @@ use super::{
     Broker,
     broker_channel::{Answer, BrokerChannel},
 };
-use crate::{
+use crate::transaction::Markers;
+use lab_common::bug;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::{
     config::NodeConfig,
-    id::{NodeId, TopicPartition},
-    seam::{Ctx, Input, Time},
-    transaction::Markers,
     wire::{
         error::ErrorCode,
         write_txn_markers::{
@@ -19,6 +19,7 @@ use crate::{
         },
     },
 };
+use lab_runtime::seam::{Ctx, Input, Time};
 
 /// Before a leader that could not take a marker is told again.
 const RETRY_MS: u64 = 50;

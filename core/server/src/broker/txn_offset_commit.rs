@@ -5,15 +5,10 @@ use super::{
     api::{Api, Guarded},
     verification::{Supports, Verification, Verified},
 };
-use crate::{
+use crate::{group::OFFSETS_TOPIC, metadata::image::MetadataImage, replica::PartitionKey, transaction::Producer};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     authorize::Resource,
-    group::OFFSETS_TOPIC,
-    id::TopicPartition,
-    metadata::image::MetadataImage,
-    replica::PartitionKey,
-    reply::Reply,
-    seam::Ctx,
-    transaction::Producer,
     wire::{
         batch::NO_SEQUENCE,
         error::ErrorCode,
@@ -23,10 +18,11 @@ use crate::{
         },
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for TxnOffsetCommitRequest {
     fn handle(mut self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        self.name_topics_once(&broker.image);
+        name_topics_once(&mut self, &broker.image);
         let response = broker.check_offsets(&reply, &self);
         let is_refused = |topic: &TxnOffsetCommitResponseTopic| topic.partitions.iter().all(|p| p.error_code != 0);
         if response.topics.iter().all(is_refused) {
@@ -61,50 +57,45 @@ impl Guarded for TxnOffsetCommitRequest {
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> TxnOffsetCommitResponse {
-        self.answer(|_, _| error)
+        answer(self, |_, _| error)
     }
 }
 
-impl TxnOffsetCommitRequest {
-    /// A topic without partitions is answered only if there is none of its name. What is not there is answered first, and then a topic
-    /// that stands there twice is answered once (`KafkaApis.handleTxnOffsetCommitRequest`).
-    fn name_topics_once(&mut self, image: &MetadataImage) {
-        self.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
-        let is_there = |topic: &TxnOffsetCommitRequestTopic| {
-            let known = image.topic(&topic.name);
-            known
-                .is_some_and(|known| topic.partitions.iter().all(|p| known.partitions.contains_key(&p.partition_index)))
-        };
-        if self.topics.iter().all(is_there) {
-            return;
-        }
-        let mut topics: Vec<TxnOffsetCommitRequestTopic> = Vec::new();
-        for topic in self.topics.drain(..) {
-            match topics.iter_mut().find(|known| known.name == topic.name) {
-                Some(known) => known.partitions.extend(topic.partitions),
-                None => topics.push(topic),
-            }
-        }
-        for topic in &mut topics {
-            let known = image.topic(&topic.name);
-            topic
-                .partitions
-                .sort_by_key(|p| known.is_some_and(|known| known.partitions.contains_key(&p.partition_index)));
-        }
-        self.topics = topics;
+/// A topic without partitions is answered only if there is none of its name. What is not there is answered first, and then a topic
+/// that stands there twice is answered once (`KafkaApis.handleTxnOffsetCommitRequest`).
+fn name_topics_once(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
+    request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
+    let is_there = |topic: &TxnOffsetCommitRequestTopic| {
+        let known = image.topic(&topic.name);
+        known.is_some_and(|known| topic.partitions.iter().all(|p| known.partitions.contains_key(&p.partition_index)))
+    };
+    if request.topics.iter().all(is_there) {
+        return;
     }
+    let mut topics: Vec<TxnOffsetCommitRequestTopic> = Vec::new();
+    for topic in request.topics.drain(..) {
+        match topics.iter_mut().find(|known| known.name == topic.name) {
+            Some(known) => known.partitions.extend(topic.partitions),
+            None => topics.push(topic),
+        }
+    }
+    for topic in &mut topics {
+        let known = image.topic(&topic.name);
+        topic.partitions.sort_by_key(|p| known.is_some_and(|known| known.partitions.contains_key(&p.partition_index)));
+    }
+    request.topics = topics;
+}
 
-    fn answer(&self, error: impl Fn(&str, i32) -> ErrorCode) -> TxnOffsetCommitResponse {
-        let topics = self.topics.iter().map(|topic| {
-            let partition = |partition_index| TxnOffsetCommitResponsePartition {
-                partition_index,
-                error_code: error(&topic.name, partition_index).code(),
-            };
-            let partitions = topic.partitions.iter().map(|p| partition(p.partition_index)).collect();
-            TxnOffsetCommitResponseTopic { name: topic.name.clone(), partitions }
-        });
-        TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
-    }
+fn answer(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) -> ErrorCode) -> TxnOffsetCommitResponse {
+    let topics = request.topics.iter().map(|topic| {
+        let partition = |partition_index| TxnOffsetCommitResponsePartition {
+            partition_index,
+            error_code: error(&topic.name, partition_index).code(),
+        };
+        let partitions = topic.partitions.iter().map(|p| partition(p.partition_index)).collect();
+        TxnOffsetCommitResponseTopic { name: topic.name.clone(), partitions }
+    });
+    TxnOffsetCommitResponse { topics: topics.collect(), ..Default::default() }
 }
 
 impl Broker {
@@ -133,7 +124,7 @@ impl Broker {
     fn check_offsets(&self, reply: &Reply, request: &TxnOffsetCommitRequest) -> TxnOffsetCommitResponse {
         let group = Resource::Group(&request.group_id);
         let of_all = (!self.may(reply, group)).then(|| group.denied());
-        request.answer(|topic, partition| match of_all {
+        answer(request, |topic, partition| match of_all {
             Some(error) => error,
             None if !self.may(reply, Resource::Topic(topic)) => ErrorCode::TopicAuthorizationFailed,
             None if self.image.topic(topic).is_some_and(|topic| topic.partitions.contains_key(&partition)) => {

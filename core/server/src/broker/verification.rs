@@ -8,14 +8,14 @@ use super::{
     broker_channel::{Answer, BrokerChannel},
 };
 use crate::{
-    config::NodeConfig,
     coordinator::placement,
-    id::TopicPartition,
-    log::refusal::Refusal,
     replica::produce::ProducePlan,
-    reply::Reply,
-    seam::{Ctx, Input, Time},
     transaction::{Producer, TRANSACTION_STATE_TOPIC},
+};
+use lab_common::bug;
+use lab_common::id::TopicPartition;
+use lab_protocol::{
+    config::NodeConfig,
     wire::{
         add_partitions_to_txn::{AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction},
         batch::BatchHeader,
@@ -23,6 +23,11 @@ use crate::{
         txn_offset_commit::TxnOffsetCommitRequest,
     },
 };
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Input, Time},
+};
+use lab_storage::log::refusal::Refusal;
 
 const REQUEST_VERSION: i16 = 5;
 /// The transaction before may still be ending: for records it is asked again, and the client knows nothing of it

@@ -1,7 +1,8 @@
 //! What a broker believes, for people to see.
 
 use super::Broker;
-use crate::{disk::Disk, seam::Now, view::BrokerView};
+use lab_runtime::{seam::Now, view::BrokerView};
+use lab_storage::disk::Disk;
 
 impl Broker {
     /// What this broker believes. It may be wrong: a deposed leader does not know it yet.

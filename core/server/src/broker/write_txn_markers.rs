@@ -8,16 +8,15 @@ use super::{
     api::{Api, Guarded},
 };
 use crate::{
-    authorize::Resource,
     group::{MarkerPart, OFFSETS_TOPIC},
-    id::{ConnId, TopicPartition},
-    log::Origin,
     replica::{
         PartitionKey,
         produce::{ACKS_ALL, PlannedAppend, PlannedBatch, PlannedTopic, ProducePlan, Produced},
     },
-    reply::Reply,
-    seam::Ctx,
+};
+use lab_common::id::{ConnId, TopicPartition};
+use lab_protocol::{
+    authorize::Resource,
     wire::{
         batch::EndMarker,
         error::ErrorCode,
@@ -28,6 +27,8 @@ use crate::{
         },
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
+use lab_storage::log::Origin;
 
 /// No log takes a marker that does not say its transaction version (`TransactionVersion.TV_UNKNOWN`).
 const TV_UNKNOWN: i8 = -1;

@@ -11,14 +11,16 @@ use super::{
     index::Index,
     write::{Batch, MAX_RECORDS, Silence},
 };
-use crate::{
+use crate::{metadata::image::MetadataImage, raft::NotLeader};
+use lab_common::bug;
+use lab_protocol::{
     authorize::{self, Resource},
     config::NodeConfig,
-    metadata::image::MetadataImage,
-    raft::NotLeader,
+    wire::{api::ApiKey, error::ErrorCode, metadata_records::NoOpRecord},
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Part, Time},
-    wire::{api::ApiKey, error::ErrorCode, metadata_records::NoOpRecord},
 };
 
 #[derive(Clone, Debug)]

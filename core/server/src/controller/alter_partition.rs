@@ -7,21 +7,20 @@ use super::{
     election::{self, PartitionChange},
     write::{Batch, Why},
 };
-use crate::{
-    id::NodeId,
-    metadata::{
-        image::TopicImage,
-        registration::{BrokerRegistration, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
-    },
-    trace::Occasion,
-    wire::{
-        alter_partition::{
-            AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData,
-            ResponseTopicData,
-        },
-        error::ErrorCode,
-    },
+use crate::metadata::{
+    image::TopicImage,
+    registration::{BrokerRegistration, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
 };
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    alter_partition::{
+        AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData,
+        ResponseTopicData,
+    },
+    error::ErrorCode,
+};
+use lab_runtime::trace::Occasion;
 
 impl Command for AlterPartitionRequest {
     const OF_USERS: bool = false;

@@ -9,21 +9,19 @@ use super::{
     reassignment::{Reassignment, target_factor},
     write::Batch,
 };
-use crate::{
-    id::NodeId,
-    metadata::{
-        image::TopicImage,
-        registration::{PartitionRegistration, nodes},
-    },
-    trace::Occasion,
-    wire::{
-        alter_partition_reassignments::{
-            AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
-            ReassignablePartitionResponse, ReassignableTopic, ReassignableTopicResponse,
-        },
-        error::ErrorCode,
-    },
+use crate::metadata::{
+    image::TopicImage,
+    registration::{PartitionRegistration, nodes},
 };
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    alter_partition_reassignments::{
+        AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
+        ReassignablePartitionResponse, ReassignableTopic, ReassignableTopicResponse,
+    },
+    error::ErrorCode,
+};
+use lab_runtime::trace::Occasion;
 
 impl Command for AlterPartitionReassignmentsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

@@ -1,22 +1,22 @@
 //! What every API of the active controller has in common: it decides from the state, and can be refused.
 
 use super::{heartbeat::Sessions, index::Index, write::Batch};
-use crate::{
+use crate::metadata::{
+    configs,
+    image::{MetadataImage, TopicImage},
+    loggers::Loggers,
+    registration::BrokerRegistration,
+};
+use lab_common::id::{EventId, NodeId};
+use lab_protocol::{
     authorize::{self, Resource},
     config::NodeConfig,
-    id::{EventId, NodeId},
-    metadata::{
-        configs,
-        image::{MetadataImage, TopicImage},
-        loggers::Loggers,
-        registration::BrokerRegistration,
-    },
-    seam::Time,
     wire::{
         api::{ApiKey, Request},
         error::ErrorCode,
     },
 };
+use lab_runtime::seam::Time;
 
 /// What a decision is made from: everything committed, and what this leader has written since.
 pub(super) struct State<'a> {

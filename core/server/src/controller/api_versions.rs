@@ -1,14 +1,12 @@
 //! ApiVersions (key 18) on the controller's listener (KIP-511, KIP-584; Kafka: `ControllerApis`).
 
-use crate::{
-    metadata::{features::SUPPORTED, image::MetadataImage},
-    seam::Listener,
-    wire::{
-        api::ApiKey,
-        api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey},
-        error::ErrorCode,
-    },
+use crate::metadata::{features::SUPPORTED, image::MetadataImage};
+use lab_protocol::wire::{
+    api::ApiKey,
+    api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey},
+    error::ErrorCode,
 };
+use lab_runtime::seam::Listener;
 
 /// What this listener serves in a version of the request that is served.
 pub fn describe(

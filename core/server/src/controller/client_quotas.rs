@@ -6,15 +6,13 @@ use super::{
     api::{ApiError, Command, Decision, State, error},
     write::Batch,
 };
-use crate::{
-    metadata::quotas::{EntityType, QuotaEntity},
-    wire::{
-        alter_client_quotas::{
-            AlterClientQuotasRequest, AlterClientQuotasResponse, EntityData, EntryData, OpData, ResponseEntityData,
-            ResponseEntryData,
-        },
-        error::ErrorCode,
+use crate::metadata::quotas::{EntityType, QuotaEntity};
+use lab_protocol::wire::{
+    alter_client_quotas::{
+        AlterClientQuotasRequest, AlterClientQuotasResponse, EntityData, EntryData, OpData, ResponseEntityData,
+        ResponseEntryData,
     },
+    error::ErrorCode,
 };
 
 /// How a value of that key may look (`QuotaConfig`).

@@ -8,23 +8,21 @@ use super::{
     api::{ApiError, Command, Decision, State, error},
     write::Batch,
 };
-use crate::{
+use crate::metadata::{
+    alter_configs::{
+        APPEND, AlterRequest, DELETE, KeyChange, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list, repeated,
+    },
+    client_metrics,
+    configs::{self, MIN_INSYNC_REPLICAS},
+    image::{ConfigResource, ResourceType},
+    topic_name,
+};
+use lab_common::{hash::hash_map_slot, id::NodeId};
+use lab_protocol::{
     authorize::Resource,
     config::{
         table::{self, ConfigKey, Kind, Scope},
         value,
-    },
-    hash::hash_map_slot,
-    id::NodeId,
-    metadata::{
-        alter_configs::{
-            APPEND, AlterRequest, DELETE, KeyChange, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list,
-            repeated,
-        },
-        client_metrics,
-        configs::{self, MIN_INSYNC_REPLICAS},
-        image::{ConfigResource, ResourceType},
-        topic_name,
     },
     wire::{
         alter_configs::AlterConfigsRequest,

@@ -7,9 +7,9 @@ use super::{
     placement::{self, MOST_PLACED},
     write::{Batch, MAX_RECORDS},
 };
-use crate::{
+use crate::metadata::registration::PartitionRegistration;
+use lab_protocol::{
     authorize::Resource,
-    metadata::registration::PartitionRegistration,
     wire::{
         create_partitions::{
             CreatePartitionsRequest, CreatePartitionsResponse, CreatePartitionsTopic, CreatePartitionsTopicResult,

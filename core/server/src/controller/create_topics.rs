@@ -9,16 +9,16 @@ use super::{
     placement::{self, MOST_PLACED},
     write::{Batch, MAX_RECORDS},
 };
-use crate::{
+use crate::metadata::{
+    alter_configs::is_unspeakable,
+    configs::{Source, inherited_raw},
+    registration::PartitionRegistration,
+    topic_name,
+};
+use lab_common::id::Uuid;
+use lab_protocol::{
     authorize::Resource,
     config::table::{self, ConfigKey, Scope},
-    id::Uuid,
-    metadata::{
-        alter_configs::is_unspeakable,
-        configs::{Source, inherited_raw},
-        registration::PartitionRegistration,
-        topic_name,
-    },
     wire::{
         api::ApiKey,
         create_topics::{

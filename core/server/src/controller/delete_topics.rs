@@ -7,10 +7,10 @@ use super::{
     partitions::DUPLICATE_NAME,
     write::Batch,
 };
-use crate::{
+use crate::metadata::image::TopicImage;
+use lab_common::id::Uuid;
+use lab_protocol::{
     authorize::Resource,
-    id::Uuid,
-    metadata::image::TopicImage,
     wire::{
         delete_topics::{DeletableTopicResult, DeleteTopicsRequest, DeleteTopicsResponse},
         error::ErrorCode,

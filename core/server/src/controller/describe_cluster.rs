@@ -1,15 +1,15 @@
 //! DescribeCluster (key 60) on the controller's listener: the quorum (KIP-700, KIP-919).
 
 use super::Controller;
-use crate::{
+use lab_protocol::{
     authorize::{Resource, authorized_operations},
     config::Voter,
-    reply::Reply,
     wire::{
         describe_cluster::{DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse},
         error::ErrorCode,
     },
 };
+use lab_runtime::reply::Reply;
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;

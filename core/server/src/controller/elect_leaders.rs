@@ -6,14 +6,12 @@ use super::{
     election::{Election, PartitionChange},
     write::Batch,
 };
-use crate::{
-    id::NodeId,
-    trace::Occasion,
-    wire::{
-        elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult},
-        error::ErrorCode,
-    },
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult},
+    error::ErrorCode,
 };
+use lab_runtime::trace::Occasion;
 
 impl Command for ElectLeadersRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

@@ -8,15 +8,14 @@ use super::{
     reassignment::Reassignment,
     write::{Batch, Why},
 };
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::{
-        image::{MetadataImage, TopicImage},
-        registration::{NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
-    },
-    trace::{Claim, Elected, Occasion},
-    wire::metadata_records::PartitionChangeRecord,
+use crate::metadata::{
+    image::{MetadataImage, TopicImage},
+    registration::{NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
 };
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::metadata_records::PartitionChangeRecord;
+use lab_runtime::trace::{Claim, Elected, Occasion};
 
 /// Kafka: `PartitionChangeBuilder.Election`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

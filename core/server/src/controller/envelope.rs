@@ -4,10 +4,8 @@
 use bytes::Bytes;
 
 use super::Controller;
-use crate::{
+use lab_protocol::{
     authorize::Resource,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         api::ApiKey,
         envelope::EnvelopeRequest,
@@ -16,6 +14,7 @@ use crate::{
         primitive::Reader,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Controller {
     /// Handles what is in it as if the client had sent it here. `None`: the envelope itself cannot be read.

@@ -3,13 +3,13 @@
 use std::ops::RangeInclusive;
 
 use super::write::Batch;
-use crate::{
+use crate::metadata::{
+    configs,
+    image::{ConfigResource, MetadataImage, ResourceType},
+    record::MetadataRecord,
+};
+use lab_protocol::{
     config::NodeConfig,
-    metadata::{
-        configs,
-        image::{ConfigResource, MetadataImage, ResourceType},
-        record::MetadataRecord,
-    },
     wire::{
         error::ErrorCode,
         metadata_records::{BeginTransactionRecord, ConfigRecord, EndTransactionRecord},

@@ -11,17 +11,15 @@ use super::{
     election,
     write::Batch,
 };
-use crate::{
-    id::{EventId, NodeId},
-    metadata::{image::MetadataImage, registration::BrokerRegistration},
-    seam::Time,
-    trace::Occasion,
-    wire::{
-        broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
-        error::ErrorCode,
-        metadata_records::BrokerRegistrationChangeRecord,
-    },
+use crate::metadata::{image::MetadataImage, registration::BrokerRegistration};
+use lab_common::bug;
+use lab_common::id::{EventId, NodeId};
+use lab_protocol::wire::{
+    broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
+    error::ErrorCode,
+    metadata_records::BrokerRegistrationChangeRecord,
 };
+use lab_runtime::{seam::Time, trace::Occasion};
 
 /// What is known of a broker beside its registration; not in the log, and begun anew by each active controller.
 #[derive(Clone, Debug)]

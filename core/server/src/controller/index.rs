@@ -5,13 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::{
-        image::{Change, MetadataImage, TopicImage},
-        registration::{NO_LEADER, PartitionRegistration},
-    },
+use crate::metadata::{
+    image::{Change, MetadataImage, TopicImage},
+    registration::{NO_LEADER, PartitionRegistration},
 };
+use lab_common::id::{NodeId, Uuid};
 
 /// Topic and partition.
 pub(super) type Key = (Uuid, i32);

@@ -4,14 +4,12 @@
 use std::collections::BTreeMap;
 
 use super::api::{Command, Decision, State, said_with};
-use crate::{
-    metadata::{image::TopicImage, registration::numbers},
-    wire::{
-        error::ErrorCode,
-        list_partition_reassignments::{
-            ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse, OngoingPartitionReassignment,
-            OngoingTopicReassignment,
-        },
+use crate::metadata::{image::TopicImage, registration::numbers};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    list_partition_reassignments::{
+        ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse, OngoingPartitionReassignment,
+        OngoingTopicReassignment,
     },
 };
 

@@ -56,9 +56,6 @@ use bytes::Bytes;
 
 use self::{active::Active, api::Command, snapshots::Snapshots};
 use crate::{
-    authorize::{self, Resource},
-    config::NodeConfig,
-    id::{ConnId, NodeId},
     metadata::{
         configs::Layers,
         describe_configs::{self, Asked},
@@ -67,12 +64,14 @@ use crate::{
         record::MetadataRecord,
         scram,
     },
-    net::{Connections, Limits, Session},
     node::{StartError, check_formatted, read_bootstrap},
     raft::{self, Raft, RaftEvent},
-    reply::Reply,
-    seam::{Ctx, Input, Listener, Machine, Output, Part, Time},
     security,
+};
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::{
+    authorize::{self, Resource},
+    config::NodeConfig,
     wire::{
         allocate_producer_ids::AllocateProducerIdsRequest,
         alter_client_quotas::AlterClientQuotasRequest,
@@ -95,6 +94,11 @@ use crate::{
         unregister_broker::UnregisterBrokerRequest,
         update_features::UpdateFeaturesRequest,
     },
+};
+use lab_runtime::{
+    net::{Connections, Limits, Session},
+    reply::Reply,
+    seam::{Ctx, Input, Listener, Machine, Output, Part, Time},
 };
 
 /// Where a controller keeps its log.

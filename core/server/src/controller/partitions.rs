@@ -4,14 +4,12 @@
 use std::collections::BTreeSet;
 
 use super::api::{ApiError, State, error};
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::{
-        image::MetadataImage,
-        registration::{PartitionRegistration, RECOVERED, nodes},
-    },
-    wire::error::ErrorCode,
+use crate::metadata::{
+    image::MetadataImage,
+    registration::{PartitionRegistration, RECOVERED, nodes},
 };
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::error::ErrorCode;
 
 pub(super) const DUPLICATE_NAME: &str = "Duplicate topic name.";
 

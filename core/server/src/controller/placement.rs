@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 
 use super::api::{ApiError, State, error};
-use crate::{id::NodeId, random, wire::error::ErrorCode};
+use lab_common::{id::NodeId, random};
+use lab_protocol::wire::error::ErrorCode;
 
 /// So many partitions of one topic Kafka may find a place for, and fail only then. For more it runs out of memory.
 pub(super) const MOST_PLACED: usize = 100_000_000;

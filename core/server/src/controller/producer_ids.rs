@@ -4,13 +4,12 @@ use super::{
     api::{Command, Decision, State},
     write::Batch,
 };
-use crate::{
-    id::NodeId,
-    wire::{
-        allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse},
-        error::ErrorCode,
-        metadata_records::ProducerIdsRecord,
-    },
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse},
+    error::ErrorCode,
+    metadata_records::ProducerIdsRecord,
 };
 
 /// Kafka: `ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`.

@@ -6,11 +6,9 @@
 use bytes::Bytes;
 
 use super::{Controller, api::said_with};
-use crate::{
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
     authorize::Resource,
-    id::{NodeId, Uuid},
-    reply::Reply,
-    seam::{Ctx, Part},
     wire::{
         add_raft_voter::{AddRaftVoterRequest, AddRaftVoterResponse},
         api::{ApiKey, Request},
@@ -19,6 +17,10 @@ use crate::{
         remove_raft_voter::{RemoveRaftVoterRequest, RemoveRaftVoterResponse},
         update_raft_voter::{CurrentLeader, UpdateRaftVoterRequest, UpdateRaftVoterResponse},
     },
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Part},
 };
 
 /// The listener that a voter must give an address for.
@@ -95,7 +97,7 @@ impl Controller {
             return (ErrorCode::InvalidRequest, "Add voter request didn't include a valid voter".into());
         }
         if !request.listeners.iter().any(|l| l.name == LISTENER) {
-            let endpoint = |l: &crate::wire::add_raft_voter::Listener| {
+            let endpoint = |l: &lab_protocol::wire::add_raft_voter::Listener| {
                 format!("ListenerName({})={}/<unresolved>:{}", l.name, l.host, l.port)
             };
             let endpoints: Vec<String> = request.listeners.iter().map(endpoint).collect();

@@ -1,7 +1,9 @@
 //! A partition on its way to other replicas (KIP-455): for a while it has the old ones and the new ones
 //! (Kafka: `PartitionReassignmentReplicas`, `PartitionReassignmentRevert`).
 
-use crate::{id::NodeId, metadata::registration::PartitionRegistration};
+use crate::metadata::registration::PartitionRegistration;
+use lab_common::bug;
+use lab_common::id::NodeId;
 
 /// All replicas of a partition, and which of them come and go. Both empty: nothing is under way.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -7,16 +7,15 @@ use super::{
     election, features,
     write::Batch,
 };
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::{configs, registration::BrokerRegistration},
-    trace::Occasion,
-    wire::{
-        broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse},
-        error::ErrorCode,
-        metadata_records::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord},
-    },
+use crate::metadata::{configs, registration::BrokerRegistration};
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse},
+    error::ErrorCode,
+    metadata_records::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord},
 };
+use lab_runtime::trace::Occasion;
 
 /// No registration is known: no broker can have stopped cleanly from it.
 const UNKNOWN_EPOCH: i64 = -2;

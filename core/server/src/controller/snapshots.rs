@@ -3,10 +3,8 @@
 use bytes::Bytes;
 
 use super::Controller;
-use crate::{
-    config::NodeConfig,
-    seam::{Ctx, Time},
-};
+use lab_protocol::config::NodeConfig;
+use lab_runtime::seam::{Ctx, Time};
 
 /// What a record costs in the log beside its value, about.
 const RECORD_OVERHEAD: u64 = 20;

@@ -7,15 +7,13 @@ use super::{
     election,
     write::Batch,
 };
-use crate::{
-    id::NodeId,
-    trace::Occasion,
-    wire::{
-        error::ErrorCode,
-        metadata_records::UnregisterBrokerRecord,
-        unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse},
-    },
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    metadata_records::UnregisterBrokerRecord,
+    unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse},
 };
+use lab_runtime::trace::Occasion;
 
 impl Command for UnregisterBrokerRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

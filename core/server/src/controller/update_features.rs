@@ -9,18 +9,16 @@ use super::{
     features,
     write::Batch,
 };
-use crate::{
-    metadata::{
-        alter_configs::is_unspeakable,
-        configs,
-        features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, SUPPORTED},
-        registration::SupportedFeature,
-    },
-    wire::{
-        error::ErrorCode,
-        metadata_records::FeatureLevelRecord,
-        update_features::{UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse},
-    },
+use crate::metadata::{
+    alter_configs::is_unspeakable,
+    configs,
+    features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, SUPPORTED},
+    registration::SupportedFeature,
+};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    metadata_records::FeatureLevelRecord,
+    update_features::{UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse},
 };
 
 /// Kafka: `FeatureUpdate.UpgradeType`.

@@ -10,16 +10,14 @@ use super::{
     api::{ApiError, Command, Decision, State, error},
     write::Batch,
 };
-use crate::{
-    metadata::scram::ScramCredential,
-    wire::{
-        alter_user_scram_credentials::{
-            AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, AlterUserScramCredentialsResult,
-            ScramCredentialUpsertion,
-        },
-        error::ErrorCode,
-        metadata_records::RemoveUserScramCredentialRecord,
+use crate::metadata::scram::ScramCredential;
+use lab_protocol::wire::{
+    alter_user_scram_credentials::{
+        AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, AlterUserScramCredentialsResult,
+        ScramCredentialUpsertion,
     },
+    error::ErrorCode,
+    metadata_records::RemoveUserScramCredentialRecord,
 };
 
 const SHA_256: i8 = 1;

@@ -1,17 +1,19 @@
 //! What people see of a controller: its place in the quorum, the end of its log, and what it holds true when active.
 
 use super::{Controller, active::Active};
-use crate::{
-    disk::{Disk, DiskError},
-    id::{NodeId, TopicPartition, Uuid},
-    metadata::{image::MetadataImage, quotas::QuotaEntity, record::MetadataRecord, registration::NO_LEADER_CHANGE},
+use crate::metadata::{
+    image::MetadataImage, quotas::QuotaEntity, record::MetadataRecord, registration::NO_LEADER_CHANGE,
+};
+use lab_common::id::{NodeId, TopicPartition, Uuid};
+use lab_protocol::wire::{
+    batch::{Batch, ControlType},
+    metadata_records::PartitionChangeRecord,
+};
+use lab_runtime::{
     seam::Now,
     view::{ActiveView, ControllerView, MetadataRecordView, PartitionView, RegistrationView},
-    wire::{
-        batch::{Batch, ControlType},
-        metadata_records::PartitionChangeRecord,
-    },
 };
+use lab_storage::disk::{Disk, DiskError};
 
 /// Records shown of the end of the log.
 const TAIL: i64 = 32;

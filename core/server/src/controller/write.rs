@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::index::Index;
-use crate::{
-    id::{EventId, NodeId, TopicPartition, Uuid},
-    metadata::{
-        configs::{is_sensitive, without_effect},
-        image::{Change, ConfigResource, MetadataImage},
-        record::MetadataRecord,
-        registration::{BrokerRegistration, PartitionRegistration},
-    },
+use crate::metadata::{
+    configs::{is_sensitive, without_effect},
+    image::{Change, ConfigResource, MetadataImage},
+    record::MetadataRecord,
+    registration::{BrokerRegistration, PartitionRegistration},
+};
+use lab_common::id::{EventId, NodeId, TopicPartition, Uuid};
+use lab_runtime::{
     seam::Outbox,
     trace::{Elected, EventKind},
 };

@@ -4,14 +4,13 @@
 use std::collections::VecDeque;
 
 use super::{Append, CoordinatorRecord, CoordinatorShard, Env, Within, error::client_error};
-use crate::{
-    id::EventId,
-    seam::Time,
-    wire::{
-        batch::{Batch, EndMarker},
-        error::ErrorCode,
-    },
+use lab_common::bug;
+use lab_common::id::EventId;
+use lab_protocol::wire::{
+    batch::{Batch, EndMarker},
+    error::ErrorCode,
 };
+use lab_runtime::seam::Time;
 
 #[derive(Clone, Debug)]
 pub struct CoordinatorContext<S: CoordinatorShard> {

@@ -1,13 +1,13 @@
 //! What a step of a coordinator is given, and what it asks for.
 
 use super::{CoordinatorRecord, CoordinatorShard, timers::Timers};
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_common::id::EventId;
+use lab_protocol::{
     config::NodeConfig,
-    id::EventId,
-    metadata::image::MetadataImage,
-    seam::{Ctx, Time},
     wire::batch::{BatchBuilder, EndMarker, NO_SEQUENCE},
 };
+use lab_runtime::seam::{Ctx, Time};
 
 /// What every step of a shard may use.
 pub struct Env<'a, 'c, S: CoordinatorShard> {

@@ -1,6 +1,6 @@
 //! How a coordinator says that its log refused a write.
 
-use crate::wire::error::ErrorCode;
+use lab_protocol::wire::error::ErrorCode;
 
 /// What clients are told when a write of the coordinator failed: the errors of produce mean nothing to them
 /// (`CoordinatorOperationExceptionHelper`).

@@ -1,7 +1,7 @@
 //! Which partition of a coordinator's topic something belongs to, and with it which broker
 //! (`GroupCoordinatorService.partitionFor`).
 
-use crate::hash::java_hash;
+use lab_common::hash::java_hash;
 
 /// `Utils.abs`: the one number without a positive counterpart becomes 0.
 pub fn partition_for(key: &str, partitions: i32) -> i32 {

@@ -4,12 +4,12 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{Append, CoordinatorContext, CoordinatorShard, Effect, Env, placement, timers::Timers};
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_protocol::{
     config::NodeConfig,
-    metadata::image::MetadataImage,
-    seam::{Ctx, Time},
     wire::{batch::Batch, error::ErrorCode},
 };
+use lab_runtime::seam::{Ctx, Time};
 
 #[derive(Clone, Debug)]
 pub struct CoordinatorRuntime<S: CoordinatorShard> {

@@ -5,7 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 
 use super::Env;
-use crate::{
+use lab_protocol::{
     config::NodeConfig,
     wire::{error::ErrorCode, primitive::DecodeError},
 };

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{id::EventId, seam::Time};
+use lab_common::id::EventId;
+use lab_runtime::seam::Time;
 
 #[derive(Clone, Debug)]
 pub struct Timers<Name> {

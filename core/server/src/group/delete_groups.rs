@@ -1,7 +1,7 @@
 //! DeleteGroups: a group without members goes, with its offsets (KIP-229; `GroupCoordinatorShard.deleteGroups`).
 
 use super::{Env, Part, Then, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
-use crate::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, group_records::GroupMetadataKey};
+use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, group_records::GroupMetadataKey};
 
 impl Shard {
     /// Those of the groups that live here.

@@ -4,7 +4,7 @@ use super::{
     classic::{ClassicGroup, State},
     shard::Shard,
 };
-use crate::wire::{describe_groups::DescribedGroup, error::ErrorCode};
+use lab_protocol::wire::{describe_groups::DescribedGroup, error::ErrorCode};
 
 /// From this version on a group that is not there is an error (KIP-1043); before, it is dead.
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 6;

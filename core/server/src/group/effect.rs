@@ -5,21 +5,19 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::MarkerPart;
-use crate::{
-    reply::Reply,
-    wire::{
-        delete_groups::{DeletableGroupResult, DeleteGroupsResponse},
-        error::ErrorCode,
-        heartbeat::HeartbeatResponse,
-        join_group::JoinGroupResponse,
-        leave_group::LeaveGroupResponse,
-        offset_commit::OffsetCommitResponse,
-        offset_delete::OffsetDeleteResponse,
-        offset_fetch::{OffsetFetchResponse, OffsetFetchResponseGroup},
-        sync_group::SyncGroupResponse,
-        txn_offset_commit::TxnOffsetCommitResponse,
-    },
+use lab_protocol::wire::{
+    delete_groups::{DeletableGroupResult, DeleteGroupsResponse},
+    error::ErrorCode,
+    heartbeat::HeartbeatResponse,
+    join_group::JoinGroupResponse,
+    leave_group::LeaveGroupResponse,
+    offset_commit::OffsetCommitResponse,
+    offset_delete::OffsetDeleteResponse,
+    offset_fetch::{OffsetFetchResponse, OffsetFetchResponseGroup},
+    sync_group::SyncGroupResponse,
+    txn_offset_commit::TxnOffsetCommitResponse,
 };
+use lab_runtime::reply::Reply;
 
 #[derive(Clone, Debug)]
 pub enum Effect {

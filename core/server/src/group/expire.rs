@@ -11,7 +11,8 @@ use super::{
     offsets::OffsetAndMetadata,
     shard::Shard,
 };
-use crate::id::Uuid;
+use lab_common::bug;
+use lab_common::id::Uuid;
 
 /// One write holds at most so many tombstones; the rest goes with the next.
 const RECORDS_MAX: usize = 1000;

@@ -2,7 +2,7 @@
 //! `GroupMetadataManager.listGroups`).
 
 use super::shard::Shard;
-use crate::wire::list_groups::{ListGroupsRequest, ListedGroup};
+use lab_protocol::wire::list_groups::{ListGroupsRequest, ListedGroup};
 
 impl Shard {
     pub(super) fn list<'a>(&'a self, request: &'a ListGroupsRequest) -> impl Iterator<Item = ListedGroup> + 'a {

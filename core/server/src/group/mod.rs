@@ -43,9 +43,7 @@ pub use self::{
     txn_offset_commit::MarkerPart,
 };
 
-#[allow(deprecated)]
-pub use crate::deprecated::group::{client_error, coordinator, member, placement, timers};
-use crate::reply::Reply;
+use lab_runtime::reply::Reply;
 
 /// The topic that coordinators keep their state in.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";

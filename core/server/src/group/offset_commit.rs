@@ -6,17 +6,17 @@ use super::{
     record::GroupRecord,
     shard::Shard,
 };
-use crate::{
+use lab_common::bug;
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     config::NodeConfig,
-    id::TopicPartition,
-    reply::Reply,
-    trace::EventKind,
     wire::{
         error::ErrorCode,
         group_records::{OffsetCommitKey, OffsetCommitValue},
         offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitResponse},
     },
 };
+use lab_runtime::{reply::Reply, trace::EventKind};
 
 /// From this version on a group that is not there is called by its own error (KIP-848).
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 9;

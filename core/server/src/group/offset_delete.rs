@@ -1,15 +1,13 @@
 //! OffsetDelete: forgets offsets of topics that nobody in the group reads (KIP-496; `OffsetMetadataManager.deleteOffsets`).
 
 use super::{Env, Then, classic::State, record::GroupRecord, shard::Shard};
-use crate::{
-    id::TopicPartition,
-    reply::Reply,
-    wire::{
-        error::ErrorCode,
-        group_records::OffsetCommitKey,
-        offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse},
-    },
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    group_records::OffsetCommitKey,
+    offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse},
 };
+use lab_runtime::reply::Reply;
 
 impl Shard {
     /// `response` has the partitions of `request` in the same order; those with an error were refused before.

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::shard::Shard;
-use crate::{
+use lab_common::bug;
+use lab_common::id::{TopicPartition, Uuid};
+use lab_protocol::{
     authorize::Resource,
-    id::{TopicPartition, Uuid},
     wire::{
         error::ErrorCode,
         offset_fetch::{

@@ -4,10 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::txn_offset_commit::Waiting;
-use crate::{
-    id::{TopicPartition, Uuid},
-    wire::group_records::{OffsetCommitKey, OffsetCommitValue},
-};
+use lab_common::bug;
+use lab_common::id::{TopicPartition, Uuid};
+use lab_protocol::wire::group_records::{OffsetCommitKey, OffsetCommitValue};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetAndMetadata {

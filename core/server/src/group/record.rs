@@ -3,13 +3,11 @@
 
 use bytes::Bytes;
 
-use crate::{
-    coordinator::CoordinatorRecord,
-    wire::{
-        group_records::{GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue},
-        message::Message,
-        primitive::{DecodeError, Reader, Writer},
-    },
+use crate::coordinator::CoordinatorRecord;
+use lab_protocol::wire::{
+    group_records::{GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue},
+    message::Message,
+    primitive::{DecodeError, Reader, Writer},
 };
 
 const OFFSET_COMMIT: i16 = 1;

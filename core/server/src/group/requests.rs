@@ -8,20 +8,17 @@ use super::{
     record::GroupRecord,
     shard::Shard,
 };
-use crate::{
-    metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        error::ErrorCode,
-        heartbeat::{HeartbeatRequest, HeartbeatResponse},
-        join_group::{JoinGroupRequest, JoinGroupResponse},
-        leave_group::{LeaveGroupRequest, LeaveGroupResponse, MemberIdentity},
-        offset_commit::{OffsetCommitRequest, OffsetCommitResponse},
-        offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse},
-        sync_group::{SyncGroupRequest, SyncGroupResponse},
-    },
+use crate::metadata::image::MetadataImage;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    heartbeat::{HeartbeatRequest, HeartbeatResponse},
+    join_group::{JoinGroupRequest, JoinGroupResponse},
+    leave_group::{LeaveGroupRequest, LeaveGroupResponse, MemberIdentity},
+    offset_commit::{OffsetCommitRequest, OffsetCommitResponse},
+    offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse},
+    sync_group::{SyncGroupRequest, SyncGroupResponse},
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl GroupCoordinator {
     pub fn join(&mut self, ctx: &mut Ctx, image: &MetadataImage, caller: Caller, request: &JoinGroupRequest) {

@@ -9,10 +9,12 @@ use super::{
     timer::{GroupTimer, What},
 };
 use crate::{
-    config::NodeConfig,
     coordinator::{CoordinatorContext, CoordinatorRuntime},
-    id::Uuid,
     metadata::image::MetadataImage,
+};
+use lab_common::id::Uuid;
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
 };

@@ -4,12 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Effect, GroupCoordinator, Part, Then, offset_fetch};
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_common::id::EventId;
+use lab_protocol::{
     authorize::Resource,
-    id::EventId,
-    metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Ctx,
     wire::{
         delete_groups::{DeletableGroupResult, DeleteGroupsResponse},
         describe_groups::DescribedGroup,
@@ -17,6 +15,7 @@ use crate::{
         offset_fetch::{OffsetFetchRequestGroup, OffsetFetchResponseGroup},
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// An answer about several groups that is being put together.
 #[derive(Clone, Debug)]

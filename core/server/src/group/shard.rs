@@ -10,14 +10,13 @@ use super::{
     record::GroupRecord,
     timer::{GroupTimer, What},
 };
-#[allow(deprecated)]
-pub use crate::deprecated::group::Loading;
-use crate::{
+use crate::coordinator::{self, CoordinatorShard};
+use lab_common::bug;
+use lab_protocol::{
     config::NodeConfig,
-    coordinator::{self, CoordinatorShard},
-    trace::EventKind,
     wire::{batch::Batch, error::ErrorCode},
 };
+use lab_runtime::trace::EventKind;
 
 #[derive(Clone, Debug, Default)]
 pub struct Shard {

@@ -7,16 +7,19 @@ use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
 use super::{Answer, Effect, GroupCoordinator, Shard, record::GroupRecord, several::Gathered};
 use crate::{
-    config::NodeConfig,
     coordinator::{self, Append, Within},
-    disk::MemDisk,
-    id::{NodeId, NodeKind},
     metadata::image::MetadataImage,
-    reply::Reply,
-    seam::{Ctx, Now, Outbox, Output, Time},
-    testdata,
+};
+use lab_common::id::{NodeId, NodeKind};
+use lab_protocol::{
+    config::NodeConfig,
     wire::{batch::Batch, error::ErrorCode, offset_fetch::OffsetFetchResponseGroup},
 };
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Now, Outbox, Output, Time},
+};
+use lab_storage::disk::MemDisk;
 
 struct World {
     coordinator: GroupCoordinator,
@@ -213,7 +216,7 @@ impl World {
             Answer::Heartbeat(r) => format!("heartbeat {}", name(r.error_code)),
             Answer::Leave(r) if r.members.is_empty() => format!("leave {}", name(r.error_code)),
             Answer::Leave(r) => {
-                let one = |m: &crate::wire::leave_group::MemberResponse| {
+                let one = |m: &lab_protocol::wire::leave_group::MemberResponse| {
                     let instance = m.group_instance_id.clone().unwrap_or_default();
                     format!("{}/{instance} {}", m.member_id, name(m.error_code))
                 };
@@ -274,7 +277,7 @@ fn name(code: i16) -> &'static str {
 
 #[test]
 fn groups_do_as_it_is_written() {
-    testdata::play("group", || {
+    lab_testkit::play("group", || {
         let mut world = World::new();
         move |command| {
             world.run(command);

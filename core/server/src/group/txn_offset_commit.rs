@@ -8,19 +8,15 @@ use super::{
     record::GroupRecord,
     shard::Shard,
 };
-use crate::{
-    coordinator::Within,
-    id::{ConnId, TopicPartition},
-    metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        batch::EndMarker,
-        error::ErrorCode,
-        group_records::{OffsetCommitKey, OffsetCommitValue},
-        txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitResponse},
-    },
+use crate::{coordinator::Within, metadata::image::MetadataImage};
+use lab_common::id::{ConnId, TopicPartition};
+use lab_protocol::wire::{
+    batch::EndMarker,
+    error::ErrorCode,
+    group_records::{OffsetCommitKey, OffsetCommitValue},
+    txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitResponse},
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// Which part of which WriteTxnMarkers waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,13 +5,13 @@ use super::{
     classic::{ClassicGroup, State},
     shard::Shard,
 };
-use crate::{
+use crate::coordinator::CoordinatorContext;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::{
     assign,
-    coordinator::CoordinatorContext,
-    id::{NodeId, TopicPartition},
-    view::{GroupState, GroupView, MemberView, PositionView},
     wire::consumer_protocol::{self, ConsumerProtocolAssignment},
 };
+use lab_runtime::view::{GroupState, GroupView, MemberView, PositionView};
 
 impl From<State> for GroupState {
     fn from(state: State) -> Self {

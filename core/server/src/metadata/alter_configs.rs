@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::wire::{alter_configs as whole, api::Request, error::ErrorCode, incremental_alter_configs as incremental};
+use lab_protocol::wire::{
+    alter_configs as whole, api::Request, error::ErrorCode, incremental_alter_configs as incremental,
+};
 
 pub const SET: i8 = 0;
 pub const DELETE: i8 = 1;

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 
 use super::alter_configs::Refusal;
-use crate::{
+use lab_common::pattern::{Pattern, PatternError};
+use lab_protocol::{
     config::{
         table::{self, Scope},
         value::{items, trim},
     },
-    pattern::{Pattern, PatternError},
     wire::error::ErrorCode,
 };
 

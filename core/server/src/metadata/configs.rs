@@ -4,20 +4,16 @@
 use std::collections::BTreeMap;
 
 use super::image::{ConfigResource, MetadataImage};
-pub use crate::config::table::Kind;
-use crate::config::{
+pub use lab_protocol::config::table::Kind;
+use lab_protocol::config::{
     NodeConfig, fields,
     table::{self, ConfigKey, Scope, Synonym},
     value,
 };
-#[allow(deprecated)]
-pub use crate::deprecated::configs::{
-    BROKER_KEYS, BrokerKey, Keys, TOPIC_KEYS, TopicKey, Update, broker_key, topic_key,
-};
 
 pub const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
 pub const UNCLEAN_LEADER_ELECTION_ENABLE: &str = "unclean.leader.election.enable";
-pub const METADATA_VERSION: &str = "metadata.version";
+pub use lab_protocol::features::METADATA_VERSION;
 pub const ELR_VERSION: &str = "eligible.leader.replicas.version";
 pub const KRAFT_VERSION: &str = "kraft.version";
 pub const TRANSACTION_VERSION: &str = "transaction.version";

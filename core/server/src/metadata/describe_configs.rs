@@ -7,7 +7,7 @@ use super::{
     loggers::Loggers,
     topic_name,
 };
-use crate::{
+use lab_protocol::{
     authorize::{self, Resource},
     config::{
         NodeConfig,

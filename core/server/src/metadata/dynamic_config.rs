@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{alter_configs::Refusal, configs::Layers, dynamic_listeners};
-use crate::{
+use lab_protocol::{
     config::{
         table::{self, Scope, Update},
         value::{self, invalid, items},

@@ -8,7 +8,7 @@ use super::{
     configs::Layers,
     dynamic_config::{CLUSTER_LEVEL_LISTENER_KEYS, require},
 };
-use crate::config::value::{items, trim};
+use lab_protocol::config::value::{items, trim};
 
 const LISTENERS: &str = "listeners";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
@@ -184,7 +184,7 @@ pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::NodeConfig;
+    use lab_protocol::config::NodeConfig;
 
     #[test]
     fn listeners_that_would_not_be_applied_are_rejected() {

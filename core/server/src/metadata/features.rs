@@ -1,5 +1,7 @@
 //! Feature levels (KIP-584): what nodes of this project can do.
 
+pub use lab_protocol::features::level_name;
+
 use super::configs;
 
 /// Kafka 4.3's metadata version (`MetadataVersion.IBP_4_3_IV0`).
@@ -27,17 +29,3 @@ pub const KAFKA_FEATURES: &[&str] = &[
     "streams.version",
     configs::TRANSACTION_VERSION,
 ];
-
-/// The names of the levels of `metadata.version`, from level 7 on (`MetadataVersion`).
-const METADATA_VERSIONS: &str = "3.3-IV3 3.4-IV0 3.5-IV0 3.5-IV1 3.5-IV2 3.6-IV0 3.6-IV1 3.6-IV2 3.7-IV0 3.7-IV1 3.7-IV2 \
-                                 3.7-IV3 3.7-IV4 3.8-IV0 3.9-IV0 4.0-IV0 4.0-IV1 4.0-IV2 4.0-IV3 4.1-IV0 4.1-IV1 4.2-IV0 \
-                                 4.2-IV1 4.3-IV0 4.4-IV0";
-
-/// A feature's level as Kafka's tools print it (`FeatureCommand.levelToString`).
-pub fn level_name(feature: &str, level: i16) -> String {
-    if feature != configs::METADATA_VERSION {
-        return level.to_string();
-    }
-    let known = METADATA_VERSIONS.split(' ').zip(7_i16..).find(|(_, known)| *known == level);
-    known.map_or_else(|| format!("UNKNOWN {level}"), |(name, _)| name.to_owned())
-}

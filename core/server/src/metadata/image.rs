@@ -15,10 +15,10 @@ use super::{
     registration::{BrokerRegistration, ControllerRegistration, PartitionRegistration},
     scram::{ScramCredential, ScramCredentials},
 };
-use crate::{
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
     authorize::Resource,
     config::{NodeConfig, table::Scope},
-    id::{NodeId, Uuid},
     wire::metadata_records::{ConfigRecord, FeatureLevelRecord, ProducerIdsRecord, TopicRecord},
 };
 

@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::alter_configs::{APPEND, DELETE, KeyChange, Refusal, SET, SUBTRACT};
-use crate::{config::value, id::NodeId, trace::EventKind, wire::error::ErrorCode};
+use lab_common::id::NodeId;
+use lab_protocol::{config::value, wire::error::ErrorCode};
+use lab_runtime::trace::EventKind;
 
 pub const ROOT: &str = "root";
 const WITHOUT_EFFECT: &str = "what the lab writes down does not depend on it, so it has no effect";

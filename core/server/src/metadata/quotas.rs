@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use crate::wire::{
+use lab_protocol::wire::{
     alter_client_quotas, describe_client_quotas as describe,
     error::ErrorCode,
     metadata_records::{ClientQuotaRecord, EntityData},

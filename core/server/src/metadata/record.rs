@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use thiserror::Error;
 
-use crate::wire::{
+use lab_protocol::wire::{
     message::Message,
     metadata_records::{
         AbortTransactionRecord, BeginTransactionRecord, BrokerRegistrationChangeRecord, ClearElrRecord,
@@ -161,7 +161,8 @@ impl MetadataRecord {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{id::Uuid, wire::metadata_records::EntityData};
+    use lab_common::id::Uuid;
+    use lab_protocol::wire::metadata_records::EntityData;
 
     fn bytes(hex: &str) -> Bytes {
         let digits: Vec<u8> = hex.bytes().filter(u8::is_ascii_hexdigit).collect();

@@ -1,11 +1,10 @@
 //! What the image knows of one broker, one controller and one partition, and how change records alter it.
 
-use crate::{
-    id::{Endpoint, NodeId, Uuid},
-    wire::metadata_records::{
-        BrokerRegistrationChangeRecord, PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord,
-        RegisterControllerRecord,
-    },
+use lab_common::bug;
+use lab_common::id::{Endpoint, NodeId, Uuid};
+use lab_protocol::wire::metadata_records::{
+    BrokerRegistrationChangeRecord, PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord,
+    RegisterControllerRecord,
 };
 
 /// Nobody leads (Kafka: `LeaderConstants.NO_LEADER`).
@@ -98,7 +97,7 @@ impl BrokerRegistration {
     }
 
     pub(super) fn to_record(&self) -> RegisterBrokerRecord {
-        use crate::wire::metadata_records::{BrokerEndpoint, BrokerFeature};
+        use lab_protocol::wire::metadata_records::{BrokerEndpoint, BrokerFeature};
         RegisterBrokerRecord {
             broker_id: self.id.0,
             is_migrating_zk_broker: false,
@@ -183,7 +182,7 @@ impl ControllerRegistration {
     }
 
     pub(super) fn to_record(&self) -> RegisterControllerRecord {
-        use crate::wire::metadata_records::{ControllerEndpoint, ControllerFeature};
+        use lab_protocol::wire::metadata_records::{ControllerEndpoint, ControllerFeature};
         RegisterControllerRecord {
             controller_id: self.id.0,
             incarnation_id: self.incarnation_id,

@@ -9,12 +9,10 @@ use super::{
     registration::{BrokerRegistration, ControllerRegistration, PartitionRegistration},
     scram::ScramCredential,
 };
-use crate::{
-    id::{NodeId, Uuid},
-    wire::metadata_records::{
-        BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, FeatureLevelRecord, PartitionChangeRecord,
-        PartitionRecord, RemoveTopicRecord, RemoveUserScramCredentialRecord, TopicRecord,
-    },
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::metadata_records::{
+    BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, FeatureLevelRecord, PartitionChangeRecord,
+    PartitionRecord, RemoveTopicRecord, RemoveUserScramCredentialRecord, TopicRecord,
 };
 
 impl MetadataImage {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::wire::{
+use lab_protocol::wire::{
     describe_user_scram_credentials::{
         CredentialInfo, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
         DescribeUserScramCredentialsResult,

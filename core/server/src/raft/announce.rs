@@ -6,16 +6,13 @@ use super::{
     requests::{Ask, InFlight},
     respond::{LISTENER, TOPIC},
 };
-use crate::{
-    id::{NodeId, Uuid},
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        begin_quorum_epoch::{self as begin, BeginQuorumEpochRequest, BeginQuorumEpochResponse},
-        end_quorum_epoch::{self as end, EndQuorumEpochRequest, EndQuorumEpochResponse},
-        error::ErrorCode,
-    },
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    begin_quorum_epoch::{self as begin, BeginQuorumEpochRequest, BeginQuorumEpochResponse},
+    end_quorum_epoch::{self as end, EndQuorumEpochRequest, EndQuorumEpochResponse},
+    error::ErrorCode,
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Raft {
     /// BeginQuorumEpoch to every voter that has not fetched lately: the substitute for Raft's heartbeat.
@@ -104,7 +101,7 @@ impl Raft {
                 response.topics =
                     vec![begin::ResponseTopicData { topic_name: TOPIC.into(), partitions: vec![partition] }];
                 let leader = self.leader().into_iter();
-                let endpoint = |(id, at): (NodeId, crate::id::Endpoint)| begin::NodeEndpoint {
+                let endpoint = |(id, at): (NodeId, lab_common::id::Endpoint)| begin::NodeEndpoint {
                     node_id: id.0,
                     host: at.host,
                     port: at.port,
@@ -195,7 +192,7 @@ impl Raft {
                 response.topics =
                     vec![end::ResponseTopicData { topic_name: TOPIC.into(), partitions: vec![partition] }];
                 let leader = self.leader().into_iter();
-                let endpoint = |(id, at): (NodeId, crate::id::Endpoint)| end::NodeEndpoint {
+                let endpoint = |(id, at): (NodeId, lab_common::id::Endpoint)| end::NodeEndpoint {
                     node_id: id.0,
                     host: at.host,
                     port: at.port,

@@ -5,18 +5,15 @@ use super::{
     leader::Progress,
     respond::{LISTENER, TOPIC},
 };
-use crate::{
-    id::{NodeId, Uuid},
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        describe_quorum::{
-            DescribeQuorumRequest, DescribeQuorumResponse, Listener, Node, PartitionData, ReplicaState,
-            ResponsePartitionData, ResponseTopicData, TopicData,
-        },
-        error::ErrorCode,
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    describe_quorum::{
+        DescribeQuorumRequest, DescribeQuorumResponse, Listener, Node, PartitionData, ReplicaState,
+        ResponsePartitionData, ResponseTopicData, TopicData,
     },
+    error::ErrorCode,
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// `DescribeQuorumRequest.getPartitionLevelErrorResponse`.
 fn not_ours(asked: &TopicData) -> ResponseTopicData {
@@ -41,7 +38,7 @@ impl Raft {
         if is_ours {
             let partition = self.describe(ctx);
             response.topics = vec![ResponseTopicData { topic_name: TOPIC.into(), partitions: vec![partition] }];
-            let node = |voter: &crate::config::Voter| Node {
+            let node = |voter: &lab_protocol::config::Voter| Node {
                 node_id: voter.id.0,
                 listeners: vec![Listener {
                     name: LISTENER.into(),

@@ -1,7 +1,7 @@
 //! What is due: timers, and after every input everything that the new state asks for.
 
 use super::{ElectionState, Raft, Role};
-use crate::{
+use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };

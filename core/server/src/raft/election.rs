@@ -6,18 +6,15 @@ use super::{
     requests::{Ask, InFlight},
     respond::TOPIC,
 };
-use crate::{
-    id::NodeId,
-    reply::Reply,
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        vote::{
-            NodeEndpoint, PartitionData, ResponsePartitionData, ResponseTopicData, TopicData, VoteRequest, VoteResponse,
-        },
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    vote::{
+        NodeEndpoint, PartitionData, ResponsePartitionData, ResponseTopicData, TopicData, VoteRequest, VoteResponse,
     },
 };
+use lab_runtime::{reply::Reply, seam::Ctx, trace::EventKind};
 
 impl Raft {
     /// Campaigning: asks every voter that has not answered yet. A pre-vote asks about the epoch as it is.

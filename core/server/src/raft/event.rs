@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use thiserror::Error;
 
-use crate::id::{Endpoint, NodeId};
+use lab_common::id::{Endpoint, NodeId};
 
 /// Taken with [`super::Raft::take_events`] after every call, in the order in which it happened.
 #[derive(Clone, Debug, PartialEq)]

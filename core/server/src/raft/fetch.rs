@@ -4,18 +4,19 @@
 use bytes::Bytes;
 
 use super::{Raft, Role, quorum_state_file::ReplicaKey, respond::TOPIC};
-use crate::{
-    id::{EventId, NodeId, Uuid},
+use lab_common::bug;
+use lab_common::id::{EventId, NodeId, Uuid};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    fetch::{
+        EpochEndOffset, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse, LeaderIdAndEpoch,
+        NodeEndpoint, PartitionData, SnapshotId,
+    },
+    records::Records,
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
-    wire::{
-        error::ErrorCode,
-        fetch::{
-            EpochEndOffset, FetchRequest, FetchResponse, FetchTopic, FetchableTopicResponse, LeaderIdAndEpoch,
-            NodeEndpoint, PartitionData, SnapshotId,
-        },
-        records::Records,
-    },
 };
 
 /// Most that one answer carries, whatever was asked for (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
@@ -225,7 +226,7 @@ impl Raft {
 
     fn respond_fetch(&mut self, ctx: &mut Ctx<'_>, to: &Reply, partition: PartitionData) {
         let leader = self.leader().into_iter();
-        let endpoint = |(id, at): (NodeId, crate::id::Endpoint)| NodeEndpoint {
+        let endpoint = |(id, at): (NodeId, lab_common::id::Endpoint)| NodeEndpoint {
             node_id: id.0,
             host: at.host,
             port: i32::from(at.port),

@@ -11,17 +11,15 @@ use super::{
     snapshot::SnapshotKey,
     view::batch_texts,
 };
-use crate::{
-    id::{NodeId, Uuid},
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        batch::batches,
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData, ReplicaState},
-        fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse, PartitionSnapshot, SnapshotId, TopicSnapshot},
-    },
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    batch::batches,
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData, ReplicaState},
+    fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse, PartitionSnapshot, SnapshotId, TopicSnapshot},
 };
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 /// `KafkaRaftClient.MAX_FETCH_WAIT_MS`.
 const FETCH_WAIT_MS: i32 = 500;

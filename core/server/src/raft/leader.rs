@@ -9,16 +9,19 @@ use super::{
     NotLeader, Raft, Role,
     quorum_state_file::{ElectionState, ReplicaKey},
 };
-use crate::{
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
     config::NodeConfig,
-    id::{NodeId, Uuid},
-    seam::{Ctx, Time},
-    trace::EventKind,
     wire::{
         batch::{BatchBuilder, ControlType},
         control_records::{LeaderChangeMessage, Voter},
         message::Message,
     },
+};
+use lab_runtime::{
+    seam::{Ctx, Time},
+    trace::EventKind,
 };
 
 /// A leader that has not been fetched from by the majority for this many fetch timeouts resigns (times ten).

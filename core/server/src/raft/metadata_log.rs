@@ -5,17 +5,19 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use bytes::Bytes;
 
 use super::snapshot::{self, Snapshot, SnapshotKey};
-use crate::{
+use crate::node::StartError;
+use lab_common::id::Token;
+use lab_protocol::{
     config::NodeConfig,
-    disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
-    id::Token,
-    log::{AppendError, Flush, Log, LogConfig, OpenFrom},
-    node::StartError,
-    seam::{Outbox, Part},
     wire::{
         batch::{Batch, batches},
         error::ErrorCode,
     },
+};
+use lab_runtime::seam::{Outbox, Part};
+use lab_storage::{
+    disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
+    log::{AppendError, Flush, Log, LogConfig, OpenFrom},
 };
 
 /// `metadata.log.segment.bytes`.

@@ -39,16 +39,18 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
 
-use crate::{
+use crate::node::StartError;
+use lab_common::id::{ConnId, Endpoint, NodeId, Token};
+use lab_protocol::{
     config::NodeConfig,
-    disk::Disk,
-    id::{ConnId, Endpoint, NodeId, Token},
-    net::NetworkClient,
-    node::StartError,
-    reply::Reply,
-    seam::{Ctx, Input, Time},
     wire::{api::ApiKey, batch::Batch, frame::decode_body, message::Message},
 };
+use lab_runtime::{
+    net::NetworkClient,
+    reply::Reply,
+    seam::{Ctx, Input, Time},
+};
+use lab_storage::disk::Disk;
 
 pub use event::{NotLeader, RaftEvent};
 pub use quorum_state_file::ReplicaKey;

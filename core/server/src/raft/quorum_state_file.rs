@@ -8,11 +8,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    disk::{Disk, DiskError, DiskResult, SyncTarget},
-    id::{NodeId, Token, Uuid},
-    seam::{Outbox, Time},
-};
+use lab_common::bug;
+use lab_common::id::{NodeId, Token, Uuid};
+use lab_runtime::seam::{Outbox, Time};
+use lab_storage::disk::{Disk, DiskError, DiskResult, SyncTarget};
 
 /// A replica's identity in the quorum (KIP-853): its id and the directory its log lives in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,15 +8,17 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::Raft;
-use crate::{
+use lab_common::id::{Endpoint, NodeId};
+use lab_protocol::{
     config::NodeConfig,
-    id::{Endpoint, NodeId},
-    net::{NetworkClient, NetworkEvent, NetworkSettings},
-    seam::{Ctx, Input, Time},
     wire::{
         api::Request, begin_quorum_epoch::BeginQuorumEpochRequest, end_quorum_epoch::EndQuorumEpochRequest,
         fetch::FetchRequest, fetch_snapshot::FetchSnapshotRequest, frame, vote::VoteRequest,
     },
+};
+use lab_runtime::{
+    net::{NetworkClient, NetworkEvent, NetworkSettings},
+    seam::{Ctx, Input, Time},
 };
 
 /// Back-off doubles up to this, so that a dead voter is not called fifty times a second.
@@ -109,7 +111,7 @@ impl Raft {
         }
         let free = self.peers.iter().filter(|(id, peer)| peer.retry_at <= self.now && !is_busy(**id));
         let free: Vec<NodeId> = free.map(|(id, _)| *id).collect();
-        if free.is_empty() { None } else { Some(free[crate::random::index(&mut self.rng, free.len())]) }
+        if free.is_empty() { None } else { Some(free[lab_common::random::index(&mut self.rng, free.len())]) }
     }
 
     /// Sends a request; [`Self::is_ready`] must have said yes.

@@ -1,20 +1,20 @@
 //! Answers: exactly one for each request, and none while a promise it may rest on is not durable.
 
 use super::Raft;
-use crate::{
-    id::{ConnId, EventId, NodeId, Uuid},
+use lab_common::id::{ConnId, EventId, NodeId, Uuid};
+use lab_protocol::wire::{
+    api::{ApiKey, Request},
+    begin_quorum_epoch::{BeginQuorumEpochRequest, BeginQuorumEpochResponse},
+    describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse},
+    end_quorum_epoch::{EndQuorumEpochRequest, EndQuorumEpochResponse},
+    error::ErrorCode,
+    fetch::{FetchRequest, FetchResponse},
+    fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse},
+    vote::{VoteRequest, VoteResponse},
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Output, Part},
-    wire::{
-        api::{ApiKey, Request},
-        begin_quorum_epoch::{BeginQuorumEpochRequest, BeginQuorumEpochResponse},
-        describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse},
-        end_quorum_epoch::{EndQuorumEpochRequest, EndQuorumEpochResponse},
-        error::ErrorCode,
-        fetch::{FetchRequest, FetchResponse},
-        fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse},
-        vote::{VoteRequest, VoteResponse},
-    },
 };
 
 /// Name of the one partition that the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`, partition 0).

@@ -6,23 +6,23 @@
 use bytes::{Bytes, BytesMut};
 
 use super::{Raft, RaftEvent, respond::TOPIC};
-use crate::{
-    disk::{Disk, DiskResult},
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    batch::{BatchBuilder, ControlType, batches},
+    control_records::{SnapshotFooterRecord, SnapshotHeaderRecord},
+    error::ErrorCode,
+    fetch_snapshot::{
+        FetchSnapshotRequest, FetchSnapshotResponse, LeaderIdAndEpoch, NodeEndpoint, ResponsePartitionSnapshot,
+        ResponseTopicSnapshot, SnapshotId, TopicSnapshot,
+    },
+    message::Message,
+    records::Records,
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Part},
-    wire::{
-        batch::{BatchBuilder, ControlType, batches},
-        control_records::{SnapshotFooterRecord, SnapshotHeaderRecord},
-        error::ErrorCode,
-        fetch_snapshot::{
-            FetchSnapshotRequest, FetchSnapshotResponse, LeaderIdAndEpoch, NodeEndpoint, ResponsePartitionSnapshot,
-            ResponseTopicSnapshot, SnapshotId, TopicSnapshot,
-        },
-        message::Message,
-        records::Records,
-    },
 };
+use lab_storage::disk::{Disk, DiskResult};
 
 /// Records of a checkpoint come in batches of about this size.
 const BATCH_BYTES: usize = 1 << 20;

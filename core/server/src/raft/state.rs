@@ -12,10 +12,10 @@
 use std::collections::BTreeSet;
 
 use super::{ElectionState, Raft, RaftEvent, leader::Leader, quorum_state_file::ReplicaKey};
-use crate::{
-    config::NodeConfig,
-    id::{Endpoint, NodeId},
-    node::StartError,
+use crate::node::StartError;
+use lab_common::id::{Endpoint, NodeId};
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
     seam::{Ctx, Time},
     trace::{EventKind, QuorumRole},
 };

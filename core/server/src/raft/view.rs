@@ -3,14 +3,15 @@
 use bytes::Bytes;
 
 use super::{Raft, RaftEvent, Role};
-use crate::{
-    disk::Disk,
-    id::NodeId,
-    metadata::record::MetadataRecord,
+use crate::metadata::record::MetadataRecord;
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_protocol::wire::batch::{Batch, ControlType, Record};
+use lab_runtime::{
     seam::{Ctx, Time},
     trace::QuorumRole,
-    wire::batch::{Batch, ControlType, Record},
 };
+use lab_storage::disk::Disk;
 
 /// At most this much of the log is read for one delivery, so that a start on a long log does not stall its machine.
 const DELIVER_BYTES: usize = 1 << 20;

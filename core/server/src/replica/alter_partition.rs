@@ -8,20 +8,20 @@ use super::{
     leader::{IsrChange, PendingIsr},
     manager::{ReplicaManager, active_epoch},
 };
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::{
-        image::MetadataImage,
-        registration::{RECOVERED, nodes},
+use crate::metadata::{
+    image::MetadataImage,
+    registration::{RECOVERED, nodes},
+};
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    alter_partition::{
+        AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData, TopicData,
     },
+    error::ErrorCode,
+};
+use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
-    wire::{
-        alter_partition::{
-            AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData, TopicData,
-        },
-        error::ErrorCode,
-    },
 };
 
 /// As Kafka waits before it asks again.

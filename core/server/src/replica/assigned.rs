@@ -10,12 +10,12 @@ use super::{
     settings::Settings,
     walk::STEP,
 };
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{EventId, TopicPartition};
+use lab_runtime::seam::Ctx;
+use lab_storage::{
     disk::{Disk, DiskResult},
-    id::{EventId, TopicPartition},
     log::Log,
-    metadata::image::MetadataImage,
-    seam::Ctx,
 };
 
 /// What the controller spoke of and this broker has not done yet, with the event that told. Whatever has to go comes

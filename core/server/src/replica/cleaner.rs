@@ -8,18 +8,20 @@ use super::{
     manager::ReplicaManager,
     walk::{STEP, Walk},
 };
-use crate::{
-    config::NodeConfig,
-    disk::{Disk, DiskError, DiskResult, SyncTarget},
-    id::{EventId, Token},
+use crate::metadata::{configs::Layers, image::MetadataImage};
+use lab_common::id::{EventId, Token};
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
     job::{Job, JobResult},
+    seam::{Ctx, Time},
+    trace::EventKind,
+};
+use lab_storage::{
+    disk::{Disk, DiskError, DiskResult, SyncTarget},
     log::{
         checkpoint,
         cleaner::{Cleanable, Cleaning, OffsetMap, Step, unreadable},
     },
-    metadata::{configs::Layers, image::MetadataImage},
-    seam::{Ctx, Time},
-    trace::EventKind,
 };
 
 #[derive(Clone, Debug)]
@@ -125,7 +127,7 @@ impl ReplicaManager {
     }
 
     /// The time between two retention checks of a log, whether the cleaner or the retention task runs them.
-    pub(crate) fn retention_check_interval_ms(&self, is_compacted: bool) -> u64 {
+    pub fn retention_check_interval_ms(&self, is_compacted: bool) -> u64 {
         match is_compacted && self.config.log_cleaner_enable {
             true => self.cleaner.backoff_ms,
             false => self.config.log_retention_check_interval_ms,

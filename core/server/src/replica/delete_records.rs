@@ -6,18 +6,15 @@ use super::{
     manager::{Answer, ReplicaManager},
     purgatory::{ParkedDeletion, WaitingDeletion},
 };
-use crate::{
-    id::Uuid,
-    metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Ctx,
-    wire::{
-        delete_records::{
-            DeleteRecordsPartition, DeleteRecordsPartitionResult, DeleteRecordsResponse, DeleteRecordsTopicResult,
-        },
-        error::ErrorCode,
+use crate::metadata::image::MetadataImage;
+use lab_common::id::Uuid;
+use lab_protocol::wire::{
+    delete_records::{
+        DeleteRecordsPartition, DeleteRecordsPartitionResult, DeleteRecordsResponse, DeleteRecordsTopicResult,
     },
+    error::ErrorCode,
 };
+use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// Instead of an offset: all that is committed.
 const HIGH_WATERMARK: i64 = -1;

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use super::PartitionKey;
-use crate::{
+use crate::metadata::topic_name;
+use lab_common::id::{TopicPartition, Uuid};
+use lab_storage::{
     disk::{Disk, DiskResult},
-    id::{TopicPartition, Uuid},
     log::checkpoint,
-    metadata::topic_name,
 };
 
 const DELETE_SUFFIX: &str = "-delete";

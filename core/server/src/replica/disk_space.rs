@@ -4,11 +4,11 @@
 //! serving reads of partitions without another in-sync replica and recovers without a restart.
 
 use super::{manager::ReplicaManager, partition::Partition};
-use crate::{
-    disk::DiskError,
+use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };
+use lab_storage::disk::DiskError;
 
 /// The file that is written and removed to test for free space.
 const PROBE_FILE: &str = ".probe";

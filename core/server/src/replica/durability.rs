@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
-use crate::{
+use lab_common::id::{Token, TopicPartition};
+use lab_runtime::seam::Ctx;
+use lab_storage::{
     disk::{Disk, DiskError, DiskResult},
-    id::{Token, TopicPartition},
     log::{Flush, checkpoint},
-    seam::Ctx,
 };
 
 /// Flushes that the disk has not confirmed.

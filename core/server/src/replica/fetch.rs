@@ -10,21 +10,24 @@ use super::{
     purgatory::ParkedFetch,
     session::{Asker, Level, SessionAnswer},
 };
-use crate::{
-    disk::Disk,
-    id::{NodeId, Uuid},
-    log::{AbortedTxn, Backlog, ReadError},
-    metadata::image::MetadataImage,
+use crate::metadata::image::MetadataImage;
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    fetch::{
+        AbortedTransaction, EpochEndOffset, FetchRequest, FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch,
+        NodeEndpoint, PartitionData,
+    },
+    records::Records,
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
-    wire::{
-        error::ErrorCode,
-        fetch::{
-            AbortedTransaction, EpochEndOffset, FetchRequest, FetchResponse, FetchableTopicResponse, LeaderIdAndEpoch,
-            NodeEndpoint, PartitionData,
-        },
-        records::Records,
-    },
+};
+use lab_storage::{
+    disk::Disk,
+    log::{AbortedTxn, Backlog, ReadError},
 };
 
 /// From this version on consumers tell their rack, or that they have none (KIP-392).

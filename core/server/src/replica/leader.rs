@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::{id::NodeId, seam::Time};
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_runtime::seam::Time;
 
 /// One remote replica, as its fetches describe it.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -23,16 +23,21 @@ use super::{
     settings::Settings,
     walk::{STEP, Walk},
 };
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_common::bug;
+use lab_common::id::{ConnId, EventId, NodeId, TopicPartition, Uuid};
+use lab_protocol::{
     config::NodeConfig,
-    disk::{Disk, DiskError, DiskResult},
-    id::{ConnId, EventId, NodeId, TopicPartition, Uuid},
-    log::{Log, OpenFrom, checkpoint},
-    metadata::image::MetadataImage,
+    wire::{delete_records::DeleteRecordsResponse, error::ErrorCode, fetch::FetchResponse, produce::ProduceResponse},
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
     trace::EventKind,
-    wire::{delete_records::DeleteRecordsResponse, error::ErrorCode, fetch::FetchResponse, produce::ProduceResponse},
+};
+use lab_storage::{
+    disk::{Disk, DiskError, DiskResult},
+    log::{Log, OpenFrom, checkpoint},
 };
 
 /// `log.flush.offset.checkpoint.interval.ms` and its kin.
@@ -61,8 +66,8 @@ pub struct ReplicaManager {
     pub(super) full_disk: Option<FullDisk>,
 
     pub(super) purgatory: Purgatory,
-    pub(super) sessions: Sessions,
-    pub(super) fetchers: BTreeMap<NodeId, Fetcher>,
+    pub(crate) sessions: Sessions,
+    pub(crate) fetchers: BTreeMap<NodeId, Fetcher>,
     pub(super) alter_partition: AlterPartitionManager,
     /// This broker's registration; fetches and questions carry it.
     pub broker_epoch: i64,

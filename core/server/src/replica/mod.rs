@@ -12,7 +12,7 @@ pub mod session;
 
 pub mod manager;
 
-mod alter_partition;
+pub mod alter_partition;
 mod assigned;
 mod cleaner;
 pub mod delete_records;
@@ -24,14 +24,8 @@ mod fetcher;
 pub mod produce;
 mod walk;
 
-#[allow(deprecated)]
-pub use self::fetcher::deprecated::IsrQuestions;
-#[allow(deprecated)]
-pub use crate::deprecated::validate;
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::image::MetadataImage,
-};
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{NodeId, Uuid};
 
 /// Names a partition by its topic's id, so that a topic created anew under an old name is another one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -41,7 +35,7 @@ pub struct PartitionKey {
 }
 
 /// The name of a broker's listener unless `listeners` says otherwise.
-pub const LISTENER: &str = crate::config::DEFAULT_LISTENER;
+pub const LISTENER: &str = lab_protocol::config::DEFAULT_LISTENER;
 
 /// The endpoints of those leaders on the default listener.
 #[deprecated(since = "0.3.0", note = "a response uses the listener of its request; see `BrokerRegistration::endpoint`")]

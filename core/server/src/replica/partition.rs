@@ -7,16 +7,16 @@ use super::{
     leader::{ActiveEpoch, FollowerFetch, Leadership, PendingIsr},
     settings::Settings,
 };
-use crate::{
-    disk::DiskError,
-    id::{NodeId, TopicPartition, Uuid},
-    log::Log,
-    metadata::registration::PartitionRegistration,
+use crate::metadata::registration::PartitionRegistration;
+use lab_common::bug;
+use lab_common::id::{NodeId, TopicPartition, Uuid};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
     view::{FollowerView, RecordView, ReplicaView},
-    wire::error::ErrorCode,
 };
+use lab_storage::{disk::DiskError, log::Log};
 
 /// So much of a compacted log is read to find that many.
 const TAIL_BYTES: u64 = 64 << 10;
@@ -300,7 +300,7 @@ impl Partition {
         }
     }
 
-    pub fn view(&self, disk: &dyn crate::disk::Disk, now: Time) -> ReplicaView {
+    pub fn view(&self, disk: &dyn lab_storage::disk::Disk, now: Time) -> ReplicaView {
         ReplicaView {
             tail: self.tail(disk),
             segments: self.log.segment_base_offsets().collect(),
@@ -340,7 +340,7 @@ impl Partition {
         }
     }
 
-    fn tail(&self, disk: &dyn crate::disk::Disk) -> Vec<RecordView> {
+    fn tail(&self, disk: &dyn lab_storage::disk::Disk) -> Vec<RecordView> {
         let end = self.log.log_end_offset();
         if self.log.cleaned_to().is_none() || self.log.size() > TAIL_BYTES {
             return self.records(disk, end.saturating_sub(RecordView::KEPT as i64), end, RecordView::KEPT);
@@ -351,7 +351,7 @@ impl Partition {
     }
 
     /// The newest records of `from..to`, at most `limit`, as people see them. What cannot be read is left out.
-    fn records(&self, disk: &dyn crate::disk::Disk, from: i64, to: i64, limit: usize) -> Vec<RecordView> {
+    fn records(&self, disk: &dyn lab_storage::disk::Disk, from: i64, to: i64, limit: usize) -> Vec<RecordView> {
         let from = from.max(to.saturating_sub(limit as i64)).max(self.log.log_start_offset());
         if from >= to {
             return Vec::new();

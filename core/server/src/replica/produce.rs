@@ -8,24 +8,23 @@ use super::{
     partition::Partition,
     purgatory::{ParkedProduce, WaitingPartition},
 };
-use crate::{
+use crate::metadata::image::MetadataImage;
+use lab_common::bug;
+use lab_common::id::{NodeId, TopicPartition, Uuid};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    produce::{
+        BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceResponse,
+        TopicProduceResponse,
+    },
+};
+use lab_runtime::{reply::Reply, seam::Ctx, trace::EventKind};
+use lab_storage::{
     disk::DiskError,
-    id::{NodeId, TopicPartition, Uuid},
     log::{
         AppendError, Origin,
         refusal::Refusal,
         validator::{RecordRules, ValidBatch, validate},
-    },
-    metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        produce::{
-            BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceResponse,
-            TopicProduceResponse,
-        },
     },
 };
 

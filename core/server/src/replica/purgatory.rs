@@ -10,12 +10,9 @@ use super::{
     PartitionKey,
     fetch::{FetchPlan, PlannedPartition},
 };
-use crate::{
-    id::{ConnId, TopicPartition},
-    reply::Reply,
-    seam::Time,
-    wire::{delete_records::DeleteRecordsResponse, produce::ProduceResponse},
-};
+use lab_common::id::{ConnId, TopicPartition};
+use lab_protocol::wire::{delete_records::DeleteRecordsResponse, produce::ProduceResponse};
+use lab_runtime::{reply::Reply, seam::Time};
 
 /// An acks=all produce whose records are in the leader's log and not yet on every in-sync replica.
 #[derive(Clone, Debug)]

@@ -1,11 +1,11 @@
 //! The configuration of one partition in force: set on its topic, or on brokers, or Kafka's default.
 
-use crate::{
+use crate::metadata::{configs, image::MetadataImage};
+use lab_protocol::{
     config::NodeConfig,
-    log::LogConfig,
-    metadata::{configs, image::MetadataImage},
     wire::batch::{Codec, Compression},
 };
+use lab_storage::log::LogConfig;
 
 /// What a leader checks records against, and when its log forgets them (Kafka: `LogConfig`).
 #[derive(Clone, Debug, PartialEq)]

@@ -2,7 +2,7 @@
 //! walk is only spread over more ticks.
 
 use super::PartitionKey;
-use crate::seam::Time;
+use lab_runtime::seam::Time;
 
 /// Partitions visited in one step.
 pub(super) const STEP: usize = 500;

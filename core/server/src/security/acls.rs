@@ -1,6 +1,6 @@
 //! DescribeAcls, CreateAcls and DeleteAcls without an authorizer (Kafka: `AclApis`, `ControllerApis`).
 
-use crate::wire::{
+use lab_protocol::wire::{
     create_acls::{AclCreationResult, CreateAclsRequest, CreateAclsResponse},
     delete_acls::{DeleteAclsFilterResult, DeleteAclsRequest, DeleteAclsResponse},
     describe_acls::{DescribeAclsRequest, DescribeAclsResponse},
@@ -30,7 +30,7 @@ pub(super) fn describe(r: &DescribeAclsRequest, error: ErrorCode) -> Option<Desc
 
 pub(super) fn create(request: &CreateAclsRequest, error: ErrorCode) -> Option<CreateAclsResponse> {
     let refused = AclCreationResult { error_code: error.code(), error_message: why(error) };
-    let meant = |c: &crate::wire::create_acls::AclCreation| {
+    let meant = |c: &lab_protocol::wire::create_acls::AclCreation| {
         is_meant([c.resource_type, c.resource_pattern_type, c.operation, c.permission_type])
     };
     request
@@ -42,7 +42,7 @@ pub(super) fn create(request: &CreateAclsRequest, error: ErrorCode) -> Option<Cr
 
 pub(super) fn delete(request: &DeleteAclsRequest, error: ErrorCode) -> Option<DeleteAclsResponse> {
     let refused = DeleteAclsFilterResult { error_code: error.code(), error_message: why(error), ..Default::default() };
-    let meant = |f: &crate::wire::delete_acls::DeleteAclsFilter| {
+    let meant = |f: &lab_protocol::wire::delete_acls::DeleteAclsFilter| {
         is_meant([f.resource_type_filter, f.pattern_type_filter, f.operation, f.permission_type])
     };
     request

@@ -1,16 +1,14 @@
 //! Requests for delegation tokens (KIP-48) on a connection that nobody has logged in on: tokens would be given to anybody
 //! (Kafka: `KafkaApis.allowTokenRequests`).
 
-use crate::{
-    seam::Listener,
-    wire::{
-        create_delegation_token::{CreateDelegationTokenRequest, CreateDelegationTokenResponse},
-        describe_delegation_token::DescribeDelegationTokenResponse,
-        error::ErrorCode,
-        expire_delegation_token::{ExpireDelegationTokenRequest, ExpireDelegationTokenResponse},
-        renew_delegation_token::{RenewDelegationTokenRequest, RenewDelegationTokenResponse},
-    },
+use lab_protocol::wire::{
+    create_delegation_token::{CreateDelegationTokenRequest, CreateDelegationTokenResponse},
+    describe_delegation_token::DescribeDelegationTokenResponse,
+    error::ErrorCode,
+    expire_delegation_token::{ExpireDelegationTokenRequest, ExpireDelegationTokenResponse},
+    renew_delegation_token::{RenewDelegationTokenRequest, RenewDelegationTokenResponse},
 };
+use lab_runtime::seam::Listener;
 
 const NOT_ALLOWED: i16 = ErrorCode::DelegationTokenRequestNotAllowed.code();
 const NEVER: i64 = -1;

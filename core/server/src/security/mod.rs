@@ -7,11 +7,9 @@ mod sasl;
 
 use bytes::Bytes;
 
-use crate::{
+use lab_protocol::{
     authorize::{self, Resource},
     config::NodeConfig,
-    reply::Reply,
-    seam::{Listener, Part},
     wire::{
         api::{ApiKey, Request},
         create_acls::CreateAclsRequest,
@@ -26,6 +24,10 @@ use crate::{
         sasl_authenticate::SaslAuthenticateRequest,
         sasl_handshake::SaslHandshakeRequest,
     },
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Listener, Part},
 };
 
 /// A request, and where it was asked.

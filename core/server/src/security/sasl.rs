@@ -1,7 +1,7 @@
 //! SaslHandshake and SaslAuthenticate where no login is asked for: a client that has come this far has passed, as far as
 //! the broker is concerned (Kafka: `KafkaApis.handleSaslHandshakeRequest`, `handleSaslAuthenticateRequest`).
 
-use crate::wire::{
+use lab_protocol::wire::{
     error::ErrorCode,
     sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse},
     sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse},

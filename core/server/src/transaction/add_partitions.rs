@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use super::{Asker, Effect, Env, Producer, Shard, TransactionState, shard::Entry, shard::Transition};
-use crate::{id::TopicPartition, wire::error::ErrorCode};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
 
 /// A producer, and the partitions that it writes to.
 #[derive(Clone, Debug)]

@@ -3,7 +3,9 @@
 use super::{
     Asker, EPOCH_BUMP, Effect, Env, Producer, ProducerIds, Shard, Transaction, TransactionState, shard::Transition,
 };
-use crate::{metadata::configs, wire::error::ErrorCode};
+use crate::metadata::configs;
+use lab_common::bug;
+use lab_protocol::wire::error::ErrorCode;
 
 /// How a producer ends its transaction.
 #[derive(Clone, Debug)]

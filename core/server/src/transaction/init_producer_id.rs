@@ -3,7 +3,7 @@
 use super::{
     Asker, Effect, Env, Producer, ProducerIds, Shard, Transaction, TransactionState, shard::Entry, shard::Transition,
 };
-use crate::wire::error::ErrorCode;
+use lab_protocol::wire::error::ErrorCode;
 
 /// What a producer asks for.
 #[derive(Clone, Debug)]

@@ -31,7 +31,10 @@ pub use self::{
     shard::Shard,
     state::{Transaction, TransactionState},
 };
-use crate::{coordinator, id::TopicPartition, reply::Reply, wire::error::ErrorCode};
+use crate::coordinator;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::reply::Reply;
 
 /// The topic that coordinators keep their state in.
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";

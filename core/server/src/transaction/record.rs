@@ -5,14 +5,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{Producer, Transaction, TransactionState};
-use crate::{
-    coordinator::CoordinatorRecord,
-    id::TopicPartition,
-    wire::{
-        message::Message,
-        primitive::{DecodeError, Reader, Writer},
-        transaction_records::{PartitionsSchema, TransactionLogKey, TransactionLogValue},
-    },
+use crate::coordinator::CoordinatorRecord;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    message::Message,
+    primitive::{DecodeError, Reader, Writer},
+    transaction_records::{PartitionsSchema, TransactionLogKey, TransactionLogValue},
 };
 
 const TRANSACTION: i16 = 0;

@@ -5,12 +5,12 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Asker, Effect, Env, Markers, ProducerIds, Shard, add_partitions::Add, end::End, init_producer_id::Init};
 use crate::{
-    config::NodeConfig,
     coordinator::{CoordinatorContext, CoordinatorRuntime},
-    id::TopicPartition,
     metadata::image::MetadataImage,
-    seam::{Ctx, Time},
 };
+use lab_common::id::TopicPartition;
+use lab_protocol::config::NodeConfig;
+use lab_runtime::seam::{Ctx, Time};
 
 #[derive(Clone, Debug)]
 pub struct TransactionCoordinator {

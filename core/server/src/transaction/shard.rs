@@ -7,9 +7,10 @@ use super::{
     Asker, Effect, Env, Markers, Producer, TRANSACTION_STATE_TOPIC, Transaction, TransactionState,
     record::TransactionRecord,
 };
-use crate::{
-    config::NodeConfig, coordinator::CoordinatorShard, id::TopicPartition, metadata::configs, wire::error::ErrorCode,
-};
+use crate::{coordinator::CoordinatorShard, metadata::configs};
+use lab_common::bug;
+use lab_common::id::TopicPartition;
+use lab_protocol::{config::NodeConfig, wire::error::ErrorCode};
 
 /// A write of the coordinator's own that failed is tried again after so long.
 const RETRY_MS: u64 = 100;

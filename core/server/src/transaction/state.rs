@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use strum::{Display, EnumIter, EnumString, IntoEnumIterator};
 
 use super::{EPOCH_BUMP, Producer};
-use crate::id::TopicPartition;
+use lab_common::bug;
+use lab_common::id::TopicPartition;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, EnumIter, EnumString)]
 #[repr(i8)]

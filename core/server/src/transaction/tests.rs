@@ -12,14 +12,12 @@ use super::{
     init_producer_id::Init, record::TransactionRecord,
 };
 use crate::{
-    config::NodeConfig,
     coordinator::{self, CoordinatorRecord},
-    disk::MemDisk,
-    id::{ConnId, NodeId, TopicPartition},
     metadata::{configs, image::MetadataImage, record::MetadataRecord},
-    reply::Reply,
-    seam::{Ctx, Now, Outbox, Time},
-    testdata::{self, Words},
+};
+use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_protocol::{
+    config::NodeConfig,
     wire::{
         api::ApiKey,
         batch::{Batch, BatchBuilder},
@@ -27,6 +25,12 @@ use crate::{
         metadata_records::FeatureLevelRecord,
     },
 };
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Now, Outbox, Time},
+};
+use lab_storage::disk::MemDisk;
+use lab_testkit::Words;
 
 struct World {
     coordinator: TransactionCoordinator,
@@ -277,7 +281,7 @@ fn name(error: ErrorCode) -> &'static str {
 
 #[test]
 fn transactions_do_as_it_is_written() {
-    testdata::play("transaction", || {
+    lab_testkit::play("transaction", || {
         let mut world = World::new();
         move |command| {
             world.run(command);

@@ -2,6 +2,7 @@
 //! (`abortTimedOutTransactions`, `removeExpiredTransactionalIds`).
 
 use super::{Asker, Env, ProducerIds, Shard, TransactionState, record::TransactionRecord, shard::Then};
+use lab_common::bug;
 
 /// One write holds at most so many tombstones.
 const RECORDS_MAX: usize = 1000;

@@ -1,9 +1,9 @@
 //! Whether something is still under way. Much can be said of a cluster only once it has come to rest.
 
 use super::{groups, paths};
-use crate::{
-    id::NodeId,
-    view::{ClusterView, ConsumerView, GroupState, NodeView, PartitionView, ProcessState, RegistrationView},
+use lab_common::id::NodeId;
+use lab_runtime::view::{
+    ClusterView, ConsumerView, GroupState, NodeView, PartitionView, ProcessState, RegistrationView,
 };
 
 /// Who runs serves, who is down is known to be, every copy on a broker that runs is in sync, and no link is cut or slow.

@@ -6,12 +6,8 @@
 use std::collections::BTreeMap;
 
 use super::{Expr, Fact, Scope, Value, expr::Node, facts};
-use crate::{
-    id::{NodeId, TopicPartition},
-    seam::Time,
-    trace::Event,
-    view::ClusterView,
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{seam::Time, trace::Event, view::ClusterView};
 
 /// What the person did beside the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,11 +1,11 @@
 //! Events by the names that lessons use: what a person would say happened, rather than which machine traced it.
 
 use super::{Value, evidence::Evidence, groups::member_name};
-use crate::{
-    id::{NodeId, NodeKind, TopicPartition},
+use lab_common::id::{NodeId, NodeKind, TopicPartition};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, FrameFacts, Names},
-    wire::error::ErrorCode,
 };
 
 /// One of [`EVENTS`], as it happened.

@@ -10,7 +10,7 @@ use super::{
     paths::Thing,
     records::{self, Filter},
 };
-use crate::client::partition_for_key;
+use lab_client::client::partition_for_key;
 
 pub(super) struct Function {
     pub name: &'static str,

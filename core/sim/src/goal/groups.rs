@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::{Evidence, Fact, Value, paths};
-use crate::{
-    group::OFFSETS_TOPIC,
-    id::TopicPartition,
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     seam::Time,
     view::{ClusterView, GroupView, MemberView, ProcessState},
 };
+use lab_server::group::OFFSETS_TOPIC;
 
 /// The letters of a UUID, and the hyphen before it: a member id is the `client.id`, or the `group.instance.id`, and one
 /// (`ClassicGroup.generateMemberId`).

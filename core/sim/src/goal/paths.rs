@@ -5,14 +5,12 @@ use super::{
     Evidence, Fact, Learner, Value, groups,
     properties::{Kind, property},
 };
-use crate::{
-    id::{NodeId, TopicPartition},
-    metadata::configs::default_value,
-    view::{
-        ApplicationView, ClusterView, ConsumerView, ControllerView, Headline, LinkView, MemberView, NodeView,
-        PartitionView, ProducerView, RegistrationView, ReplicaView,
-    },
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{
+    ApplicationView, ClusterView, ConsumerView, ControllerView, Headline, LinkView, MemberView, NodeView,
+    PartitionView, ProducerView, RegistrationView, ReplicaView,
 };
+use lab_server::metadata::configs::default_value;
 
 /// What an expression stands for while it is evaluated. Things that do not exist are `Plain(None)`.
 #[derive(Clone)]

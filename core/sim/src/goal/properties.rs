@@ -5,10 +5,8 @@ use super::{
     paths::{self, Asked, Thing, partition},
     records,
 };
-use crate::{
-    coordinator::placement::partition_for,
-    view::{ProcessState, TransactionPhase},
-};
+use lab_runtime::view::{ProcessState, TransactionPhase};
+use lab_server::coordinator::placement::partition_for;
 
 /// What an expression stands for, as far as it matters for what may follow it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,10 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Evidence, Fact, Value, paths};
-use crate::{
-    id::{NodeId, TopicPartition},
-    view::{ClusterView, ConsumerView, GroupView, PartitionView, ProcessState},
-};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::view::{ClusterView, ConsumerView, GroupView, PartitionView, ProcessState};
 
 /// A record that the applications of a group did not work off exactly once.
 #[derive(Clone, Debug, PartialEq, Eq)]

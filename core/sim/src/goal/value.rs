@@ -114,8 +114,8 @@ impl From<String> for Value {
     }
 }
 
-impl From<crate::id::NodeId> for Value {
-    fn from(id: crate::id::NodeId) -> Self {
+impl From<lab_common::id::NodeId> for Value {
+    fn from(id: lab_common::id::NodeId) -> Self {
         Self::Int(id.0.into())
     }
 }

@@ -42,11 +42,11 @@ mod tests {
     use super::*;
 
     const STORIES: &[&str] = &[
-        include_str!("../../testdata/sim/goals.txt"),
-        include_str!("../../testdata/sim/goals-groups.txt"),
-        include_str!("../../testdata/sim/goals-processing.txt"),
-        include_str!("../../testdata/sim/goals-transactions.txt"),
-        include_str!("../../testdata/sim/goals-words.txt"),
+        include_str!("../../../testdata/sim/goals.txt"),
+        include_str!("../../../testdata/sim/goals-groups.txt"),
+        include_str!("../../../testdata/sim/goals-processing.txt"),
+        include_str!("../../../testdata/sim/goals-transactions.txt"),
+        include_str!("../../../testdata/sim/goals-words.txt"),
     ];
 
     #[test]

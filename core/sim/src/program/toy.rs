@@ -2,10 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::{
-    id::{ConnId, Endpoint, NodeId},
-    seam::{Ctx, Input, Machine, Output, Part, Time},
-};
+use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_runtime::seam::{Ctx, Input, Machine, Output, Part, Time};
 
 #[derive(Clone, Debug)]
 pub struct Toy {

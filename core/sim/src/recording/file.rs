@@ -6,11 +6,9 @@ use bytes::{Buf, Bytes};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{ReplayError, legacy};
-use crate::{
-    disk::DiskError,
-    program::Program,
-    seam::{Input, Now, Numbering, Outbox},
-};
+use crate::program::Program;
+use lab_runtime::seam::{Input, Now, Numbering, Outbox};
+use lab_storage::disk::DiskError;
 
 /// Begins every recording; the number is that of the form.
 const MAGIC: &str = "kafka-lab recording ";

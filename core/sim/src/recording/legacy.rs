@@ -4,12 +4,12 @@
 use serde::Deserialize;
 
 use super::file::Entry;
-use crate::{
-    disk::DiskError,
-    id::Token,
+use lab_common::id::Token;
+use lab_runtime::{
     job::JobResult,
     seam::{Input, Now},
 };
+use lab_storage::disk::DiskError;
 
 /// The release whose entries can also decode, wrongly, as current ones.
 pub(super) const FIRST_RELEASE: &str = "0.1.0";

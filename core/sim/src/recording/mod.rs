@@ -30,7 +30,7 @@ pub use self::{
     replay::{Recording, Replayed},
 };
 
-use crate::seam::Time;
+use lab_runtime::seam::Time;
 
 /// Why a recording does not replay. Each says what is wrong and what can be done.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -6,7 +6,7 @@ use super::{
     file::{self, Entry, Header},
     watch::{Watch, WatchedDisk},
 };
-use crate::seam::{Ctx, Input, Machine};
+use lab_runtime::seam::{Ctx, Input, Machine};
 
 /// Where a recording goes. What was written is there even if the process dies at once.
 pub trait Sink {

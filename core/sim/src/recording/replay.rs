@@ -10,13 +10,13 @@ use super::{
     legacy,
     watch::{Watch, WatchedDisk},
 };
-use crate::{
-    disk::{DiskError, MemDisk},
-    id::Token,
+use crate::program::Process;
+use lab_common::id::Token;
+use lab_runtime::{
     job::Job,
-    program::Process,
     seam::{Ctx, Input, Machine, Now, Outbox, Output, Time},
 };
+use lab_storage::disk::{DiskError, MemDisk};
 
 /// A recording that was opened. `Clone` is cheap.
 #[derive(Clone, Debug)]

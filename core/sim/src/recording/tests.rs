@@ -7,10 +7,12 @@ use super::{
     file::{self, Entry, Reader},
 };
 use crate::{
-    id::NodeId,
     program::Program,
-    seam::{Input, Time},
     sim::{Scenario, World},
+};
+use lab_common::id::NodeId;
+use lab_runtime::{
+    seam::{Input, Time},
     view::Action,
 };
 

@@ -8,11 +8,9 @@ use std::{
 
 use bytes::Bytes;
 
-use crate::{
-    disk::{Disk, DiskError, DiskResult, FileId, SyncTarget},
-    hash::Fold,
-    seam::{Output, Part},
-};
+use lab_common::hash::Fold;
+use lab_runtime::seam::{Output, Part};
+use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
 /// What a machine has done so far. The same for recording and replay, so that they cannot count differently.
 #[derive(Clone, Debug, Default)]

@@ -12,19 +12,20 @@ use super::{
     node::Node,
     process::{ADMIN, Role},
 };
-use crate::{
-    broker::Broker,
-    client::ClientConfig,
-    command::{AdminCommand, Command, ConsumerCommand},
+use crate::{goal::closest, program::Process};
+use lab_client::client::ClientConfig;
+use lab_common::id::{NodeId, NodeKind};
+use lab_protocol::{
     config::table::{self, Scope},
-    goal::closest,
-    id::{NodeId, NodeKind},
-    program::Process,
+    wire::api::ApiKey,
+};
+use lab_runtime::{
+    command::{AdminCommand, Command, ConsumerCommand},
     seam::{Input, Time},
     trace::EventKind,
     view::{Action, ProcessState},
-    wire::api::ApiKey,
 };
+use lab_server::broker::Broker;
 
 impl World {
     /// Does what a person may do, after everything of this instant has happened. The error says why it cannot be done;

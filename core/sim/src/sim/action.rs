@@ -3,9 +3,9 @@
 use std::str::FromStr;
 
 use super::limits::check_load;
-use crate::{
+use lab_common::id::NodeId;
+use lab_runtime::{
     command::{AdminCommand, ConsumerCommand},
-    id::NodeId,
     view::Action,
 };
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::{Outcome, timeline::Timeline};
-use crate::{
-    id::NodeId,
+use lab_common::id::NodeId;
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, Names},
     view::{ClusterView, Headline, ProcessState, ReplicaView},
@@ -208,7 +208,8 @@ fn list(nodes: &[NodeId]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{sim::Session, view::Action};
+    use crate::sim::Session;
+    use lab_runtime::view::Action;
 
     #[test]
     fn a_killed_leader_and_a_stopped_one_end_differently() {

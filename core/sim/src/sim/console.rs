@@ -1,17 +1,13 @@
 //! The terminal of a world: what people type, and the tools that run for it.
 
 use super::{World, network::NodeIndex, node::Node, process::Role};
-use crate::{
+use crate::program::{Process, Program};
+use lab_client::{
     client::AdminConfig,
-    command::Command,
-    hash::child_seed,
-    id::NodeId,
-    program::{Process, Program},
-    seam::Input,
     tool::{ToolConfig, is_tool},
-    trace::EventKind,
-    view::Typed,
 };
+use lab_common::{hash::child_seed, id::NodeId};
+use lab_runtime::{command::Command, seam::Input, trace::EventKind, view::Typed};
 
 impl World {
     /// What was typed last for a tool.

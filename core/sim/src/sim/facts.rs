@@ -10,21 +10,17 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 
 use self::{requests::request, responses::response};
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::record::MetadataRecord,
-    seam::Time,
-    trace::FrameFacts,
-    view::Payload,
-    wire::{
-        api::ApiKey,
-        batch::{self, Batch},
-        error::ErrorCode,
-        frame::{self, decode_body},
-        produce::ProduceRequest,
-        records::Records,
-    },
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    api::ApiKey,
+    batch::{self, Batch},
+    error::ErrorCode,
+    frame::{self, decode_body},
+    produce::ProduceRequest,
+    records::Records,
 };
+use lab_runtime::{seam::Time, trace::FrameFacts, view::Payload};
+use lab_server::metadata::record::MetadataRecord;
 
 /// What a connection remembers to explain its frames.
 #[derive(Clone, Debug, Default)]

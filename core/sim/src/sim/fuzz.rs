@@ -13,9 +13,9 @@ mod shrink;
 use self::converged::{Scars, rebalancing, wrong};
 pub use self::shrink::Shrink;
 use super::{Scenario, Session, World, reach::Reach};
-use crate::{
+use lab_common::id::NodeId;
+use lab_runtime::{
     command::ConsumerCommand,
-    id::NodeId,
     seam::Time,
     view::{Action, ConsumerView, ProcessState},
 };

@@ -39,9 +39,7 @@ pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
 pub use world::{Answer, Halt, World};
 
-#[allow(deprecated)]
-pub use crate::deprecated::SCENARIOS;
-use crate::trace::Event;
+use lab_runtime::trace::Event;
 
 /// Events that people see by default: all but background traffic.
 pub fn visible(event: &Event) -> bool {

@@ -6,10 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 
 use super::facts::ConnFacts;
-use crate::{
-    id::{ConnId, EventId},
-    seam::{Listener, Time},
-};
+use lab_common::id::{ConnId, EventId};
+use lab_runtime::seam::{Listener, Time};
 
 /// Index of a node in the world's list.
 pub(super) type NodeIndex = usize;

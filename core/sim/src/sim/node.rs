@@ -8,15 +8,14 @@ use super::{
     network::ConnKey,
     process::{Role, endpoint},
 };
-use crate::{
-    disk::MemDisk,
-    id::{ConnId, Endpoint, EventId, NodeId},
-    program::Process,
-    recording::Recorder,
+use crate::{program::Process, recording::Recorder};
+use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
+use lab_protocol::wire::api::ApiKey;
+use lab_runtime::{
     seam::{Input, Outbox, Time},
     view::{ClientView, NodeView, ProcessState},
-    wire::api::ApiKey,
 };
+use lab_storage::disk::MemDisk;
 
 /// What a client may say twice.
 pub(super) const REPEATED: [ApiKey; 13] = [

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::World;
-use crate::{
-    goal::{Evidence, Expr, Scope, Value},
+use crate::goal::{Evidence, Expr, Scope, Value};
+use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, leaders},
 };

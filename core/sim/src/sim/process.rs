@@ -1,13 +1,13 @@
 //! What each simulated node runs, and how that is configured from a scenario.
 
 use super::{Scenario, scenario};
-use crate::{
-    client::AdminConfig,
-    config::{NodeConfig, fields::field},
+use crate::program::Program;
+use lab_client::client::AdminConfig;
+use lab_common::{
     hash::child_seed,
     id::{Endpoint, Listener, NodeId, NodeKind, Uuid},
-    program::Program,
 };
+use lab_protocol::config::{NodeConfig, fields::field};
 
 /// The admin that creates a scenario's topics. It is no part of what people see.
 pub(super) const ADMIN: NodeId = NodeId(1000);

@@ -10,15 +10,13 @@ use std::{
 
 use bytes::Bytes;
 
-use crate::{
-    id::{ConnId, NodeId},
-    trace::EventKind,
-    wire::{
-        annotate::{What, annotate},
-        api::ApiKey,
-        frame::{parse_request, peek_correlation_id},
-    },
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::wire::{
+    annotate::{What, annotate},
+    api::ApiKey,
+    frame::{parse_request, peek_correlation_id},
 };
+use lab_runtime::trace::EventKind;
 
 /// What can be reached, a row each: `NAME`, or `NAME | WHY NO RUN COMES BY`.
 const EXPECTED: &str = include_str!("reach/expected.txt");

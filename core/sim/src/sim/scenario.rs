@@ -39,14 +39,14 @@ pub use self::{
     text::Mistake,
 };
 use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
-use crate::{
-    client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig},
+use lab_client::client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig};
+use lab_common::id::{Endpoint, NodeId};
+use lab_protocol::config::{
+    NodeConfig, Voter,
+    fields::{FIELDS, Field, default_of_field},
+};
+use lab_runtime::{
     command::OffsetReset,
-    config::{
-        NodeConfig, Voter,
-        fields::{FIELDS, Field, default_of_field},
-    },
-    id::{Endpoint, NodeId},
     seam::Time,
     view::{Action, Preset},
 };

@@ -38,13 +38,10 @@ use self::{
     show::{files, log, processed, view},
 };
 use super::{Scenario, World, parse_action};
-use crate::{
-    goal::{Evidence, Expr, Scope},
-    id::{NodeId, TopicPartition},
-    seam::Time,
-    tool::is_tool,
-    view::Action,
-};
+use crate::goal::{Evidence, Expr, Scope};
+use lab_client::tool::is_tool;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{seam::Time, view::Action};
 
 /// Kafka's own tools give up after a minute.
 const TOOL_ENDS_WITHIN_MS: u64 = 90_000;

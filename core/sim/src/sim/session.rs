@@ -11,7 +11,7 @@ use super::{
     action::{escape, parse_action, print_action, unescape},
     limits::{MAX_LINK_ACTIONS, MAX_LINK_BYTES, excerpt},
 };
-use crate::{seam::Time, view::Action};
+use lab_runtime::{seam::Time, view::Action};
 
 /// What happened in a world, short enough to send to somebody.
 #[derive(Clone, Debug, PartialEq)]
@@ -123,10 +123,8 @@ fn check_digits(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        command::{AdminCommand, ConsumerCommand, OffsetReset},
-        id::{NodeId, TopicPartition},
-    };
+    use lab_common::id::{NodeId, TopicPartition};
+    use lab_runtime::command::{AdminCommand, ConsumerCommand, OffsetReset};
 
     fn every_action() -> Vec<Action> {
         let (a, b) = (NodeId(1), NodeId(101));

@@ -9,8 +9,8 @@ use super::{
     what_if::{overruled, with_setting},
     world::Memory,
 };
-use crate::{
-    id::EventId,
+use lab_common::id::EventId;
+use lab_runtime::{
     seam::Time,
     trace::{Event, FrameFacts},
     view::Action,

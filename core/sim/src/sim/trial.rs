@@ -3,14 +3,14 @@
 //! the one to change is found.
 
 use super::{Answer, Draft, Line, Scenario, Session, World, scenario::TopicSpec, write};
-use crate::{
+use lab_protocol::wire::{
+    create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    frame,
+    records::Records,
+};
+use lab_runtime::{
     seam::Time,
     view::{ClusterView, GroupState},
-    wire::{
-        create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        frame,
-        records::Records,
-    },
 };
 
 /// By then everybody has to be served.
@@ -119,7 +119,7 @@ fn unserved(view: &ClusterView, scenario: &Scenario) -> Option<String> {
 }
 
 /// Who sends, and to which topic, while somebody looks.
-fn sends(scenario: &Scenario) -> impl Iterator<Item = (crate::id::NodeId, &str)> {
+fn sends(scenario: &Scenario) -> impl Iterator<Item = (lab_common::id::NodeId, &str)> {
     let traffic = scenario.traffic.iter().filter(|traffic| traffic.from < PATIENCE);
     let traffic = traffic.flat_map(|traffic| traffic.producers.iter().map(|id| (*id, traffic.topic.as_str())));
     let loads = scenario.loads.iter().filter(|load| load.from < PATIENCE);

@@ -5,9 +5,9 @@ use super::{
     network::{Item, NodeIndex},
     process::{ADMIN, Role},
 };
-use crate::{
-    id::{NodeId, NodeKind},
-    program::Process,
+use crate::program::Process;
+use lab_common::id::{NodeId, NodeKind};
+use lab_runtime::{
     trace::{EventKind, Names},
     view::{ClusterView, FrameView, LinkView, NodeView, ProcessState},
 };

@@ -1,12 +1,8 @@
 //! One change, tried on many seeds: is it the change, or was it luck?
 
 use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
-use crate::{
-    command::AdminCommand,
-    config::table::{self, Scope},
-    seam::Time,
-    view::Action,
-};
+use lab_protocol::config::table::{self, Scope};
+use lab_runtime::{command::AdminCommand, seam::Time, view::Action};
 
 /// What was done last is given so much time to show what comes of it: sessions end, leaders follow.
 const AFTERMATH_MS: u64 = 20_000;
@@ -93,7 +89,7 @@ pub(super) fn with_setting(before: &Scenario, setting: &str) -> Result<Scenario,
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::NodeId;
+    use lab_common::id::NodeId;
 
     #[test]
     fn a_setting_holds_instead_of_what_was_said_of_it_later() {

@@ -8,10 +8,9 @@ use super::{
     partition_log::Log,
     validator::{Origin, RecordRules, ValidBatch, validate},
 };
-use crate::{
-    disk::{Disk, DiskResult},
-    wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN, batches},
-};
+use crate::disk::{Disk, DiskResult};
+use lab_common::bug;
+use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN, batches};
 
 /// What was appended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

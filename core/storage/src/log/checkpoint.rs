@@ -2,10 +2,8 @@
 
 use std::{collections::BTreeMap, fmt::Write};
 
-use crate::{
-    disk::{Disk, DiskError, DiskResult},
-    id::{TopicPartition, Uuid},
-};
+use crate::disk::{Disk, DiskError, DiskResult};
+use lab_common::id::{TopicPartition, Uuid};
 
 /// High watermarks of all partitions of a data directory.
 pub const REPLICATION_OFFSET: &str = "replication-offset-checkpoint";

@@ -1,6 +1,6 @@
 //! What a log needs to know of the configuration of its topic and broker.
 
-use crate::{config::NodeConfig, wire::batch::Compression};
+use lab_protocol::{config::NodeConfig, wire::batch::Compression};
 
 /// Settings of one log, by Kafka's topic-level names. A change takes effect at the next append, roll or check.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,7 +3,8 @@
 use thiserror::Error;
 
 use super::validator::BadRecords;
-use crate::{disk::DiskError, wire::batch::BatchError};
+use crate::disk::DiskError;
+use lab_protocol::wire::batch::BatchError;
 
 /// Bad records that the message of their batch names.
 const NAMED_IN_MESSAGE: usize = 3;

@@ -33,7 +33,7 @@ mod recovery;
 mod retention;
 mod truncate;
 
-pub(crate) use self::read::Backlog;
+pub use self::read::Backlog;
 pub use self::{
     aborted::AbortedTxn,
     append::Appended,

@@ -2,6 +2,7 @@
 
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
+use lab_common::bug;
 
 /// The batch that ends with `base_offset + last_offset` begins at `position` of its segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

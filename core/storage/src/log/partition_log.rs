@@ -9,11 +9,10 @@ use super::{
     retention::Doomed,
     segment::Segment,
 };
-use crate::{
-    disk::{Disk, DiskResult, SyncTarget},
-    id::Uuid,
-    wire::batch::BatchHeader,
-};
+use crate::disk::{Disk, DiskResult, SyncTarget};
+use lab_common::bug;
+use lab_common::id::Uuid;
+use lab_protocol::wire::batch::BatchHeader;
 
 /// The log of one partition. It owns no disk: whoever calls hands one in, always the same.
 #[derive(Clone, Debug)]
@@ -154,7 +153,7 @@ impl Log {
     }
 
     /// Whether this log has seen a newer epoch of the producer.
-    pub(crate) fn is_stale_producer_epoch(&self, producer_id: i64, producer_epoch: i16) -> bool {
+    pub fn is_stale_producer_epoch(&self, producer_id: i64, producer_epoch: i16) -> bool {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 

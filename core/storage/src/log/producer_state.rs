@@ -14,10 +14,9 @@ use super::{
     transactions::{CompletedTxn, Transactions},
     validator::Origin,
 };
-use crate::{
-    disk::{Disk, DiskResult},
-    wire::batch::{BatchHeader, EndMarker, NO_PRODUCER_EPOCH, NO_SEQUENCE},
-};
+use crate::disk::{Disk, DiskResult};
+use lab_common::bug;
+use lab_protocol::wire::batch::{BatchHeader, EndMarker, NO_PRODUCER_EPOCH, NO_SEQUENCE};
 
 /// A client may have five requests in flight; so many batches may come again.
 const BATCHES_KEPT: usize = 5;

@@ -3,12 +3,10 @@
 use bytes::Bytes;
 
 use super::{AppendError, Log, LogConfig, OpenFrom, RecordRules, checkpoint, validator::validate};
-use crate::{
-    disk::{Disk, MemDisk},
-    id::Uuid,
-    seam::Part,
-    wire::batch::{Batch, BatchBuilder, BatchError, Codec, batches},
-};
+use crate::disk::{Disk, MemDisk};
+use lab_common::id::Uuid;
+use lab_common::part::Part;
+use lab_protocol::wire::batch::{Batch, BatchBuilder, BatchError, Codec, batches};
 
 const DIR: &str = "t-0";
 const TOPIC: Uuid = Uuid([7; 16]);

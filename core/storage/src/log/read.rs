@@ -7,10 +7,9 @@ use super::{
     scan::Scan,
     segment::Segment,
 };
-use crate::{
-    disk::{Disk, DiskResult, FileSlice, Part},
-    wire::batch::{Batch, BatchError, Codec, DEFAULT_DECOMPRESSED_LIMIT, RecordStream},
-};
+use crate::disk::{Disk, DiskResult, FileSlice, Part};
+use lab_common::bug;
+use lab_protocol::wire::batch::{Batch, BatchError, Codec, DEFAULT_DECOMPRESSED_LIMIT, RecordStream};
 
 /// What a fetch got: batches, the first of which is whole and holds the offset asked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,7 +31,7 @@ pub struct TimestampOffset {
 
 /// What lies between a waiting fetch and the end of what it may read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Backlog {
+pub enum Backlog {
     Bytes(u64),
     /// The end is in a later segment. One read stays within one segment, so waiting cannot make the response larger.
     SpansSegments,
@@ -41,7 +40,7 @@ pub(crate) enum Backlog {
 impl Log {
     /// Measures the log from `offset` to `end` by position, without reading records (`DelayedFetch.tryComplete`). A fetch that
     /// `was_at_end` when it began to wait is positioned behind the record before `offset`, even if the log has rolled there.
-    pub(crate) fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
+    pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
         };

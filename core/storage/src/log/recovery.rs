@@ -9,10 +9,8 @@ use super::{
     scan::{SHORT, Scan, ScanError},
     segment::Segment,
 };
-use crate::{
-    disk::{Disk, DiskResult},
-    id::Uuid,
-};
+use crate::disk::{Disk, DiskResult};
+use lab_common::id::Uuid;
 
 /// What the checkpoints of the data directory say about a log before it is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

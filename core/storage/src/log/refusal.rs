@@ -5,7 +5,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::AppendError;
-use crate::wire::{
+use lab_protocol::wire::{
     batch::{Codec, LOG_OVERHEAD, MAGIC},
     error::ErrorCode,
 };

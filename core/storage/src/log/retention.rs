@@ -2,6 +2,7 @@
 
 use super::{files, partition_log::Log, producer_state::snapshot_path, segment::Segment};
 use crate::disk::{Disk, DiskResult, FileId};
+use lab_common::bug;
 
 /// A segment that is no longer part of the log. Its files, renamed to `.deleted`, stay for `file.delete.delay.ms`, so
 /// that fetches under way can finish.

@@ -2,10 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::{
-    disk::{Disk, DiskError, FileId},
-    wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN},
-};
+use crate::disk::{Disk, DiskError, FileId};
+use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN};
 
 /// Window for walks over a few headers.
 pub(super) const SHORT: usize = 8 << 10;

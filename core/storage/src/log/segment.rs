@@ -9,11 +9,10 @@ use super::{
     tail::Tail,
     time_index::{TimeEntry, TimeIndex},
 };
-use crate::{
-    disk::{Disk, DiskResult, FileId},
-    hash::{child_seed, java_hash},
-    wire::batch::{Batch, BatchError, BatchHeader},
-};
+use crate::disk::{Disk, DiskResult, FileId};
+use lab_common::bug;
+use lab_common::hash::{child_seed, java_hash};
+use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader};
 
 #[derive(Clone, Debug)]
 pub(super) struct Segment {

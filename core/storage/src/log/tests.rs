@@ -12,17 +12,15 @@ use super::{
         tests::{Dying, clean},
     },
 };
-use crate::{
-    disk::{Disk, DiskError, MemDisk},
-    id::TopicPartition,
-    seam::Part,
-    testdata::{self, Words},
-    wire::batch::{Batch, BatchBuilder, Codec, ControlType, batches, control_batch},
-};
+use crate::disk::{Disk, DiskError, MemDisk};
+use lab_common::id::TopicPartition;
+use lab_common::part::Part;
+use lab_protocol::wire::batch::{Batch, BatchBuilder, Codec, ControlType, batches, control_batch};
+use lab_testkit::Words;
 
 #[test]
 fn text_files() {
-    testdata::play("log", || {
+    lab_testkit::play("log", || {
         let mut world = World::default();
         move |command| world.run(command)
     });
@@ -465,7 +463,7 @@ fn checkpoints_are_kafkas_files() {
     disk.replace(checkpoint::RECOVERY_POINT, b"0\n2\na 10 7\n", false).unwrap();
     assert!(checkpoint::read_offsets(&disk, checkpoint::RECOVERY_POINT).is_err(), "a line is missing");
 
-    let id = crate::id::Uuid::METADATA_TOPIC;
+    let id = lab_common::id::Uuid::METADATA_TOPIC;
     checkpoint::write_partition_metadata(&mut disk, "a-10", id).unwrap();
     assert_eq!(disk.read("a-10/partition.metadata").unwrap(), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
     assert_eq!(checkpoint::read_partition_metadata(&disk, "a-10"), Some(id));

@@ -4,11 +4,9 @@
 use bytes::Bytes;
 
 use super::{Log, LogConfig, OpenFrom, aborted::AbortedTxn};
-use crate::{
-    disk::{Disk, MemDisk},
-    id::Uuid,
-    wire::batch::{BatchBuilder, ControlType},
-};
+use crate::disk::{Disk, MemDisk};
+use lab_common::id::Uuid;
+use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 const DIR: &str = "t-0";
 const TOPIC: Uuid = Uuid([7; 16]);

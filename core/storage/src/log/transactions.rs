@@ -1,6 +1,7 @@
 //! The transactions of a partition: which are open, which have a marker that is not safe yet, and whose first batch a coordinator
 //! was asked about (`ProducerStateManager.ongoingTxns`, `unreplicatedTxns`, `VerificationStateEntry`).
 
+use lab_common::bug;
 use std::collections::BTreeMap;
 
 /// A marker has ended it.

@@ -9,10 +9,9 @@ use super::{
     scan::{SHORT, Scan},
     segment::Segment,
 };
-use crate::{
-    disk::{Disk, DiskResult},
-    wire::batch::HEADER_LEN,
-};
+use crate::disk::{Disk, DiskResult};
+use lab_common::bug;
+use lab_protocol::wire::batch::HEADER_LEN;
 
 impl Log {
     /// Removes every batch that holds or follows `offset`. Producer state is that of what is left.

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::{LogConfig, error::AppendError};
-use crate::wire::batch::{
+use lab_protocol::wire::batch::{
     Batch, BatchBuilder, BatchError, BatchHeader, BorrowedRecord, Codec, Compression, DEFAULT_DECOMPRESSED_LIMIT,
     HEADER_LEN, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP, RecordStream,
 };
@@ -80,7 +80,7 @@ impl ValidBatch {
 
     /// Applies `message.timestamp.type=LogAppendTime` to a marker or a coordinator's batch, which skips [`validate`] here
     /// but passes through `LogValidator` in Kafka.
-    pub(crate) fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
+    pub fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
         if rules.log_append_time && self.origin != Origin::Client {
             self.header.set_max_timestamp(true, rules.now_ms, &self.records);
         }

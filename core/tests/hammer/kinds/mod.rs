@@ -10,9 +10,7 @@ mod memory;
 mod messages;
 #[path = "../../wire/mutate.rs"]
 mod mutate;
-#[allow(dead_code)]
-#[path = "../../wire/random.rs"]
-mod random;
+use lab_testkit::random;
 mod requests;
 mod responses;
 mod snapshots;

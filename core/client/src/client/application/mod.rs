@@ -14,9 +14,9 @@ pub use self::config::{APPLICATION_SETTINGS, ApplicationConfig};
 use self::work::Doing;
 pub use self::work::source_of;
 use super::{Consumer, FetchedRecord, OffsetAndEpoch, Producer, ProducerConfig, Results};
-use crate::{
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     command::{Command, ConsumerCommand},
-    id::TopicPartition,
     seam::{Ctx, Input, Machine, Time},
     view::{ApplicationPhase, ApplicationView, ConsumerView},
 };

@@ -5,10 +5,11 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use super::Application;
-use crate::{
-    client::{FetchedRecord, Record, SendError},
+use crate::client::{FetchedRecord, Record, SendError};
+use lab_common::bug;
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     command::{Command, OffsetReset},
-    id::TopicPartition,
     seam::{Ctx, Input, Machine},
     trace::EventKind,
 };

@@ -7,13 +7,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Consumer, FetchedRecord, pool::Pool};
-use crate::{
-    client::group::{Membership, Poll},
-    id::TopicPartition,
-    seam::Ctx,
-    trace::EventKind,
-    view::PoolView,
-};
+use crate::client::group::{Membership, Poll};
+use lab_common::id::TopicPartition;
+use lab_runtime::{seam::Ctx, trace::EventKind, view::PoolView};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PollingConfig {

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{Consumer, application::Application, position::Position};
-use crate::{
-    client::{
-        OffsetAndEpoch,
-        group::{Change, Membership, OffsetCommitCounts, Poll},
-    },
-    id::TopicPartition,
-    seam::Ctx,
+use crate::client::{
+    OffsetAndEpoch,
+    group::{Change, Membership, OffsetCommitCounts, Poll},
 };
+use lab_common::bug;
+use lab_common::id::TopicPartition;
+use lab_runtime::seam::Ctx;
 
 impl Consumer {
     /// Where the application is. Whoever closes a consumer has done with what it was given.

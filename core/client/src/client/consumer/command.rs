@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use super::Consumer;
-use crate::{
-    client::{OffsetAndEpoch, producer::GroupOffsets},
+use crate::client::{OffsetAndEpoch, producer::GroupOffsets};
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     command::{ConsumerCommand, OffsetReset},
-    id::TopicPartition,
     seam::Ctx,
 };
 

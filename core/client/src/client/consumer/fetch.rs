@@ -5,18 +5,16 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 
 use super::{Consumer, FetchedRecord, Tag, position::Position};
-use crate::{
-    client::producer::is_stale_metadata,
-    id::{Endpoint, TopicPartition},
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        batch::{self, Batch, BatchError},
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData},
-        frame,
-    },
+use crate::client::producer::is_stale_metadata;
+use lab_common::bug;
+use lab_common::id::{Endpoint, TopicPartition};
+use lab_protocol::wire::{
+    batch::{self, Batch, BatchError},
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData},
+    frame,
 };
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 impl Consumer {
     pub(super) fn fetch(&mut self, ctx: &mut Ctx<'_>) {

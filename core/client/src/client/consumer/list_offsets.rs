@@ -3,16 +3,14 @@
 use bytes::Bytes;
 
 use super::{Consumer, Tag};
-use crate::{
-    client::producer::is_stale_metadata,
-    id::TopicPartition,
-    seam::Ctx,
-    wire::{
-        error::ErrorCode,
-        frame,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-    },
+use crate::client::producer::is_stale_metadata;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    frame,
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
+use lab_runtime::seam::Ctx;
 
 impl Consumer {
     pub(super) fn ask_offsets(&mut self, ctx: &mut Ctx<'_>) {

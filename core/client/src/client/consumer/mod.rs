@@ -11,8 +11,6 @@ mod fetch;
 mod list_offsets;
 mod pool;
 mod position;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -26,13 +24,13 @@ use super::{
     links::{Links, Peer},
     metadata::{Metadata, MetadataSettings},
 };
-use crate::{
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     command::Command,
-    id::TopicPartition,
     net::{NetworkEvent, backoff_ms},
     seam::{Ctx, Input, Machine, Output, Time},
     view::{ConsumerView, PositionView, ProcessState},
-    wire::error::ErrorCode,
 };
 
 /// One record read.

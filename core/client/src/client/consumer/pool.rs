@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::{FetchedRecord, PollingConfig};
-use crate::{client::OffsetAndEpoch, id::TopicPartition};
+use crate::client::OffsetAndEpoch;
+use lab_common::id::TopicPartition;
 
 /// A record with the slow value takes this many times as long as the others.
 const SLOW_FACTOR: u64 = 10;

@@ -3,7 +3,10 @@
 use std::collections::VecDeque;
 
 use super::FetchedRecord;
-use crate::{client::OffsetAndEpoch, command::OffsetReset, wire::batch::BatchError};
+use crate::client::OffsetAndEpoch;
+use lab_common::bug;
+use lab_protocol::wire::batch::BatchError;
+use lab_runtime::command::OffsetReset;
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;

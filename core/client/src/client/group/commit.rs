@@ -6,16 +6,14 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{Membership, Stage, Tag, offsets::BY_NAME};
-use crate::{
-    client::{OffsetAndEpoch, links::Peer, producer::GroupOffsets},
-    id::TopicPartition,
-    seam::Ctx,
-    wire::{
-        error::ErrorCode,
-        frame,
-        offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
-    },
+use crate::client::{OffsetAndEpoch, links::Peer, producer::GroupOffsets};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    frame,
+    offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
 };
+use lab_runtime::seam::Ctx;
 
 /// An offset commit that the application asked for.
 #[derive(Clone, Debug)]

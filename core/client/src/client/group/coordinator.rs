@@ -4,17 +4,14 @@
 use bytes::Bytes;
 
 use super::{Membership, Tag};
-use crate::{
-    client::links::Peer,
-    id::Endpoint,
-    net::backoff_ms,
-    seam::Ctx,
-    wire::{
-        error::ErrorCode,
-        find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP},
-        frame,
-    },
+use crate::client::links::Peer;
+use lab_common::id::Endpoint;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP},
+    frame,
 };
+use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 impl Membership {
     /// The coordinator, if it is known; otherwise somebody is asked.

@@ -4,11 +4,9 @@
 use bytes::Bytes;
 
 use super::{Membership, Stage, Tag};
-use crate::{
-    client::links::Peer,
-    seam::Ctx,
-    wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest},
-};
+use crate::client::links::Peer;
+use lab_protocol::wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest};
+use lab_runtime::seam::Ctx;
 
 impl Membership {
     pub(super) fn beat(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {

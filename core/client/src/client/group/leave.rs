@@ -3,13 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{Change, Leaving, Membership, Stage, Tag};
-use crate::{
-    client::{OffsetAndEpoch, links::Peer},
-    id::TopicPartition,
-    seam::Ctx,
-    trace::EventKind,
-    wire::leave_group::{LeaveGroupRequest, MemberIdentity},
-};
+use crate::client::{OffsetAndEpoch, links::Peer};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::leave_group::{LeaveGroupRequest, MemberIdentity};
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 impl Membership {
     /// The group goes on without this member. The application hears of it when it polls.

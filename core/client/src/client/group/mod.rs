@@ -14,9 +14,6 @@ mod leave;
 mod offsets;
 mod rebalance;
 
-#[cfg(test)]
-mod tests;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
@@ -27,12 +24,14 @@ use super::{
     links::{Links, Peer},
     metadata::Metadata,
 };
-use crate::{
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     assign::Assignor,
-    id::TopicPartition,
+    wire::{error::ErrorCode, heartbeat::HeartbeatRequest},
+};
+use lab_runtime::{
     net::NetworkEvent,
     seam::{Ctx, Input},
-    wire::{error::ErrorCode, heartbeat::HeartbeatRequest},
 };
 
 /// What the consumer has to do.

@@ -3,11 +3,10 @@
 use bytes::Bytes;
 
 use super::{Change, Membership, Stage, Tag};
-use crate::{
+use crate::client::{OffsetAndEpoch, links::Peer};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     assign,
-    client::{OffsetAndEpoch, links::Peer},
-    id::TopicPartition,
-    seam::Ctx,
     wire::{
         error::ErrorCode,
         frame,
@@ -16,6 +15,7 @@ use crate::{
         },
     },
 };
+use lab_runtime::seam::Ctx;
 
 /// Newer versions name topics by id.
 pub(super) const BY_NAME: i16 = 9;
@@ -41,7 +41,7 @@ impl Membership {
                 vec![OffsetFetchRequestGroup { group_id: self.group_id.clone(), topics, ..Default::default() }];
         } else {
             request.group_id.clone_from(&self.group_id);
-            let topic = |t: crate::wire::consumer_protocol::TopicPartitions| OffsetFetchRequestTopic {
+            let topic = |t: lab_protocol::wire::consumer_protocol::TopicPartitions| OffsetFetchRequestTopic {
                 name: t.topic,
                 partition_indexes: t.partitions,
             };

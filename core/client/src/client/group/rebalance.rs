@@ -6,12 +6,10 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{Membership, Stage, Tag};
-use crate::{
+use crate::client::{OffsetAndEpoch, links::Peer, metadata::Metadata};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
     assign::{self, Assignor},
-    client::{OffsetAndEpoch, links::Peer, metadata::Metadata},
-    id::TopicPartition,
-    seam::Ctx,
-    trace::EventKind,
     wire::{
         consumer_protocol::{self, ConsumerProtocolAssignment, ConsumerProtocolSubscription},
         error::ErrorCode,
@@ -20,6 +18,7 @@ use crate::{
         sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
     },
 };
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 /// A join may be parked for as long as the slowest member takes, and a little longer.
 const JOIN_GRACE_MS: u64 = 5000;
@@ -145,7 +144,7 @@ impl Membership {
         response: &JoinGroupResponse,
         metadata: &Metadata,
     ) -> Vec<SyncGroupRequestAssignment> {
-        let member = |m: &crate::wire::join_group::JoinGroupResponseMember| {
+        let member = |m: &lab_protocol::wire::join_group::JoinGroupResponseMember| {
             // A subscription that cannot be read is one to nothing.
             let subscription: ConsumerProtocolSubscription = consumer_protocol::decode(&m.metadata).unwrap_or_default();
             assignor.member(&m.member_id, m.group_instance_id.as_deref(), &subscription)

@@ -3,18 +3,15 @@
 use bytes::Bytes;
 
 use super::{Delivery, Producer};
-use crate::{
-    client::accumulator::{Batch, Queue, advance},
-    id::{Endpoint, EventId, TopicPartition},
-    net::backoff_ms,
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        frame,
-        produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse},
-    },
+use crate::client::accumulator::{Batch, Queue, advance};
+use lab_common::bug;
+use lab_common::id::{Endpoint, EventId, TopicPartition};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    frame,
+    produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse},
 };
+use lab_runtime::{net::backoff_ms, seam::Ctx, trace::EventKind};
 
 impl Producer {
     pub(super) fn produce_answer(

@@ -4,11 +4,9 @@
 //! batch completes when it is handed to the driver. A process that exits after its last record needs more than that.
 
 use super::{Producer, Tag};
-use crate::{
-    client::links::Peer,
-    seam::Ctx,
-    wire::{api_versions::ApiVersionsRequest, error::ErrorCode},
-};
+use crate::client::links::Peer;
+use lab_protocol::wire::{api_versions::ApiVersionsRequest, error::ErrorCode};
+use lab_runtime::seam::Ctx;
 
 impl Producer {
     /// Completes `acks=0` batches only after the broker has read them. An ApiVersions request follows each Produce request,

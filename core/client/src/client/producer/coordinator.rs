@@ -4,13 +4,11 @@
 use bytes::Bytes;
 
 use super::{Producer, Tag};
-use crate::{
-    client::links::Peer,
-    id::Endpoint,
-    net::backoff_ms,
-    seam::Ctx,
-    wire::{error::ErrorCode, find_coordinator::FindCoordinatorRequest, frame},
-};
+use crate::client::links::Peer;
+use lab_common::bug;
+use lab_common::id::Endpoint;
+use lab_protocol::wire::{error::ErrorCode, find_coordinator::FindCoordinatorRequest, frame};
+use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 /// The type of the key in FindCoordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::{Producer, Record};
-use crate::seam::Ctx;
+use lab_runtime::seam::Ctx;
 
 #[derive(Clone, Debug)]
 pub(super) struct Generator {

@@ -3,11 +3,9 @@
 use bytes::Bytes;
 
 use super::{Producer, Tag, coordinator::CoordinatorOf};
-use crate::{
-    net::backoff_ms,
-    seam::Ctx,
-    wire::{error::ErrorCode, frame, init_producer_id::InitProducerIdRequest},
-};
+use lab_common::bug;
+use lab_protocol::wire::{error::ErrorCode, frame, init_producer_id::InitProducerIdRequest};
+use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 impl Producer {
     /// `initTransactions`: what the same transactional id has left open is aborted before anything is read.

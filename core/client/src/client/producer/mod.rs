@@ -40,11 +40,11 @@ use super::{
     metadata::{Metadata, MetadataSettings},
     partitioner::Sticky,
 };
-use crate::{
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
     command::Command,
     net::NetworkEvent,
     seam::{Ctx, Input, Machine, Output, Time},
-    wire::error::ErrorCode,
 };
 
 #[derive(Clone, Debug)]
@@ -197,7 +197,7 @@ impl Producer {
     }
 
     /// The part of `buffer.memory` that is in use.
-    pub(crate) fn buffered_bytes(&self) -> usize {
+    pub fn buffered_bytes(&self) -> usize {
         self.buffered_bytes
     }
 

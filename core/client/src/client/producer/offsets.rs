@@ -7,16 +7,14 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{Producer, Tag, coordinator::CoordinatorOf};
-use crate::{
-    client::OffsetAndEpoch,
-    id::TopicPartition,
-    seam::Ctx,
-    wire::{
-        error::ErrorCode,
-        frame,
-        txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic},
-    },
+use crate::client::OffsetAndEpoch;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    frame,
+    txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic},
 };
+use lab_runtime::seam::Ctx;
 
 /// How far a member of a group has come, and as whom it says so (`ConsumerGroupMetadata`).
 #[derive(Clone, Debug)]

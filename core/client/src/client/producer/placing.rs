@@ -1,17 +1,14 @@
 //! Records into batches, by partition; and out again when `delivery.timeout.ms` is over.
 
 use super::{Producer, Record};
-use crate::{
-    client::{
-        accumulator::{Batch, Queue, record_size},
-        metadata::Metadata,
-        partitioner::partition_for_key,
-    },
-    id::TopicPartition,
-    seam::Ctx,
-    trace::EventKind,
-    wire::error::ErrorCode,
+use crate::client::{
+    accumulator::{Batch, Queue, record_size},
+    metadata::Metadata,
+    partitioner::partition_for_key,
 };
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 impl Producer {
     /// Chooses the partition and puts the record into a batch.

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::id::TopicPartition;
+use lab_common::id::TopicPartition;
 
 /// One record to send. Key and value are bytes; `None` is Kafka's null.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::{Producer, Tag};
-use crate::{
-    client::{Acks, accumulator::Queue, links::Peer},
-    id::TopicPartition,
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
-        records::Records,
-    },
+use crate::client::{Acks, accumulator::Queue, links::Peer};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
+    records::Records,
 };
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 impl Producer {
     /// Sends what is due: for each leader one request with the first batch of each of its partitions, again and again

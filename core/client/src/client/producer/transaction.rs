@@ -5,14 +5,11 @@
 use bytes::Bytes;
 
 use super::{Producer, Tag, coordinator::CoordinatorOf};
-use crate::{
-    client::{accumulator::record_size, links::Peer},
-    id::TopicPartition,
-    seam::Ctx,
-    trace::EventKind,
-    view::TransactionPhase,
-    wire::{end_txn::EndTxnRequest, error::ErrorCode, frame},
-};
+use crate::client::{accumulator::record_size, links::Peer};
+use lab_common::bug;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{end_txn::EndTxnRequest, error::ErrorCode, frame};
+use lab_runtime::{seam::Ctx, trace::EventKind, view::TransactionPhase};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {

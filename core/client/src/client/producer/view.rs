@@ -1,8 +1,8 @@
 //! The producer as the page shows it: its counters and the batches in its buffer.
 
 use super::Producer;
-use crate::{
-    id::TopicPartition,
+use lab_common::id::TopicPartition;
+use lab_runtime::{
     seam::Time,
     view::{PendingBatch, ProcessState, ProducerView, RecordPreview},
 };

@@ -2,8 +2,6 @@
 
 use crate::{
     client::{AdminConfig, ConsumerConfig},
-    command::OffsetReset,
-    id::TopicPartition,
     tool::{
         cluster::{Stop, failed, misused},
         flags::Flags,
@@ -11,6 +9,8 @@ use crate::{
         streams::Out,
     },
 };
+use lab_common::id::TopicPartition;
+use lab_runtime::command::OffsetReset;
 
 pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Result<ConsumerConfig, Stop> {
     let Some(topic) = flags.value("topic") else {

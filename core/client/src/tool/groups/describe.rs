@@ -3,18 +3,15 @@
 use std::fmt::Write;
 
 use super::{assignment, committed, described, ends};
-use crate::{
-    id::TopicPartition,
-    printable::printable,
-    tool::{
-        cluster::{Cluster, Stop, failed},
-        coordinator::coordinator_of_group,
-        flags::Flags,
-        streams::{MAX_WIDTH, Out},
-        topics::ids,
-    },
-    wire::describe_groups::{DescribedGroup, DescribedGroupMember as Member},
+use crate::tool::{
+    cluster::{Cluster, Stop, failed},
+    coordinator::coordinator_of_group,
+    flags::Flags,
+    streams::{MAX_WIDTH, Out},
+    topics::ids,
 };
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::describe_groups::{DescribedGroup, DescribedGroupMember as Member};
 
 const NOTHING: &str = "-";
 

@@ -1,24 +1,21 @@
 //! `--reset-offsets`: has a group without members begin elsewhere.
 
 use super::{Committed, committed, date::unix_ms, describe::table, described};
-use crate::{
-    command::OffsetReset,
-    id::TopicPartition,
-    printable::printable,
-    tool::{
-        cluster::{Cluster, Stop, To, check, failed, misused},
-        coordinator::coordinator_of_group,
-        flags::Flags,
-        offsets::{EARLIEST, LATEST, offset},
-        streams::Out,
-        topics::first,
-        words::sentence,
-    },
-    wire::{
-        error::ErrorCode,
-        offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
-    },
+use crate::tool::{
+    cluster::{Cluster, Stop, To, check, failed, misused},
+    coordinator::coordinator_of_group,
+    flags::Flags,
+    offsets::{EARLIEST, LATEST, offset},
+    streams::Out,
+    topics::first,
+    words::sentence,
 };
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
+};
+use lab_runtime::command::OffsetReset;
 
 /// The flags that `--reset-offsets` uses.
 pub(super) const FLAGS: &str = "group all-groups topic all-topics execute dry-run shift-by to-offset to-earliest to-current \

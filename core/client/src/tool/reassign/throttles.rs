@@ -3,16 +3,14 @@
 use std::{collections::BTreeSet, fmt::Write};
 
 use super::Move;
-use crate::{
-    printable::printable,
-    tool::{
-        cluster::{Cluster, Stop},
-        configs::{BROKER, DELETE, TOPIC, change},
-        streams::Out,
-        topics::ids,
-    },
-    wire::{incremental_alter_configs::AlterableConfig, metadata::MetadataResponse},
+use crate::tool::{
+    cluster::{Cluster, Stop},
+    configs::{BROKER, DELETE, TOPIC, change},
+    streams::Out,
+    topics::ids,
 };
+use lab_common::printable::printable;
+use lab_protocol::wire::{incremental_alter_configs::AlterableConfig, metadata::MetadataResponse};
 
 const OF_BROKERS: [&str; 3] = [
     "leader.replication.throttled.rate",

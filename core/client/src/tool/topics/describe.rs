@@ -3,24 +3,21 @@
 use std::fmt::Write;
 
 use super::{existing, first, ids};
-use crate::{
-    id::Uuid,
-    printable::printable,
-    tool::{
-        cluster::{Cluster, Stop, To, check, failed},
-        flags::Flags,
-        streams::Out,
+use crate::tool::{
+    cluster::{Cluster, Stop, To, check, failed},
+    flags::Flags,
+    streams::Out,
+};
+use lab_common::{id::Uuid, printable::printable};
+use lab_protocol::wire::{
+    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
+    describe_topic_partitions::{
+        Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponsePartition as Partition,
+        DescribeTopicPartitionsResponseTopic as Topic, TopicRequest,
     },
-    wire::{
-        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
-        describe_topic_partitions::{
-            Cursor, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponsePartition as Partition,
-            DescribeTopicPartitionsResponseTopic as Topic, TopicRequest,
-        },
-        error::ErrorCode,
-        list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment as Moving},
-        metadata::{MetadataResponsePartition, MetadataResponseTopic},
-    },
+    error::ErrorCode,
+    list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment as Moving},
+    metadata::{MetadataResponsePartition, MetadataResponseTopic},
 };
 
 /// Where a value comes from that nobody has set, in an answer of DescribeConfigs.

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{broker_id, described, listed, partitions, print, producers, row, said};
-use crate::{
-    id::TopicPartition,
-    tool::{
-        cluster::{Cluster, Refusal, Stop, failed},
-        flags::Flags,
-        streams::Out,
-    },
-    wire::{describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest},
+use crate::tool::{
+    cluster::{Cluster, Refusal, Stop, failed},
+    flags::Flags,
+    streams::Out,
+};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest,
 };
 
 /// `transaction.max.timeout.ms`: whoever is open for longer is not waited for by its coordinator.

@@ -28,8 +28,6 @@ pub use self::{
     retained::{Kept, emptied, retained},
     stream::{PartialRecord, RecordStream},
 };
-#[allow(deprecated)]
-pub use crate::deprecated::batch::{stamp, validate_client_batch, validate_records};
 
 /// Records of one batch may unfold to this many bytes unless the caller says otherwise. Kafka has no such bound; a
 /// kilobyte of zeros packed a thousandfold must not take the memory of a node.

@@ -3,7 +3,8 @@
 use bytes::Bytes;
 
 use super::{DecodeError, EncodeError, Format, Nullable, Reader, Value, Writer};
-use crate::{id::Uuid, wire::schema::Kind};
+use crate::wire::schema::Kind;
+use lab_common::id::Uuid;
 
 macro_rules! number {
     ($($type:ty, $kind:ident, $size:literal;)*) => {$(

@@ -3,7 +3,8 @@
 use bytes::Bytes;
 
 use super::{EncodeError, Format};
-use crate::{disk::Part, wire::records::Records};
+use crate::wire::records::Records;
+use lab_common::part::Part;
 
 /// Writes a frame into one buffer; record data stays outside it, as parts.
 #[derive(Clone, Debug, Default)]

@@ -1,10 +1,9 @@
 //! The machine around the decisions: who may decide, when answers are given, how it ends.
 
 use super::{Bench, config, heartbeat, registration};
-use crate::{
+use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_protocol::{
     config::Voter,
-    id::{ConnId, Endpoint, NodeId},
-    seam::Input,
     wire::{
         api_versions::ApiVersionsRequest,
         broker_heartbeat::BrokerHeartbeatRequest,
@@ -16,6 +15,7 @@ use crate::{
         records::Records,
     },
 };
+use lab_runtime::seam::Input;
 
 fn create(name: &str) -> CreateTopicsRequest {
     let topic = CreatableTopic { name: name.into(), num_partitions: 1, replication_factor: 1, ..Default::default() };

@@ -8,13 +8,10 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use super::Controller;
-use crate::{
+use crate::node;
+use lab_common::id::{ConnId, Endpoint, NodeId, Token, Uuid};
+use lab_protocol::{
     config::{NodeConfig, Voter},
-    disk::MemDisk,
-    id::{ConnId, Endpoint, NodeId, Token, Uuid},
-    node,
-    seam::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Time},
-    trace::EventKind,
     wire::{
         api::Request,
         broker_heartbeat::BrokerHeartbeatRequest,
@@ -25,6 +22,11 @@ use crate::{
         records::Records,
     },
 };
+use lab_runtime::{
+    seam::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Time},
+    trace::EventKind,
+};
+use lab_storage::disk::MemDisk;
 
 const ME: NodeId = NodeId(101);
 
@@ -42,7 +44,7 @@ pub(super) struct Bench {
     pub exited: bool,
     /// Durability is confirmed at once, unless a test holds it back.
     pub hold_syncs: bool,
-    held: Vec<(Token, crate::disk::SyncTarget)>,
+    held: Vec<(Token, lab_storage::disk::SyncTarget)>,
     next_conn: u64,
 }
 

@@ -28,32 +28,29 @@ use std::{
 };
 
 use super::{Bench, config, heartbeat, registration};
-use crate::{
-    id::{NodeId, NodeKind},
-    node,
-    seam::Now,
-    testdata::{self, Words},
-    trace::EventKind,
-    wire::{
-        allocate_producer_ids::AllocateProducerIdsRequest,
-        alter_partition::{AlterPartitionRequest, BrokerState, PartitionData, TopicData},
-        alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
-        create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
-        create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-        delete_topics::{DeleteTopicState, DeleteTopicsRequest},
-        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
-        elect_leaders::{ElectLeadersRequest, PartitionResult, TopicPartitions},
-        error::ErrorCode,
-        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-        list_partition_reassignments::{ListPartitionReassignmentsRequest, ListPartitionReassignmentsTopics},
-        unregister_broker::UnregisterBrokerRequest,
-        update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
-    },
+use crate::node;
+use lab_common::id::{NodeId, NodeKind};
+use lab_protocol::wire::{
+    allocate_producer_ids::AllocateProducerIdsRequest,
+    alter_partition::{AlterPartitionRequest, BrokerState, PartitionData, TopicData},
+    alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
+    create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
+    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+    delete_topics::{DeleteTopicState, DeleteTopicsRequest},
+    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
+    elect_leaders::{ElectLeadersRequest, PartitionResult, TopicPartitions},
+    error::ErrorCode,
+    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+    list_partition_reassignments::{ListPartitionReassignmentsRequest, ListPartitionReassignmentsTopics},
+    unregister_broker::UnregisterBrokerRequest,
+    update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
 };
+use lab_runtime::{seam::Now, trace::EventKind};
+use lab_testkit::Words;
 
 #[test]
 fn text_files() {
-    testdata::play("controller", || {
+    lab_testkit::play("controller", || {
         let mut story = Story::new(Bench::new(config()));
         move |command| story.run(command).join("\n")
     });
@@ -171,7 +168,7 @@ impl Story {
             request.cluster_id = cluster.into();
         }
         if let Some(dir) = words.number::<u8>("dir") {
-            request.log_dirs = vec![crate::id::Uuid([dir; 16])];
+            request.log_dirs = vec![lab_common::id::Uuid([dir; 16])];
         }
         let response = self.bench.ask(&request);
         if response.error_code != 0 {
@@ -241,7 +238,7 @@ impl Story {
         let topics = if twice { vec![topic.clone(), topic] } else { vec![topic] };
         let request = CreateTopicsRequest { topics, validate_only: words.flag("validate"), ..Default::default() };
         let results = self.bench.ask(&request).topics;
-        let text = |r: &crate::wire::create_topics::CreatableTopicResult| match r.error_code {
+        let text = |r: &lab_protocol::wire::create_topics::CreatableTopicResult| match r.error_code {
             0 => format!("ok: partitions={} rf={}", r.num_partitions, r.replication_factor),
             code => said(code, &r.error_message),
         };
@@ -343,8 +340,8 @@ impl Story {
         if result.error_code != 0 {
             return vec![said(result.error_code, &result.error_message)];
         }
-        let text = |c: &crate::wire::describe_configs::DescribeConfigsResourceResult| {
-            let synonym = |s: &crate::wire::describe_configs::DescribeConfigsSynonym| {
+        let text = |c: &lab_protocol::wire::describe_configs::DescribeConfigsResourceResult| {
+            let synonym = |s: &lab_protocol::wire::describe_configs::DescribeConfigsSynonym| {
                 format!("{}:{}={}", s.source, s.name, s.value.clone().unwrap_or_default())
             };
             let synonyms: Vec<String> = c.synonyms.iter().map(synonym).collect();
@@ -447,7 +444,7 @@ impl Story {
     fn topics(&self) -> Vec<String> {
         let view = self.bench.controller.view(&self.bench.disk, Now { mono: self.bench.now, wall_ms: 0 });
         let ids = |ids: &[NodeId]| ids.iter().map(|id| id.to_string()).collect::<Vec<_>>().join(" ");
-        let text = |p: &crate::view::PartitionView| {
+        let text = |p: &lab_runtime::view::PartitionView| {
             let leader = if p.leader < 0 { "nobody".into() } else { p.leader.to_string() };
             let mut text = format!(
                 "{} on [{}] leader {leader} epoch {}.{} in-sync [{}]",
@@ -479,7 +476,7 @@ impl Story {
 
     fn brokers(&self) -> Vec<String> {
         let view = self.bench.controller.view(&self.bench.disk, Now { mono: self.bench.now, wall_ms: 0 });
-        let text = |b: &crate::view::RegistrationView| {
+        let text = |b: &lab_runtime::view::RegistrationView| {
             let mut state = String::from(if b.fenced { "fenced" } else { "unfenced" });
             if b.in_controlled_shutdown {
                 state += ", shutting down";
@@ -506,7 +503,7 @@ impl Story {
         let raft = &self.bench.controller.raft;
         let from = std::mem::replace(&mut self.told_offset, raft.log_end_offset() - 1) + 1;
         let batches = raft.read_batches(&self.bench.disk, from, usize::MAX);
-        let count = |header: &crate::wire::batch::BatchHeader| header.next_offset() - header.base_offset;
+        let count = |header: &lab_protocol::wire::batch::BatchHeader| header.next_offset() - header.base_offset;
         let counts = batches.iter().map(|batch| count(&batch.header)).filter(|&count| count > 1);
         counts.map(|count| format!("a batch of {count} records")).collect()
     }

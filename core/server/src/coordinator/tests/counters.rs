@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::{
+use crate::coordinator::{CoordinatorRecord, CoordinatorShard, Env};
+use lab_common::id::EventId;
+use lab_protocol::{
     config::NodeConfig,
-    coordinator::{CoordinatorRecord, CoordinatorShard, Env},
-    id::EventId,
     wire::{
         error::ErrorCode,
         primitive::{DecodeError, Reader, Writer},

@@ -19,18 +19,16 @@ use std::{fmt::Write, sync::Arc};
 
 use self::counters::{Answer, Counters};
 use super::{Append, CoordinatorRuntime, Effect, Env};
-use crate::{
-    disk::MemDisk,
-    id::{EventId, NodeId},
-    metadata::image::MetadataImage,
-    seam::{Ctx, Now, Outbox, Time},
-    testdata::{self, Words},
-    wire::{batch::Batch, error::ErrorCode},
-};
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{EventId, NodeId};
+use lab_protocol::wire::{batch::Batch, error::ErrorCode};
+use lab_runtime::seam::{Ctx, Now, Outbox, Time};
+use lab_storage::disk::MemDisk;
+use lab_testkit::Words;
 
 #[test]
 fn text_files() {
-    testdata::play("coordinator", || {
+    lab_testkit::play("coordinator", || {
         let mut world = World {
             runtime: CoordinatorRuntime::new(Arc::default(), fastrand::Rng::with_seed(0)),
             disk: MemDisk::new(),

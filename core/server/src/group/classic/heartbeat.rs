@@ -1,10 +1,9 @@
 //! Heartbeat: a member is alive, and learns of a rebalance (`GroupMetadataManager.classicGroupHeartbeatToClassicGroup`).
 
 use super::{ClassicGroup, State};
-use crate::{
-    group::Env,
-    wire::{error::ErrorCode, heartbeat::HeartbeatRequest},
-};
+use crate::group::Env;
+use lab_common::bug;
+use lab_protocol::wire::{error::ErrorCode, heartbeat::HeartbeatRequest};
 
 impl ClassicGroup {
     pub(in crate::group) fn heartbeat(&mut self, env: &mut Env, request: &HeartbeatRequest) -> ErrorCode {

@@ -1,14 +1,12 @@
 //! JoinGroup: into the group, or into its next generation (`GroupMetadataManager.classicGroupJoinToClassicGroup`).
 
 use super::{ClassicGroup, State, Unreadable, member::Member, rebalance::refuse_join};
-use crate::{
-    group::{Caller, Env, Then, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::What},
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        join_group::{JoinGroupRequest, JoinGroupResponse},
-    },
+use crate::group::{Caller, Env, Then, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::What};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    join_group::{JoinGroupRequest, JoinGroupResponse},
 };
+use lab_runtime::trace::EventKind;
 
 /// From this version on a new member gets its id first and joins with it (KIP-394).
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;
@@ -205,7 +203,7 @@ impl ClassicGroup {
         }
         if let Some(reply) = self.take_sync(old) {
             let error_code = ErrorCode::FencedInstanceId.code();
-            let response = crate::wire::sync_group::SyncGroupResponse { error_code, ..Default::default() };
+            let response = lab_protocol::wire::sync_group::SyncGroupResponse { error_code, ..Default::default() };
             env.answer(reply, response);
         }
         let mut member = self.members.remove(old).expect("static members are members");
@@ -276,6 +274,6 @@ impl ClassicGroup {
 }
 
 /// Version 0 had one timeout for both.
-fn rebalance_timeout_ms(reply: &crate::reply::Reply, request: &JoinGroupRequest) -> i32 {
+fn rebalance_timeout_ms(reply: &lab_runtime::reply::Reply, request: &JoinGroupRequest) -> i32 {
     if reply.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms }
 }

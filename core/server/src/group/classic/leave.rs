@@ -2,12 +2,10 @@
 //! `GroupMetadataManager.classicGroupLeaveToClassicGroup`).
 
 use super::{ClassicGroup, State};
-use crate::{
-    group::{Env, UNKNOWN_MEMBER_ID},
-    wire::{
-        error::ErrorCode,
-        leave_group::{LeaveGroupResponse, MemberIdentity, MemberResponse},
-    },
+use crate::group::{Env, UNKNOWN_MEMBER_ID};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    leave_group::{LeaveGroupResponse, MemberIdentity, MemberResponse},
 };
 
 /// Before, one member at a time, whose error is the answer's own.

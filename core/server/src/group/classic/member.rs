@@ -2,12 +2,10 @@
 
 use bytes::Bytes;
 
-use crate::{
-    reply::Reply,
-    wire::{
-        describe_groups::DescribedGroupMember, group_records::MemberMetadata, join_group::JoinGroupRequestProtocol,
-    },
+use lab_protocol::wire::{
+    describe_groups::DescribedGroupMember, group_records::MemberMetadata, join_group::JoinGroupRequestProtocol,
 };
+use lab_runtime::reply::Reply;
 
 #[derive(Clone, Debug)]
 pub struct Member {

@@ -15,17 +15,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use self::member::Member;
-use crate::{
-    hash::hash_map_slot,
-    reply::Reply,
-    wire::{
-        error::ErrorCode,
-        group_records::{GroupMetadataKey, GroupMetadataValue},
-        join_group::{JoinGroupRequestProtocol, JoinGroupResponseMember},
-        list_groups::ListedGroup,
-        primitive::Reader,
-    },
+use lab_common::bug;
+use lab_common::hash::hash_map_slot;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    group_records::{GroupMetadataKey, GroupMetadataValue},
+    join_group::{JoinGroupRequestProtocol, JoinGroupResponseMember},
+    list_groups::ListedGroup,
+    primitive::Reader,
 };
+use lab_runtime::reply::Reply;
 
 /// The protocol type of consumers: only theirs is understood by brokers.
 pub const CONSUMER: &str = "consumer";

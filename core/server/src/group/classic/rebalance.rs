@@ -6,15 +6,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{ClassicGroup, InitialDelay, State, Unreadable, member::Member};
-use crate::{
-    group::{
-        Env, Then, UNKNOWN_MEMBER_ID,
-        record::GroupRecord,
-        timer::{GroupTimer, What},
-    },
-    trace::EventKind,
-    wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse},
+use crate::group::{
+    Env, Then, UNKNOWN_MEMBER_ID,
+    record::GroupRecord,
+    timer::{GroupTimer, What},
 };
+use lab_protocol::wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse};
+use lab_runtime::trace::EventKind;
 
 impl ClassicGroup {
     fn timer(&self, what: What) -> GroupTimer {

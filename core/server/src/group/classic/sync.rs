@@ -6,15 +6,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{ClassicGroup, State};
-use crate::{
-    group::{Env, Then, record::GroupRecord},
-    reply::Reply,
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        sync_group::{SyncGroupRequest, SyncGroupResponse},
-    },
+use crate::group::{Env, Then, record::GroupRecord};
+use lab_common::bug;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    sync_group::{SyncGroupRequest, SyncGroupResponse},
 };
+use lab_runtime::{reply::Reply, trace::EventKind};
 
 impl ClassicGroup {
     pub(in crate::group) fn sync(&mut self, env: &mut Env, mut reply: Reply, request: SyncGroupRequest) {

@@ -8,36 +8,33 @@ use super::{
     super::{Caller, GroupCoordinator, MarkerPart, Then, delete_groups::group_tombstone},
     World, name,
 };
-use crate::{
-    id::{ConnId, TopicPartition, Uuid},
-    metadata::image::MetadataImage,
-    reply::Reply,
-    seam::Time,
-    testdata::Words,
-    wire::{
-        api::ApiKey,
-        batch::EndMarker,
-        error::ErrorCode,
-        heartbeat::HeartbeatRequest,
-        join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
-        leave_group::{LeaveGroupRequest, MemberIdentity},
-        list_groups::ListGroupsRequest,
-        offset_commit::{
-            OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic, OffsetCommitResponse,
-            OffsetCommitResponsePartition, OffsetCommitResponseTopic,
-        },
-        offset_delete::{
-            OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic, OffsetDeleteResponse,
-            OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
-        },
-        offset_fetch::{OffsetFetchRequestGroup, OffsetFetchRequestTopics},
-        sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
-        txn_offset_commit::{
-            TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
-            TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
-        },
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{ConnId, TopicPartition, Uuid};
+use lab_protocol::wire::{
+    api::ApiKey,
+    batch::EndMarker,
+    error::ErrorCode,
+    heartbeat::HeartbeatRequest,
+    join_group::{JoinGroupRequest, JoinGroupRequestProtocol},
+    leave_group::{LeaveGroupRequest, MemberIdentity},
+    list_groups::ListGroupsRequest,
+    offset_commit::{
+        OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic, OffsetCommitResponse,
+        OffsetCommitResponsePartition, OffsetCommitResponseTopic,
+    },
+    offset_delete::{
+        OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic, OffsetDeleteResponse,
+        OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
+    },
+    offset_fetch::{OffsetFetchRequestGroup, OffsetFetchRequestTopics},
+    sync_group::{SyncGroupRequest, SyncGroupRequestAssignment},
+    txn_offset_commit::{
+        TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic, TxnOffsetCommitResponse,
+        TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
     },
 };
+use lab_runtime::{reply::Reply, seam::Time};
+use lab_testkit::Words;
 
 const GROUP: &str = "g";
 

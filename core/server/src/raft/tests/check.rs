@@ -5,15 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use super::world::Node;
-use crate::{
-    id::{ConnId, NodeId},
-    seam::Time,
-    wire::{
-        api::ApiKey,
-        frame::{self, RequestHead},
-        vote::VoteRequest,
-    },
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::wire::{
+    api::ApiKey,
+    frame::{self, RequestHead},
+    vote::VoteRequest,
 };
+use lab_runtime::seam::Time;
 
 /// Version of a request, and for a vote (not a pre-vote): epoch and candidate.
 struct Asked(i16, Option<(i32, NodeId)>);

@@ -1,7 +1,7 @@
 //! Safety under random faults, and liveness after they stop.
 
 use super::world::World;
-use crate::id::NodeId;
+use lab_common::id::NodeId;
 
 /// Kills, power losses, cuts and healing for a while, with appends and snapshots all the time. The checkers run after
 /// every input. Then everything is healed, and the quorum must elect a leader and commit a new record everywhere.

@@ -20,11 +20,13 @@
 use std::fmt::Write;
 
 use super::world::World;
-use crate::{disk::MemDisk, id::NodeId, seam::Time, testdata, trace::EventKind};
+use lab_common::id::NodeId;
+use lab_runtime::{seam::Time, trace::EventKind};
+use lab_storage::disk::MemDisk;
 
 #[test]
 fn stories() {
-    testdata::play("raft", || {
+    lab_testkit::play("raft", || {
         let mut story = Story { world: World::new(&[101], &[], 0), told: 0, quiet: false };
         move |command| {
             let mut said = String::new();

@@ -6,16 +6,18 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use bytes::{Bytes, BytesMut};
 
 use super::check::Checker;
-use crate::{
+use crate::raft::{Raft, RaftEvent};
+use lab_common::id::{ConnId, Endpoint, NodeId, Uuid};
+use lab_protocol::{
     config::{NodeConfig, Voter},
-    disk::{Disk, MemDisk},
-    id::{ConnId, Endpoint, NodeId, Uuid},
-    raft::{Raft, RaftEvent},
+    wire::frame,
+};
+use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Input, Listener, Now, Outbox, Output, Part, Time},
     trace::{EventKind, QuorumRole},
-    wire::frame,
 };
+use lab_storage::disk::{Disk, MemDisk};
 
 pub(super) const DIR: &str = "__cluster_metadata-0";
 const WALL_MS: i64 = 1_700_000_000_000;
@@ -47,8 +49,8 @@ enum Happening {
     Synced {
         node: NodeId,
         life: u32,
-        token: crate::id::Token,
-        target: crate::disk::SyncTarget,
+        token: lab_common::id::Token,
+        target: lab_storage::disk::SyncTarget,
     },
     Connect {
         from: End,

@@ -3,23 +3,21 @@
 use bytes::Bytes;
 
 use super::{Asked, Lost, Session, Told, stall};
-use crate::{
-    id::NodeId,
-    log::AppendError,
-    replica::{
-        PartitionKey,
-        manager::{ReplicaManager, refused_by_disk},
-        partition::Role,
-    },
-    seam::Ctx,
-    trace::EventKind,
-    wire::{
-        error::ErrorCode,
-        fetch::{FetchRequest, FetchResponse, PartitionData},
-        frame::parse_response,
-        list_offsets::ListOffsetsRequest,
-    },
+use crate::replica::{
+    PartitionKey,
+    manager::{ReplicaManager, refused_by_disk},
+    partition::Role,
 };
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    fetch::{FetchRequest, FetchResponse, PartitionData},
+    frame::parse_response,
+    list_offsets::ListOffsetsRequest,
+};
+use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_storage::log::AppendError;
 
 impl ReplicaManager {
     pub(super) fn leader_answered(&mut self, ctx: &mut Ctx, leader: NodeId, asked: Asked, version: i16, bytes: &Bytes) {

@@ -2,7 +2,6 @@
 //! (Kafka: `ReplicaFetcherThread`, `AbstractFetcherThread`, `RemoteLeaderEndPoint`).
 
 mod answer;
-pub(super) mod deprecated;
 mod request;
 mod stall;
 
@@ -12,10 +11,10 @@ use std::{
 };
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
-use crate::{
-    config::NodeConfig,
-    id::{ConnId, NodeId},
-    metadata::image::MetadataImage,
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
     seam::{Ctx, Input, Time},
 };
@@ -26,7 +25,7 @@ const RECONNECT_BACKOFF_MS: u64 = 50;
 #[derive(Clone, Debug)]
 pub struct Fetcher {
     leader: NodeId,
-    network: NetworkClient<Asked>,
+    pub network: NetworkClient<Asked>,
     /// Nothing is asked before, after an error (`replica.fetch.backoff.ms`).
     not_before: Time,
     session: Session,
@@ -51,14 +50,14 @@ struct Followed {
 
 /// Steps to find our place again (`AbstractFetcherThread.fetchOffsetAndTruncate`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Lost {
+pub(crate) enum Lost {
     AsksLatest,
     AsksEarliest,
 }
 
 /// What is in flight: one request at a time.
 #[derive(Clone, Debug)]
-enum Asked {
+pub(crate) enum Asked {
     Fetch,
     Offset { key: PartitionKey, leader_epoch: i32, step: Lost },
 }

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Asked, Followed, Lost, Session, Told};
-use crate::{
-    id::{NodeId, Uuid},
+use crate::replica::{PartitionKey, manager::ReplicaManager};
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState},
+    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+};
+use lab_runtime::{
     net::assumed_version,
-    replica::{PartitionKey, manager::ReplicaManager},
     seam::{Ctx, Time},
-    wire::{
-        fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState},
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-    },
 };
 
 const LATEST: i64 = -1;

@@ -2,14 +2,11 @@
 
 use bytes::Bytes;
 
-use crate::{
-    id::NodeId,
-    log::AppendError,
-    replica::{PartitionKey, manager::ReplicaManager},
-    seam::Ctx,
-    trace::EventKind,
-    wire::{batch::batches, error::ErrorCode},
-};
+use crate::replica::{PartitionKey, manager::ReplicaManager};
+use lab_common::id::NodeId;
+use lab_protocol::wire::{batch::batches, error::ErrorCode};
+use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_storage::log::AppendError;
 
 /// Errors that are normal during a leader change are reported once they have lasted this long.
 const TRANSIENT_MAX_MS: u64 = 5000;

@@ -11,12 +11,11 @@ use std::{
 };
 
 use super::Asker;
-use crate::{
-    id::{NodeId, Uuid},
-    replica::{PartitionKey, fetch::PlannedPartition},
-    seam::Time,
-    wire::fetch::PartitionData,
-};
+use crate::replica::{PartitionKey, fetch::PlannedPartition};
+use lab_common::bug;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::fetch::PartitionData;
+use lab_runtime::seam::Time;
 
 /// Id, or else name, and partition.
 type CacheKey = (Uuid, Arc<str>, i32);

@@ -14,15 +14,13 @@ use super::{
     PartitionKey,
     fetch::{PlannedPartition, Replica},
 };
-use crate::{
-    id::{NodeId, Uuid},
-    metadata::image::MetadataImage,
-    seam::Time,
-    wire::{
-        error::ErrorCode,
-        fetch::{FetchPartition, FetchRequest, PartitionData},
-    },
+use crate::metadata::image::MetadataImage;
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, PartitionData},
 };
+use lab_runtime::seam::Time;
 
 /// `max.incremental.fetch.session.cache.slots`.
 const SLOTS: usize = 1000;

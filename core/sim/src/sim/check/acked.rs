@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMap};
-use crate::{
+use lab_client::client::Delivery;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_server::{
     broker::Broker,
-    client::Delivery,
-    disk::MemDisk,
-    id::{NodeId, TopicPartition},
     replica::{PartitionKey, partition::Partition},
 };
+use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acked {

@@ -7,24 +7,24 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 
 use super::{Findings, quorum::Quorum, sessions::Sessions};
-use crate::{
-    disk::MemDisk,
-    group::classic::{ClassicGroup, State},
-    id::{ConnId, NodeId},
-    program::Process,
-    replica::PartitionKey,
-    seam::Time,
-    wire::{
-        alter_partition::AlterPartitionRequest,
-        api::ApiKey,
-        error::ErrorCode,
-        frame::{decode_body, parse_request, parse_response, peek_correlation_id},
-        heartbeat::HeartbeatRequest,
-        leave_group::LeaveGroupRequest,
-        offset_commit::OffsetCommitRequest,
-        vote::VoteRequest,
-    },
+use crate::program::Process;
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::wire::{
+    alter_partition::AlterPartitionRequest,
+    api::ApiKey,
+    error::ErrorCode,
+    frame::{decode_body, parse_request, parse_response, peek_correlation_id},
+    heartbeat::HeartbeatRequest,
+    leave_group::LeaveGroupRequest,
+    offset_commit::OffsetCommitRequest,
+    vote::VoteRequest,
 };
+use lab_runtime::seam::Time;
+use lab_server::{
+    group::classic::{ClassicGroup, State},
+    replica::PartitionKey,
+};
+use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Answers {

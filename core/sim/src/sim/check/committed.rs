@@ -19,14 +19,14 @@ use super::{
     shared_map::SharedMap,
     transactions::{Transactions, Verdicts},
 };
-use crate::{
+use lab_client::client::{Delivery, FetchedRecord};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::batch::{Batch, BatchHeader};
+use lab_server::{
     broker::Broker,
-    client::{Delivery, FetchedRecord},
-    disk::MemDisk,
-    id::{NodeId, TopicPartition},
     replica::{PartitionKey, partition::Partition},
-    wire::batch::{Batch, BatchHeader},
 };
+use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {

@@ -6,14 +6,11 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{Findings, committed::Committed, shared_map::SharedMap};
-use crate::{
-    disk::MemDisk,
-    hash::Fold,
-    id::NodeId,
-    replica::{PartitionKey, partition::Partition},
-    seam::Now,
-    wire::batch::Record,
-};
+use lab_common::{hash::Fold, id::NodeId};
+use lab_protocol::wire::batch::Record;
+use lab_runtime::seam::Now;
+use lab_server::replica::{PartitionKey, partition::Partition};
+use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {

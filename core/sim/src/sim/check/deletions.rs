@@ -6,17 +6,14 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{Findings, losses::Losses};
-use crate::{
-    broker::Broker,
-    group::OFFSETS_TOPIC,
-    id::{ConnId, NodeId, TopicPartition},
-    wire::{
-        api::ApiKey,
-        delete_groups::DeleteGroupsRequest,
-        frame::{decode_body, parse_request, parse_response, peek_correlation_id},
-        offset_delete::OffsetDeleteRequest,
-    },
+use lab_common::id::{ConnId, NodeId, TopicPartition};
+use lab_protocol::wire::{
+    api::ApiKey,
+    delete_groups::DeleteGroupsRequest,
+    frame::{decode_body, parse_request, parse_response, peek_correlation_id},
+    offset_delete::OffsetDeleteRequest,
 };
+use lab_server::{broker::Broker, group::OFFSETS_TOPIC};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deletions {

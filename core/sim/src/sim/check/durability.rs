@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::Findings;
-use crate::{disk::MemDisk, id::NodeId, wire::batch::batches};
+use lab_common::id::NodeId;
+use lab_protocol::wire::batch::batches;
+use lab_storage::disk::MemDisk;
 
 const DIR: &str = "__cluster_metadata-0";
 

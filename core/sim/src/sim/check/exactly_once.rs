@@ -4,12 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Findings, committed::Committed, groups::Groups, reads::Reads, shared_map::SharedMap};
-use crate::{
-    broker::Broker,
-    client::source_of,
-    id::TopicPartition,
-    wire::batch::{Batch, EndMarker},
-};
+use lab_client::client::source_of;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::batch::{Batch, EndMarker};
+use lab_server::broker::Broker;
 
 /// A record that an application made of another.
 #[derive(Clone, Debug)]

@@ -6,19 +6,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use super::{Findings, losses::Losses};
-use crate::{
+use lab_client::client::Consumer;
+use lab_common::{
+    hash::Fold,
+    id::{NodeId, TopicPartition},
+};
+use lab_server::{
     broker::Broker,
-    client::Consumer,
     coordinator::CoordinatorContext,
-    disk::MemDisk,
     group::{
         OFFSETS_TOPIC,
         classic::{ClassicGroup, State},
         shard::Shard,
     },
-    hash::Fold,
-    id::{NodeId, TopicPartition},
 };
+use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {

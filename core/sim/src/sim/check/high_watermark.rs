@@ -8,9 +8,9 @@ use super::{
     ledger::{Joined, Ledger},
     losses::Losses,
 };
-use crate::{
+use lab_common::id::NodeId;
+use lab_server::{
     broker::Broker,
-    id::NodeId,
     replica::{PartitionKey, partition::Partition},
 };
 

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::Findings;
-use crate::{
+use lab_common::id::NodeId;
+use lab_server::{
     controller::Controller,
-    id::NodeId,
     replica::{PartitionKey, partition::Partition},
 };
 

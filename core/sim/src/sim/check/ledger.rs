@@ -4,16 +4,12 @@
 use std::collections::BTreeMap;
 
 use super::Findings;
-use crate::{
-    controller::Controller,
-    id::{NodeId, Uuid},
-    metadata::record::MetadataRecord,
-    replica::PartitionKey,
-    wire::{
-        batch::Batch,
-        metadata_records::{PartitionChangeRecord, PartitionRecord},
-    },
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::{
+    batch::Batch,
+    metadata_records::{PartitionChangeRecord, PartitionRecord},
 };
+use lab_server::{controller::Controller, metadata::record::MetadataRecord, replica::PartitionKey};
 
 /// Of a `PartitionChangeRecord`: the leader stays, and so does its epoch.
 const NO_LEADER_CHANGE: i32 = -2;

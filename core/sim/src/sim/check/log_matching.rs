@@ -4,7 +4,8 @@
 use std::{collections::BTreeMap, fmt::Display};
 
 use super::{Findings, shared_map::SharedMap};
-use crate::{id::NodeId, wire::batch::Batch};
+use lab_common::id::NodeId;
+use lab_protocol::wire::batch::Batch;
 
 /// All replicas of one log.
 #[derive(Clone, Debug, Default)]

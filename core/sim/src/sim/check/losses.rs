@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::Findings;
-use crate::{
+use lab_server::{
     controller::Controller,
     group::OFFSETS_TOPIC,
     metadata::registration::{PartitionRegistration, RECOVERING},

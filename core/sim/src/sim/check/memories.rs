@@ -10,7 +10,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{id::NodeId, replica::partition::Partition};
+use lab_common::id::NodeId;
+use lab_server::replica::partition::Partition;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memories {

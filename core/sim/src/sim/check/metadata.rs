@@ -5,7 +5,10 @@
 use std::collections::BTreeMap;
 
 use super::{Findings, log_matching::LogMatching, shared_map::SharedMap};
-use crate::{disk::MemDisk, id::NodeId, metadata::image::MetadataImage, raft::Raft, wire::batch::Batch};
+use lab_common::id::NodeId;
+use lab_protocol::wire::batch::Batch;
+use lab_server::{metadata::image::MetadataImage, raft::Raft};
+use lab_storage::disk::MemDisk;
 
 /// Images are compared with those of this many offsets before the newest.
 const KEPT_IMAGES: usize = 1000;

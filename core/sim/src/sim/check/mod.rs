@@ -41,26 +41,28 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use self::{answers::Server, committed::Known};
-use crate::{
-    broker::Broker,
-    client::{Consumer, Delivery, FetchedRecord, Producer},
-    controller::Controller,
-    disk::MemDisk,
-    group::OFFSETS_TOPIC,
+use crate::program::Process;
+use lab_client::client::{Consumer, Delivery, FetchedRecord, Producer};
+use lab_common::{
     hash::Fold,
     id::{ConnId, NodeId, TopicPartition},
-    program::Process,
+};
+use lab_protocol::wire::{
+    api::ApiKey,
+    delete_groups::DeleteGroupsRequest,
+    frame::{decode_body, parse_request},
+    offset_commit::OffsetCommitRequest,
+    offset_delete::OffsetDeleteRequest,
+};
+use lab_runtime::seam::{Now, Time};
+use lab_server::{
+    broker::Broker,
+    controller::Controller,
+    group::OFFSETS_TOPIC,
     raft::Raft,
     replica::{PartitionKey, partition::Partition},
-    seam::{Now, Time},
-    wire::{
-        api::ApiKey,
-        delete_groups::DeleteGroupsRequest,
-        frame::{decode_body, parse_request},
-        offset_commit::OffsetCommitRequest,
-        offset_delete::OffsetDeleteRequest,
-    },
 };
+use lab_storage::disk::MemDisk;
 
 /// All checkers. `Clone`, because a fork of the world takes its memory along.
 #[derive(Clone, Debug, Default)]

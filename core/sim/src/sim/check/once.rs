@@ -11,11 +11,9 @@
 use std::collections::BTreeMap;
 
 use super::{Findings, committed::Known, memories::Memories, shared_map::SharedMap};
-use crate::{
-    id::NodeId,
-    replica::partition::Partition,
-    wire::batch::{Batch, HEADER_LEN},
-};
+use lab_common::id::NodeId;
+use lab_protocol::wire::batch::{Batch, HEADER_LEN};
+use lab_server::replica::partition::Partition;
 
 /// The batches of a partition by what is in them.
 #[derive(Clone, Debug, Default)]

@@ -3,10 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::{
-    client::Delivery,
-    id::{NodeId, TopicPartition},
-};
+use lab_client::client::Delivery;
+use lab_common::id::{NodeId, TopicPartition};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Producers {

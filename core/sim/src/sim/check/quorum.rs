@@ -6,7 +6,10 @@
 use std::collections::BTreeMap;
 
 use super::Findings;
-use crate::{controller::Controller, disk::MemDisk, id::NodeId, raft::Raft, wire::vote::PartitionData};
+use lab_common::id::NodeId;
+use lab_protocol::wire::vote::PartitionData;
+use lab_server::{controller::Controller, raft::Raft};
+use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Quorum {

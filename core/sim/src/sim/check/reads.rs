@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use super::{Findings, shared_map::SharedMap};
 
-use crate::{
-    client::FetchedRecord,
+use lab_client::client::FetchedRecord;
+use lab_common::{
     hash::Fold,
     id::{NodeId, TopicPartition},
 };

@@ -6,16 +6,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use super::{Findings, committed::Committed};
-use crate::{
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    api::ApiKey,
+    delete_records::DeleteRecordsRequest,
+    frame::{decode_body, parse_request},
+};
+use lab_runtime::seam::Now;
+use lab_server::{
     broker::Broker,
-    id::NodeId,
     replica::{PartitionKey, partition::Partition},
-    seam::Now,
-    wire::{
-        api::ApiKey,
-        delete_records::DeleteRecordsRequest,
-        frame::{decode_body, parse_request},
-    },
 };
 
 /// Allowance for a retention check that waits for a running cleaning.

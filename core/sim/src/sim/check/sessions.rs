@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Findings;
-use crate::{
+use lab_common::id::NodeId;
+use lab_protocol::wire::{heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest};
+use lab_runtime::seam::Time;
+use lab_server::{
     broker::Broker,
     group::classic::{ClassicGroup, State},
-    id::NodeId,
-    seam::Time,
-    wire::{heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest},
 };
 
 type Name = (String, String);

@@ -7,10 +7,8 @@ use std::{
 };
 
 use super::Findings;
-use crate::{
-    replica::partition::Partition,
-    wire::batch::{Batch, EndMarker},
-};
+use lab_protocol::wire::batch::{Batch, EndMarker};
+use lab_server::replica::partition::Partition;
 
 /// Producer id and epoch of a transaction's records, and whether it was committed.
 pub(super) type Verdict = ((i64, i16), bool);

@@ -3,26 +3,24 @@
 use bytes::Bytes;
 
 use super::{ConnFacts, Said, TopicNames, batches, count, plural, quietly, said, topic_name};
-use crate::{
-    id::TopicPartition,
-    view::{Payload, RecordPreview},
-    wire::{
-        alter_partition::AlterPartitionRequest,
-        api::{ApiKey, Request},
-        begin_quorum_epoch::BeginQuorumEpochRequest,
-        broker_heartbeat::BrokerHeartbeatRequest,
-        broker_registration::BrokerRegistrationRequest,
-        create_topics::CreateTopicsRequest,
-        end_quorum_epoch::EndQuorumEpochRequest,
-        fetch::FetchRequest,
-        frame::{self, decode_body},
-        init_producer_id::InitProducerIdRequest,
-        list_offsets::ListOffsetsRequest,
-        metadata::MetadataRequest,
-        produce::ProduceRequest,
-        vote::VoteRequest,
-    },
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    alter_partition::AlterPartitionRequest,
+    api::{ApiKey, Request},
+    begin_quorum_epoch::BeginQuorumEpochRequest,
+    broker_heartbeat::BrokerHeartbeatRequest,
+    broker_registration::BrokerRegistrationRequest,
+    create_topics::CreateTopicsRequest,
+    end_quorum_epoch::EndQuorumEpochRequest,
+    fetch::FetchRequest,
+    frame::{self, decode_body},
+    init_producer_id::InitProducerIdRequest,
+    list_offsets::ListOffsetsRequest,
+    metadata::MetadataRequest,
+    produce::ProduceRequest,
+    vote::VoteRequest,
 };
+use lab_runtime::view::{Payload, RecordPreview};
 
 pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version: i16, frame: &Bytes) -> Option<Said> {
     let body = Body { version, bytes: frame::parse_request(frame).ok()?.1 };

@@ -3,25 +3,23 @@
 use bytes::Bytes;
 
 use super::{ConnFacts, Counted, Said, TopicNames, count, count_metadata, error, quietly, said, topic_name};
-use crate::{
-    id::{TopicPartition, Uuid},
-    view::Payload,
-    wire::{
-        alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
-        api::{ApiKey, Request},
-        broker_heartbeat::BrokerHeartbeatRequest,
-        broker_registration::BrokerRegistrationRequest,
-        create_topics::CreateTopicsRequest,
-        error::ErrorCode,
-        fetch::{FetchRequest, FetchResponse, PartitionData},
-        frame::parse_response,
-        init_producer_id::InitProducerIdRequest,
-        list_offsets::{ListOffsetsRequest, ListOffsetsResponse},
-        metadata::{MetadataRequest, MetadataResponse},
-        produce::{ProduceRequest, ProduceResponse},
-        vote::VoteRequest,
-    },
+use lab_common::id::{TopicPartition, Uuid};
+use lab_protocol::wire::{
+    alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
+    api::{ApiKey, Request},
+    broker_heartbeat::BrokerHeartbeatRequest,
+    broker_registration::BrokerRegistrationRequest,
+    create_topics::CreateTopicsRequest,
+    error::ErrorCode,
+    fetch::{FetchRequest, FetchResponse, PartitionData},
+    frame::parse_response,
+    init_producer_id::InitProducerIdRequest,
+    list_offsets::{ListOffsetsRequest, ListOffsetsResponse},
+    metadata::{MetadataRequest, MetadataResponse},
+    produce::{ProduceRequest, ProduceResponse},
+    vote::VoteRequest,
 };
+use lab_runtime::view::Payload;
 
 pub(super) fn response(
     conn: &mut ConnFacts,

@@ -30,7 +30,7 @@ struct Draw {
 impl Draw {
     /// Draws one of `values`, and now and then none: what it is by default.
     fn option(&mut self, percent: u8, key: &str, values: &[&str]) {
-        let value = values[crate::random::index(&mut self.rng, values.len())];
+        let value = values[lab_common::random::index(&mut self.rng, values.len())];
         if self.rng.u8(..100) < percent {
             self.text.push_str(&format!(",{key}={value}"));
         }

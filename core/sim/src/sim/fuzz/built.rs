@@ -2,10 +2,8 @@
 //! refused before it runs with the sentence that says which choice to change.
 
 use super::Outcome;
-use crate::{
-    random::index,
-    sim::{Draft, World, starts, trial},
-};
+use crate::sim::{Draft, World, starts, trial};
+use lab_common::random::index;
 
 /// How long a cluster that serves is watched, with the accidents that it was given.
 const WATCHED_MS: u64 = 20_000;

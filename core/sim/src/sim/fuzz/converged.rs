@@ -1,10 +1,10 @@
 //! What a cluster that is left in peace must come to.
 
-use crate::{
-    client::ConsumerConfig,
+use crate::sim::World;
+use lab_client::client::ConsumerConfig;
+use lab_common::id::NodeId;
+use lab_runtime::{
     command::AdminCommand,
-    id::NodeId,
-    sim::World,
     view::{Action, ClusterView, ConsumerView, GroupState, PositionView, ProcessState},
 };
 

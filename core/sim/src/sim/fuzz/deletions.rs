@@ -2,12 +2,10 @@
 //! this sequence, because the group must lose its members between TxnOffsetCommit and EndTxn.
 
 use super::Fuzz;
-use crate::{
-    group::{Shard, classic::State},
-    program::Process,
-    random,
-    view::Action,
-};
+use crate::program::Process;
+use lab_common::random;
+use lab_runtime::view::Action;
+use lab_server::group::{Shard, classic::State};
 
 /// The longest wait for an open transaction, and then for the sessions of its group to expire.
 const PATIENCE_MS: u64 = 12_000;

@@ -2,7 +2,8 @@
 //! settings are changed.
 
 use super::Fuzz;
-use crate::{command::AdminCommand, id::TopicPartition, random, view::Action};
+use lab_common::{id::TopicPartition, random};
+use lab_runtime::{command::AdminCommand, view::Action};
 
 const TOPIC: &str = "orders";
 /// Settings with a value that bites, and one that does not.

@@ -3,7 +3,9 @@
 use std::ops::Range;
 
 use super::{FAULTS_FROM, FAULTS_TO, Fuzz};
-use crate::{command::ConsumerCommand, id::NodeId, random, seam::Time, sim::node::REPEATED, view::Action};
+use crate::sim::node::REPEATED;
+use lab_common::{id::NodeId, random};
+use lab_runtime::{command::ConsumerCommand, seam::Time, view::Action};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {

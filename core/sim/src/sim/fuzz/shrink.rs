@@ -2,11 +2,8 @@
 //! looks on decides how long it may take.
 
 use super::{Fuzz, Outcome};
-use crate::{
-    seam::Time,
-    sim::{Scenario, Session, World},
-    view::Action,
-};
+use crate::sim::{Scenario, Session, World};
+use lab_runtime::{seam::Time, view::Action};
 
 /// The smallest run found so far that breaks the same promise.
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 //! What Kafka's clients refuse before they run: settings that do not go together. What brokers refuse they say themselves (`trial.rs`).
 
 use super::{Scenario, text};
-use crate::client::{Acks, ProducerConfig};
+use lab_client::client::{Acks, ProducerConfig};
 
 impl Scenario {
     /// Kafka's sentence, and whom it is about. `text` is what the scenario was read from: it says what was asked for in so many words.

@@ -4,18 +4,16 @@
 use std::{fmt::Write as _, sync::OnceLock};
 
 use super::{Accident, Load, Scenario, TopicSpec, Traffic};
-use crate::{
-    client::{ClientConfig, client_settings},
-    config::{
-        NodeConfig,
-        fields::{FIELDS, TOPIC_ACTED_ON, field},
-        table::{self, ConfigKey, Kind, Scope},
-        value::Limit,
-    },
-    id::{NodeId, NodeKind},
-    sim::print_action,
-    view::Action,
+use crate::sim::print_action;
+use lab_client::client::{ClientConfig, client_settings};
+use lab_common::id::{NodeId, NodeKind};
+use lab_protocol::config::{
+    NodeConfig,
+    fields::{FIELDS, TOPIC_ACTED_ON, field},
+    table::{self, ConfigKey, Kind, Scope},
+    value::Limit,
 };
+use lab_runtime::view::Action;
 
 /// One thing: `topic orders partitions=3 rf=3`.
 #[derive(Clone, Debug, PartialEq)]

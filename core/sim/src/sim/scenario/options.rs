@@ -6,14 +6,14 @@ use super::{
     text,
 };
 use crate::{
-    client::client_settings,
-    config::{
-        fields::{FIELDS, TOPIC_ACTED_ON, field},
-        table::{self, Scope},
-    },
     goal::closest,
-    id::NodeId,
     sim::limits::{MAX_BROKERS, MAX_TOPIC_PARTITIONS},
+};
+use lab_client::client::client_settings;
+use lab_common::id::NodeId;
+use lab_protocol::config::{
+    fields::{FIELDS, TOPIC_ACTED_ON, field},
+    table::{self, Scope},
 };
 
 const KNOWN: [&str; 14] = [
@@ -88,7 +88,7 @@ impl Scenario {
             ("latency", _) => self.latency_us = us()?,
             ("jitter", _) => self.jitter_us = us()?,
             ("fsync", _) => self.fsync_us = us()?,
-            ("opens", _) => self.opens_at = crate::seam::Time::from_ms(at_most("milliseconds", 600_000)?),
+            ("opens", _) => self.opens_at = lab_runtime::seam::Time::from_ms(at_most("milliseconds", 600_000)?),
             ("partitions" | "rf", _) => {
                 // Of all topics: as many as there can be.
                 let most = if key == "rf" { self.brokers.len() as u64 } else { MAX_TOPIC_PARTITIONS };
@@ -144,7 +144,10 @@ impl Scenario {
 }
 
 /// Reads a setting of a node: its value as Kafka would write it, and where it belongs.
-pub(super) fn node_setting(key: &str, value: &str) -> Result<(String, &'static crate::config::fields::Field), String> {
+pub(super) fn node_setting(
+    key: &str,
+    value: &str,
+) -> Result<(String, &'static lab_protocol::config::fields::Field), String> {
     let known = table::key(Scope::Broker, key).ok_or_else(|| unknown(key))?;
     let field = field(key).ok_or_else(|| format!("{key}: the lab does not implement this setting yet; remove it"))?;
     let value = known.parse(value)?;

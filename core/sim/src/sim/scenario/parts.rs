@@ -3,16 +3,14 @@
 //! `producer P1 acks=0` says the same as `producer P1` and then `P1.acks=0`.
 
 use super::{Accident, Load, Scenario, TopicSpec, Traffic, lines::canonical, options::node_setting};
-use crate::{
-    client::{ClientConfig, ConsumerConfig},
-    config::table::{self, Scope},
-    id::NodeId,
-    seam::Time,
-    sim::{
-        action::read_action,
-        limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
-    },
+use crate::sim::{
+    action::read_action,
+    limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
 };
+use lab_client::client::{ClientConfig, ConsumerConfig};
+use lab_common::id::NodeId;
+use lab_protocol::config::table::{self, Scope};
+use lab_runtime::seam::Time;
 
 /// Something that has a name, and its index; of a broker its id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! What texts of scenarios say, and what is said of those that are wrong.
 
 use super::*;
-use crate::id::NodeKind;
+use lab_common::id::NodeKind;
 
 #[test]
 fn every_name_reads_back() {

@@ -6,8 +6,8 @@ use super::Scenario;
 use crate::{
     goal::closest,
     sim::limits::{MAX_PARTITIONS, check_load},
-    view::Action,
 };
+use lab_runtime::view::Action;
 
 impl Scenario {
     pub(super) fn check_totals(&self) -> Result<(), String> {

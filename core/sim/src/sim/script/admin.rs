@@ -3,16 +3,13 @@
 use std::fmt::Write as _;
 
 use super::{parse_node, parse_partition};
-use crate::{
-    command::admin,
-    id::NodeId,
-    sim::{Answer, World},
-    view::ProcessState,
-    wire::{
-        api::Request, delete_records::DeleteRecordsRequest, error::ErrorCode, frame, metadata::MetadataRequest,
-        records::Records,
-    },
+use crate::sim::{Answer, World};
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    api::Request, delete_records::DeleteRecordsRequest, error::ErrorCode, frame, metadata::MetadataRequest,
+    records::Records,
 };
+use lab_runtime::{command::admin, view::ProcessState};
 
 /// Asks a broker that runs, as an admin client does.
 fn ask<R: Request>(world: &mut World, version: i16, request: &R) -> Result<R::Response, String> {

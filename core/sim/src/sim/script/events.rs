@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 use super::{duration_ms, seconds};
-use crate::{sim::World, trace::Event};
+use crate::sim::World;
+use lab_runtime::trace::Event;
 
 /// `KIND,... [FIELD=VALUE...]`: those since the event of number `seen`.
 pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut String) -> Result<(), String> {

@@ -3,9 +3,9 @@
 use std::{collections::BTreeMap, fmt::Write as _};
 
 use super::{parse_node, parse_partition};
-use crate::{
-    id::NodeId,
-    sim::World,
+use crate::sim::World;
+use lab_common::id::NodeId;
+use lab_runtime::{
     trace::EventKind,
     view::{
         ApplicationView, BrokerView, ClusterView, ConsumerView, ControllerView, GroupView, Headline, LinkView,

@@ -1,7 +1,8 @@
 //! Going back, forking and varying, mostly on toys that ping each other.
 
 use super::{super::process::Role, *};
-use crate::{id::NodeId, trace::EventKind};
+use lab_common::id::NodeId;
+use lab_runtime::trace::EventKind;
 
 fn timeline() -> Timeline {
     let roles = vec![(NodeId(1), Role::Toy), (NodeId(2), Role::Toy)];

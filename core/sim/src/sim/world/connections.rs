@@ -3,18 +3,18 @@
 use bytes::{Bytes, BytesMut};
 
 use super::{Answer, World, queue::What};
-use crate::{
-    disk::Disk,
-    id::{ConnId, EventId},
+use crate::sim::{
+    facts::{self, Sent},
+    network::{ConnKey, InFlight, Item, NodeIndex, SYN_RETRY_MS, TCP_TIMEOUT_MS},
+    process::Role,
+};
+use lab_common::id::{ConnId, EventId};
+use lab_runtime::{
     seam::{Input, Part, Time},
-    sim::{
-        facts::{self, Sent},
-        network::{ConnKey, InFlight, Item, NodeIndex, SYN_RETRY_MS, TCP_TIMEOUT_MS},
-        process::Role,
-    },
     trace::{EventKind, FrameFacts},
     view::ProcessState,
 };
+use lab_storage::disk::Disk;
 
 /// One gigabit a second.
 const BYTES_PER_US: u64 = 125;

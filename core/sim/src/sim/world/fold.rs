@@ -1,10 +1,8 @@
 //! The hash of a world: everything that machines were told and asked for.
 
 use super::World;
-use crate::{
-    seam::{Input, Output, Part},
-    sim::network::NodeIndex,
-};
+use crate::sim::network::NodeIndex;
+use lab_runtime::seam::{Input, Output, Part};
 
 impl World {
     pub(super) fn fold_input(&mut self, ix: NodeIndex, input: &Input) {

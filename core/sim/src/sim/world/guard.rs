@@ -9,11 +9,11 @@ use thiserror::Error;
 
 use super::World;
 use crate::{
-    disk::MemDisk,
     program::Process,
-    seam::Time,
     sim::{network::Item, node::Node},
 };
+use lab_runtime::seam::Time;
+use lab_storage::disk::MemDisk;
 
 /// Steps that a world may take per simulated millisecond in the long run, and in a burst on top of that. A cluster under
 /// 1,000 records per second takes about five.

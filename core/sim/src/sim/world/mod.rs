@@ -43,15 +43,17 @@ use super::{
     process::{ADMIN, Role},
     reach::Reach,
 };
-use crate::{
-    command::Command,
-    disk::MemDisk,
+use lab_common::{
     hash::{Fold, child_seed},
     id::{EventId, NodeId},
+};
+use lab_runtime::{
+    command::Command,
     seam::{Input, Now, Output, Time},
     trace::{Event, EventKind, FrameFacts},
     view::Action,
 };
+use lab_storage::disk::MemDisk;
 
 /// Unix milliseconds at the beginning of every world: 2026-01-01 00:00 UTC.
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;

@@ -1,12 +1,12 @@
 //! What machines ask for, performed in order.
 
 use super::{World, queue::What};
-use crate::{
-    disk::{Disk, SyncTarget},
+use crate::sim::network::{Item, NodeIndex};
+use lab_runtime::{
     seam::{Listener, Output, Time},
-    sim::network::{Item, NodeIndex},
     trace::Event,
 };
+use lab_storage::disk::{Disk, SyncTarget};
 
 impl World {
     pub(super) fn perform_outputs(&mut self, ix: NodeIndex) {

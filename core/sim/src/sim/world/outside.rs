@@ -3,12 +3,10 @@
 use bytes::Bytes;
 
 use super::{World, queue::What};
-use crate::{
-    disk::MemDisk,
-    id::{ConnId, EventId, NodeId},
-    seam::Input,
-    sim::network::NodeIndex,
-};
+use crate::sim::network::NodeIndex;
+use lab_common::id::{ConnId, EventId, NodeId};
+use lab_runtime::seam::Input;
+use lab_storage::disk::MemDisk;
 
 /// What a server did with a request.
 #[derive(Clone, Debug, PartialEq, Eq)]

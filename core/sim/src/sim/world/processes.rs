@@ -2,19 +2,21 @@
 
 use super::{World, queue::What};
 use crate::{
-    disk::SyncTarget,
-    id::EventId,
-    node::format,
     program::Program,
     recording::{Header, Recorder},
-    seam::{Ctx, Input, Machine, Time},
     sim::{
         network::NodeIndex,
         process::{Role, program},
     },
+};
+use lab_common::id::EventId;
+use lab_runtime::{
+    seam::{Ctx, Input, Machine, Time},
     trace::EventKind,
     view::ProcessState,
 };
+use lab_server::node::format;
+use lab_storage::disk::SyncTarget;
 
 /// Consecutive inputs after which a node may still ask to be woken immediately.
 const MAX_IDLE_WAKES: u32 = 10_000;

@@ -4,15 +4,17 @@ use bytes::Bytes;
 
 use super::World;
 use crate::{
-    client::Results,
-    id::{ConnId, EventId},
     program::Process,
-    seam::{Ctx, Input, Machine},
     sim::{
         check::{Broken, Findings, Lost},
         network::NodeIndex,
         process::Role,
     },
+};
+use lab_client::client::Results;
+use lab_common::id::{ConnId, EventId};
+use lab_runtime::{
+    seam::{Ctx, Input, Machine},
     trace::EventKind,
 };
 
@@ -155,7 +157,7 @@ impl World {
             let Some(oldest) = conn.facts.waiting() else { continue };
             if self.now.ms_since(oldest.arrives_at) > limit_ms {
                 let [from, to] = [0, 1].map(|i| self.nodes[conn.ends[i].node].id);
-                let key = crate::wire::api::ApiKey::from_code(oldest.api_key).map_or("a request", |k| k.name());
+                let key = lab_protocol::wire::api::ApiKey::from_code(oldest.api_key).map_or("a request", |k| k.name());
                 let detail = format!("{to} has not answered {key} of {from} since {} ms", oldest.arrives_at.as_ms());
                 broken.push((conn.ends[1].node, "every request is answered once", detail));
             }

@@ -3,15 +3,15 @@
 use std::cmp::Reverse;
 
 use super::World;
-use crate::{
+use crate::sim::network::{ConnKey, NodeIndex};
+use lab_common::id::{ConnId, Token};
+use lab_runtime::{
     command::Command,
-    disk::{DiskError, SyncTarget},
-    id::{ConnId, Token},
     job::JobResult,
     seam::{Input, Time},
-    sim::network::{ConnKey, NodeIndex},
     trace::Event,
 };
+use lab_storage::disk::{DiskError, SyncTarget};
 
 /// Something that will happen.
 #[derive(Clone, Debug)]

@@ -1,12 +1,12 @@
 //! Faults of the world's own, shown on toys that ping each other.
 
 use super::*;
-use crate::command::AdminCommand;
 use crate::goal::{Evidence, Expr, Scope};
-use crate::id::NodeKind;
 use crate::program::Process;
 use crate::program::toy::Toy;
-use crate::view::ProcessState;
+use lab_common::id::NodeKind;
+use lab_runtime::command::AdminCommand;
+use lab_runtime::view::ProcessState;
 
 /// Two toys that ping each other; node 1 is ahead by its place in the queue only.
 fn toys(seed: u64) -> World {
@@ -185,7 +185,7 @@ fn a_broker_is_a_broker_whatever_its_number() {
 
 #[test]
 fn long_logs_take_their_room_from_old_events() {
-    use crate::disk::Disk;
+    use lab_storage::disk::Disk;
 
     let kept_with = |bytes: usize| {
         let mut world = World::new(Scenario::cluster("empty", 1, 1), 1);

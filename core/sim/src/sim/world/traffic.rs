@@ -1,7 +1,8 @@
 //! What happens in a scenario by itself while the world runs: its clients are told to do something, or an accident happens.
 
 use super::{World, queue::What};
-use crate::{command::Command, hash::child_seed, seam::Input};
+use lab_common::hash::child_seed;
+use lab_runtime::{command::Command, seam::Input};
 
 impl World {
     pub(super) fn traffic(&mut self, i: usize) {
@@ -10,7 +11,8 @@ impl World {
         let count = self.traffic_count;
         self.traffic_count += 1;
         let keys = &traffic.keys;
-        let key = (!keys.is_empty()).then(|| keys[crate::random::index(&mut self.traffic_rng, keys.len())].clone());
+        let key =
+            (!keys.is_empty()).then(|| keys[lab_common::random::index(&mut self.traffic_rng, keys.len())].clone());
         let producer = traffic.producers[count as usize % traffic.producers.len()];
         if let Some(node) = self.index(producer) {
             let topic = traffic.topic.clone();
@@ -25,7 +27,7 @@ impl World {
         let one_of = &scenario.accidents[i].one_of;
         // A choice of its own, so that the rest of the world is as without accidents.
         let mut rng = fastrand::Rng::with_seed(child_seed(self.seed, u64::MAX - 3 - i as u64));
-        for action in &one_of[crate::random::index(&mut rng, one_of.len())] {
+        for action in &one_of[lab_common::random::index(&mut rng, one_of.len())] {
             // What cannot happen does not: who is down cannot be killed.
             let _ = self.perform_action(action);
         }

@@ -1,10 +1,8 @@
 //! What goes wrong with a disk: crashes, losses of power, no room, files that cannot be read, bits that rot.
 
 use super::{Content, MemDisk, is_under};
-use crate::{
-    disk::{DiskError, DiskResult},
-    random,
-};
+use crate::disk::{DiskError, DiskResult};
+use lab_common::random;
 
 impl MemDisk {
     /// The process died: its open files are closed, everything it wrote is there.

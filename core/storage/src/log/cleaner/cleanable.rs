@@ -4,6 +4,7 @@ use crate::{
     disk::{Disk, MemDisk},
     log::{partition_log::Log, segment::Segment},
 };
+use lab_common::bug;
 
 /// The part of a log that may be cleaned now.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -13,8 +13,9 @@ use super::{
 use crate::{
     disk::{Disk, DiskResult, SyncTarget},
     log::{files, partition_log::Log, producer_state::ProducerEntry, segment::Segment},
-    wire::batch::{Batch, BatchHeader, batches},
 };
+use lab_common::bug;
+use lab_protocol::wire::batch::{Batch, BatchHeader, batches};
 
 /// A segment in the making.
 #[derive(Clone, Debug)]

@@ -10,8 +10,8 @@ use super::{
 use crate::{
     disk::{DiskError, MemDisk},
     log::{Log, LogConfig},
-    wire::batch::{BatchBuilder, ControlType},
 };
+use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 const NOW_MS: i64 = 1_000_000;
 const PRODUCERS: usize = 3;
@@ -59,7 +59,7 @@ impl Drawn {
 
     /// Somebody writes a record, or ends a transaction.
     fn write(&mut self) {
-        let producer = crate::random::index(&mut self.rng, PRODUCERS);
+        let producer = lab_common::random::index(&mut self.rng, PRODUCERS);
         let batch = BatchBuilder::new().transactional();
         if self.open[producer].is_empty() || self.rng.bool() {
             let (mut batch, key) = (batch.producer(producer as i64, 0, self.sequences[producer]), self.rng.u8(..6));

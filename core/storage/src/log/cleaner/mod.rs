@@ -38,10 +38,9 @@ use super::{
     partition_log::Log,
     scan::{LONG, Scan},
 };
-use crate::{
-    disk::{Disk, DiskError, DiskResult, SyncTarget},
-    wire::batch::Batch,
-};
+use crate::disk::{Disk, DiskError, DiskResult, SyncTarget};
+use lab_common::bug;
+use lab_protocol::wire::batch::Batch;
 
 /// Bytes that are worked on in one step, or one batch.
 const STEP_BYTES: usize = 1 << 20;

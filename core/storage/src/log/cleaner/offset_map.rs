@@ -1,6 +1,7 @@
 //! Where the newest record of each key lies (`SkimpyOffsetMap`). It knows hashes, not keys, and so takes 24 bytes for each,
 //! whatever the keys are; and when its memory is full, the rest of the log waits for the next cleaning.
 
+use lab_common::bug;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

@@ -15,6 +15,7 @@ use crate::{
         segment::Segment,
     },
 };
+use lab_common::bug;
 
 /// How the files of a segment end that is being written.
 pub(super) const CLEANED: &str = ".cleaned";

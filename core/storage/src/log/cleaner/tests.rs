@@ -8,8 +8,8 @@ use super::{Cleaned, Cleaning, OffsetMap, Step};
 use crate::{
     disk::{Disk, DiskError, DiskResult, FileId, MemDisk, SyncTarget},
     log::{Log, LogConfig, OpenFrom},
-    wire::batch::BatchBuilder,
 };
+use lab_protocol::wire::batch::BatchBuilder;
 
 /// A disk on which only so many changes succeed: the process dies with the next.
 pub struct Dying {

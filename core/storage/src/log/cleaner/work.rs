@@ -7,7 +7,10 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::offset_map::{KeyHash, OffsetMap};
-use crate::wire::batch::{Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, Kept, emptied, retained};
+use lab_common::bug;
+use lab_protocol::wire::batch::{
+    Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, Kept, emptied, retained,
+};
 
 /// What a cleaning wants done.
 #[derive(Clone, Debug, PartialEq)]

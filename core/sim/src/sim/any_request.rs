@@ -4,17 +4,12 @@
 use bytes::Bytes;
 use fastrand::Rng;
 
-use super::{Scenario, World};
-use crate::{
-    id::{ConnId, NodeId, Uuid},
-    seam::{Input, Listener, Time},
-    wire::{api::ApiKey, header::RequestHeader, message::Message},
-};
+use lab_common::id::{ConnId, NodeId, Uuid};
+use lab_protocol::wire::{api::ApiKey, header::RequestHeader, message::Message};
+use lab_runtime::seam::{Input, Listener, Time};
+use lab_testkit::random;
 
-// Its other entry serves the tests of the codec.
-#[allow(dead_code)]
-#[path = "../../tests/wire/random.rs"]
-mod random;
+use super::{Scenario, World};
 
 const ROUNDS: u64 = 5;
 

@@ -3,10 +3,8 @@
 //! What it writes is canonical: a tagged field that holds its default is left out.
 
 use fastrand::Rng;
-use lab_core::{
-    id::Uuid,
-    wire::schema::{Field, Kind, Schema},
-};
+use lab_common::id::Uuid;
+use lab_protocol::wire::schema::{Field, Kind, Schema};
 
 /// Values to prefer to arbitrary ones, so that a message means something to whoever gets it. Empty: all arbitrary.
 #[derive(Default)]

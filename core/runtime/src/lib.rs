@@ -1,0 +1,16 @@
+//! The runtime that every state machine is written against.
+//!
+//! Start with [`seam`], the interface between a state machine and its driver. [`net`] manages connections on top of it.
+//! [`trace`] and [`view`] describe a running cluster to the page, and [`live`] carries them over a WebSocket.
+#![forbid(unsafe_code)]
+
+pub mod command;
+pub mod job;
+pub mod live;
+pub mod net;
+pub mod reply;
+pub mod seam;
+pub mod trace;
+pub mod view;
+
+mod deprecated;

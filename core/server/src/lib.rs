@@ -1,0 +1,18 @@
+//! The broker and the KRaft controller.
+//!
+//! The [`controller`] writes [`metadata`] records through [`raft`]. The [`broker`] replays them, serves partitions through
+//! [`replica`], and hosts the [`group`] and [`transaction`] coordinators on the shared [`coordinator`] runtime.
+#![forbid(unsafe_code)]
+
+pub mod broker;
+pub mod controller;
+pub mod coordinator;
+pub mod group;
+pub mod metadata;
+pub mod node;
+pub mod raft;
+pub mod replica;
+pub mod security;
+pub mod transaction;
+
+mod deprecated;
