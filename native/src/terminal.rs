@@ -1,4 +1,5 @@
-//! Kafka's tools as core has them ([`lab_core::tool`]), on a real cluster: for the live page's console.
+//! Runs core's implementation of Kafka's CLI tools ([`lab_core::tool`]) against a real cluster, for the live page's
+//! console.
 
 use lab_core::{
     client::AdminConfig,
@@ -18,7 +19,7 @@ use crate::{
     node::random_u64,
 };
 
-/// One terminal: what is typed goes to the tool that runs there, or starts one.
+/// A terminal session. Each input line goes to the running tool, or starts a new one.
 #[derive(Debug, Default)]
 pub struct Terminal {
     running: Option<UnboundedSender<String>>,
@@ -26,10 +27,10 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// `tell` hears of every change of the newest command.
+    /// Handles one input line. `tell` is called whenever the latest command's output or state changes.
     ///
     /// # Errors
-    /// The line does not begin with a tool.
+    /// No tool is running and the line does not start with the name of a tool.
     pub fn type_line(
         &mut self,
         bootstrap: &str,
@@ -39,13 +40,13 @@ impl Terminal {
         let line = match &self.running {
             Some(running) => match running.send(line) {
                 Ok(()) => return Ok(()),
-                // The tool has ended meanwhile.
+                // The tool has already exited.
                 Err(unsent) => unsent.0,
             },
             None => line,
         };
         if !is_tool(&line) {
-            return Err(format!("{line:?} does not begin with a tool of Kafka's"));
+            return Err(format!("{line:?} does not start with the name of a Kafka tool"));
         }
         let (lines, typed) = unbounded_channel();
         self.running = Some(lines);
@@ -61,8 +62,8 @@ impl Terminal {
     }
 }
 
-/// Runs one command to its end, given the lines that are typed to it. `tell` hears all that it has said whenever there is more,
-/// and whether it still runs. When nobody types any more, it is interrupted.
+/// Runs one command to completion, with `typed` as its input. Whenever there is new output, `tell` receives the entire
+/// output so far and whether the command is still running. Closing `typed` interrupts the command.
 pub fn run(bootstrap: &str, line: &str, mut typed: UnboundedReceiver<String>, tell: impl Fn(&str, bool)) -> Outcome {
     let client = AdminConfig {
         id: NodeId(NodeId::FIRST_CLIENT),
@@ -72,7 +73,7 @@ pub fn run(bootstrap: &str, line: &str, mut typed: UnboundedReceiver<String>, te
     };
     block_on(async {
         let tool = RunningTool::start(ToolConfig { client, line: line.to_owned() });
-        // Also one that says nothing yet is known to run: what is typed next is for it.
+        // Report a tool as running even before it prints anything, so that the next input line is routed to it.
         let mut told = None;
         loop {
             let (said, runs) = tool.said();

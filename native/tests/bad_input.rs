@@ -1,5 +1,5 @@
-//! Bad input at a running cluster: what is refused says why and what to do, nothing that was acknowledged is lost, and
-//! the processes stay up. Real processes, real disks, own ports.
+//! Tests of invalid input to a running cluster: errors give the cause and the next step, no acknowledged record is
+//! lost, and the processes stay up. The tests use real processes, real disks and their own ports.
 
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
@@ -20,7 +20,7 @@ use lab::{Cluster, alive, free_ports, lab, run, signal, stderr, until};
 const ONE_EACH: &[&str] = &["--brokers", "1", "--controllers", "1"];
 const THREE_BROKERS: &[&str] = &["--brokers", "3", "--controllers", "1"];
 
-/// It failed with this code, said all these words, and no backtrace.
+/// Asserts that the command exited with `code` and that its stderr contains all of `words` and no backtrace.
 #[track_caller]
 fn refuses(output: &Output, code: i32, words: &[&str]) {
     let said = stderr(output);
@@ -38,7 +38,7 @@ fn lines(from: usize, to: usize) -> Vec<String> {
     (from..to).map(|n| format!("record-{n:05}")).collect()
 }
 
-/// One partition on three brokers, of which two have to be in sync.
+/// Creates `orders` with one partition, three replicas and `min.insync.replicas=2`.
 fn create_orders(cluster: &Cluster) {
     let topic = ["topics", "create", "orders", "--partitions", "1", "--replication-factor", "3"];
     cluster.client(&[&topic[..], &["--config", "min.insync.replicas=2"]].concat());
@@ -54,7 +54,7 @@ fn command_line_and_configuration_name_the_mistake() {
     refuses(&run(&["up", "--port", "70000", "--dir", &at]), 2, &["70000", "65535"]);
     refuses(&run(&["up", "--brokers", "many", "--dir", &at]), 2, &["many", "invalid digit"]);
     refuses(&run(&["up", "--http", "here", "--dir", &at]), 2, &["--http here", "HOST:PORT"]);
-    // Kafka's definition of this key has no bounds, that of the other has.
+    // Kafka defines no bounds for this key, but does for the next one.
     let value = ["up", "--config", "replica.lag.time.max.ms=soon", "--dir", &at];
     refuses(&run(&value), 2, &["replica.lag.time.max.ms=soon is not allowed: a whole number"]);
     let value = ["up", "--config", "num.partitions=0", "--dir", &at];
@@ -65,7 +65,7 @@ fn command_line_and_configuration_name_the_mistake() {
     let nobody = format!("127.0.0.1:{}", free_ports());
     refuses(&run(&["attach", "--bootstrap", &nobody, "--http", "127.0.0.1:0"]), 1, &[&nobody, "running there"]);
 
-    // An unknown key is a warning that names the nearest one, and the cluster runs.
+    // An unknown key only causes a warning that suggests the closest known key. The cluster still starts.
     let args = [ONE_EACH, &["--config", "num.partition=6", "--config", "log.retention.hour=1"]].concat();
     let cluster = Cluster::up(&args);
     says(&cluster.log(1), &["unknown key num.partition", "did you mean num.partitions?", "log.retention.hours?"]);
@@ -74,7 +74,7 @@ fn command_line_and_configuration_name_the_mistake() {
     refuses(&cluster.try_ask(&["resume", "1"]), 1, &["not paused"]);
     refuses(&cluster.try_ask(&["start", "1"]), 1, &["already running"]);
 
-    // Somebody else wants the same ports, or the same folder.
+    // A second process tries to use the same ports or the same directory.
     let port = cluster.port.to_string();
     let second = run(&["up", "--port", &port, "--http", "127.0.0.1:0", "--dir", &at]);
     refuses(&second, 1, &["of 127.0.0.1 is in use", "choose another port"]);
@@ -129,7 +129,7 @@ fn a_data_folder_of_somebody_else() {
     refuses(&output, 1, &["belongs to node 9", "node.id=3", "its own folder"]);
     refuses(&start_with(Some("version=7\n".into())), 1, &["meta.properties", "version 7", "Restore the file"]);
     refuses(&start_with(None), 1, &["not formatted", "kafka-lab format --config"]);
-    // The cluster went on without it, and takes it back with its own folder.
+    // The cluster kept running without the broker, which rejoins once its `meta.properties` is restored.
     cluster.produce("orders", &lines(100, 200));
     let output = start_with(Some(text));
     assert!(output.status.success(), "{}", stderr(&output));
@@ -137,7 +137,7 @@ fn a_data_folder_of_somebody_else() {
     assert_eq!(cluster.consume_all("orders", 200), lines(0, 200));
 }
 
-/// Nobody told this node which cluster it is to be of: the quorum turns it away, and its log says so.
+/// The node is formatted without the cluster's id, so the quorum rejects it and the node logs the error.
 #[test]
 fn a_lone_node_of_another_cluster_is_turned_away() {
     let cluster = Cluster::up(ONE_EACH);
@@ -166,7 +166,7 @@ fn a_lone_node_of_another_cluster_is_turned_away() {
     assert_eq!(cluster.status()["nodes"].as_array().unwrap().len(), 2);
 }
 
-/// A file system of its own, so that it can be full.
+/// A small tmpfs mount that a test can fill up.
 struct SmallDisk(tempfile::TempDir);
 
 impl SmallDisk {
@@ -208,7 +208,8 @@ fn a_full_disk_loses_nothing() {
     for some in big.chunks(50) {
         let output = cluster.try_produce("orders", some);
         if !output.status.success() {
-            // Led by broker 1: it says why. Led by another: broker 1 is in the ISR until it lags for too long.
+            // If broker 1 is the leader, it returns the error. If it is a follower, it stays in the ISR until it has
+            // lagged for too long.
             refuses(&output, 1, &["were not stored", "The last error was"]);
             break;
         }
@@ -220,7 +221,7 @@ fn a_full_disk_loses_nothing() {
     });
     says(&log, &["KAFKA_STORAGE_ERROR", "orders-", "Free space"]);
     assert!(pids.iter().all(|pid| alive(*pid)), "every process stays up: {log}");
-    // With room again it goes on by itself and catches up.
+    // Once space is available, the broker recovers and catches up without a restart.
     disk.grow(256);
     until("everything in sync again", || {
         let status = cluster.status();
@@ -262,7 +263,7 @@ fn add_zeros(path: &Path, bytes: u64) {
     file.set_len(file.metadata().unwrap().len() + bytes).unwrap();
 }
 
-/// A way to damage a file, and its name.
+/// A named function that corrupts a file.
 type Damage = (&'static str, fn(&Path));
 
 #[test]
@@ -284,7 +285,7 @@ fn a_corrupt_tail_is_cut_and_fetched_again() {
         spoil(&path);
         let before = cluster.log(leader as u32).len();
         cluster.ask(&["start", &leader.to_string()]);
-        // A broker that starts tells at first what it knew when it died: that it leads, with all in sync.
+        // A restarted broker first reports its stale metadata from before the crash: itself as leader, with a full ISR.
         let in_sync = |(l, isr): &(i64, usize)| *l != leader && *isr == 3;
         until("the old leader in sync again", || cluster.partition("orders").filter(in_sync));
         let log = cluster.log(leader as u32);
@@ -297,7 +298,7 @@ fn a_corrupt_tail_is_cut_and_fetched_again() {
     assert_eq!(cluster.consume_all("orders", 600), lines(0, 600));
 }
 
-/// Sends bytes and tells whether the broker closed the connection without an answer.
+/// Sends `bytes` and returns whether the broker closed the connection without a response.
 fn closes(port: u16, bytes: &[u8]) -> bool {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
@@ -318,12 +319,12 @@ fn strangers_at_the_port_get_nothing_and_harm_nobody() {
         assert!(closes(port, &(-1_i32).to_be_bytes()), "a negative length");
         assert!(closes(port, b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), "another protocol");
         assert!(closes(port, &[0, 0, 0, 6, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]), "random bytes in a frame");
-        // Random frames and random bytes, the same in each run: whatever comes, the connection may end and no process.
+        // Random frames and bytes from a fixed seed. Any input may close the connection, but none may crash a process.
         let mut random = fastrand::Rng::with_seed(7);
         for round in 0..200_u32 {
             let mut bytes: Vec<u8> = (0..random.usize(4..400)).map(|_| random.u8(..)).collect();
             if round % 2 == 0 {
-                // A frame with a sensible length and a known key in front reaches deeper.
+                // A valid length and a known API key get the frame further into the decoder.
                 let len = (bytes.len() - 4) as u32;
                 bytes[..4].copy_from_slice(&len.to_be_bytes());
                 if bytes.len() > 8 {
@@ -339,7 +340,8 @@ fn strangers_at_the_port_get_nothing_and_harm_nobody() {
     assert_eq!(cluster.client(&["topics", "create", "quiet"]), "created topic quiet\n");
 }
 
-/// It asks for everything again and again and takes nothing: it costs one answer, and others are served.
+/// A client that keeps sending large fetches and never reads costs the broker one buffered response. Other clients are
+/// still served.
 #[test]
 fn a_client_that_never_reads_costs_one_answer() {
     let cluster = Cluster::up(ONE_EACH);
@@ -357,7 +359,7 @@ fn a_client_that_never_reads_costs_one_answer() {
             stream
         })
         .collect();
-    // The others are served: all of it is read, and more is written.
+    // Other clients can still consume and produce.
     assert_eq!(cluster.consume("big").len(), 200);
     cluster.produce("big", &big[..10]);
     let grown = rss().saturating_sub(before);
@@ -366,7 +368,7 @@ fn a_client_that_never_reads_costs_one_answer() {
     drop(deaf);
 }
 
-/// A Fetch request, version 4, of partition 0 from its beginning, in a frame.
+/// Encodes a framed Fetch v4 request for partition 0 from offset 0.
 fn fetch_everything(topic: &str) -> Vec<u8> {
     let mut body = Vec::new();
     body.extend([0, 1, 0, 4, 0, 0, 0, 1, 0xff, 0xff]);

@@ -1,4 +1,4 @@
-//! What `kafka-lab status` prints, put together from the nodes' reports.
+//! The output of `kafka-lab status`, assembled from the nodes' reports.
 
 use lab_core::{
     id::NodeId,
@@ -18,7 +18,7 @@ pub struct Status {
     pub offline: usize,
     pub partitions: usize,
     pub nodes: Vec<NodeStatus>,
-    /// Faults on links, as sentences.
+    /// Descriptions of the injected link faults.
     pub links: Vec<String>,
 }
 
@@ -35,7 +35,7 @@ pub struct NodeStatus {
     pub pid: Option<u32>,
     pub roles: String,
     pub address: String,
-    /// alive, fenced, down, paused, stopping.
+    /// One of: alive, fenced, down, paused, stopping.
     pub state: String,
     /// Partitions it leads, according to the active controller.
     pub leaders: usize,
@@ -44,7 +44,8 @@ pub struct NodeStatus {
     pub rss_bytes: u64,
 }
 
-/// The part that follows from the view; the caller adds what only the supervisor knows.
+/// Builds the part of the status that can be derived from the view. The caller adds the fields that only the supervisor
+/// knows.
 pub fn of(view: &ClusterView) -> Status {
     let mut status = Status::default();
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive);

@@ -40,7 +40,7 @@ pub(super) fn prepare(
         until("all brokers to register", || Ok(client.metadata(Some(&[]))?.brokers.len() == brokers.len()))?;
         clients.push(client);
     }
-    // The first search for a coordinator creates its topic.
+    // The first FindCoordinator request creates the coordinator's internal topic.
     has_coordinators(&mut clients[0])?;
     for (name, partitions) in topics {
         create_topic(&mut clients[0], name, partitions.unwrap_or(-1), replication_factor)?;

@@ -1,9 +1,9 @@
-//! The first steps on the page: the tour, the glossary and the Sandbox.
+//! Browser tests of a beginner's first steps: the tour, the glossary and the Sandbox.
 
 use crate::{page::Page, server::Server};
 
 const DONE: &str = ".lesson .foot [role=status]";
-/// How many buttons have the colour of the lesson's main one.
+/// Script that counts the buttons in the colour of the lesson's primary button.
 const PRIMARY: &str = "(all => all.filter(colour => colour === all[0]).length)\
     ([...document.querySelectorAll('.btn.main')].map(e => getComputedStyle(e).backgroundColor))";
 
@@ -11,7 +11,7 @@ async fn plays(page: &Page) -> bool {
     page.try_find("button", "Pause").await.is_some()
 }
 
-/// A step of the tour fits, has one button that stands out, and is done by this and not before.
+/// Asserts that the tour step fits the page, has one primary button, and is completed by `work` and not earlier.
 async fn step(page: &Page, work: impl Future<Output = ()>) {
     let title = page.text(".lesson h1").await;
     assert_eq!(page.misfits().await, Vec::<String>::new(), "{title}");
@@ -27,7 +27,7 @@ async fn step(page: &Page, work: impl Future<Output = ()>) {
 #[tokio::test]
 async fn the_tour_ticks_what_was_done() {
     let Some(server) = Server::serve() else { return };
-    // Neither a cluster that is not there nor just any event has started one.
+    // Neither a missing cluster nor an unrelated event completes the "start a cluster" step.
     let page = Page::open(&server.url("/#live"), 1440, 900).await;
     assert_eq!(page.text(DONE).await, "");
     page.goto(&server.url("/#sandbox")).await;
@@ -41,7 +41,7 @@ async fn the_tour_ticks_what_was_done() {
         page.act("stop 1").await;
     })
     .await;
-    // Any key is one's own.
+    // The step accepts a record with any key.
     page.act("produce orders me hello").await;
     step(&page, page.act("wait 100ms")).await;
     page.find("link", "Start the course").await;
@@ -54,7 +54,7 @@ async fn the_stage_explains_its_words() {
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.act("produce orders coffee").await;
     assert!(page.text(".caption").await.starts_with("Requested: "), "an action is confirmed while time is paused");
-    // A word is explained under the pointer, by focus and by touch, and in the list of those on the stage.
+    // A term is explained on hover, on focus and on touch, and in the glossary's list of terms on the stage.
     for event in ["pointerover", "focusin", "click"] {
         page.press("Escape").await;
         assert_eq!(page.text("[role=tooltip]").await, "");
@@ -74,19 +74,19 @@ async fn the_stage_explains_its_words() {
 async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
-    // A consumer that was killed is still there to be started.
+    // A killed consumer stays visible so that it can be restarted.
     page.act("kill A; wait 1s").await;
     page.try_find_begins("button", "Start consumer").await.expect("its button").focus().await;
     page.press("Enter").await;
     assert!(page.try_find_begins("button", "Start consumer").await.is_none());
-    // Under the minimum there is no tick, and the lane is not green.
+    // Below `min.insync.replicas` there is no tick mark and the lane is not green.
     page.act("stop 1; wait 2s; stop 2; wait 5s").await;
     assert!(page.text(".replica.big .head").await.contains("UNDER MIN"));
     assert_eq!(page.text(".replica.big .head:has(.tick)").await, "");
     assert_eq!(page.text(".tb.under + text").await, "3, under min 2");
     assert_eq!(page.activity().await, "", "while time stands");
 
-    // Going back stops time. A reload and the back button find the same instant, and what came after it.
+    // Rewinding pauses the simulation. A reload and the back button restore the same instant and the history after it.
     page.press(" ").await;
     assert!(plays(&page).await);
     page.press("Home").await;
@@ -99,7 +99,7 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     page.eval("history.back()").await;
     page.until("the run that was left", place, |now| *now == before).await;
 
-    // A link that was copied is no trouble.
+    // The confirmation for a copied link is not styled as an error.
     page.press_button("Share").await;
     let said = page.until("a message", "document.querySelector('.say')?.className", |class| class.is_string()).await;
     assert_eq!(said, "say plain");

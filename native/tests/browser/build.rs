@@ -1,5 +1,5 @@
-//! Somebody builds a cluster: from a start, in fields, as text. What cannot serve is refused with what to change, and the
-//! address of what was built opens it again.
+//! Browser tests of the cluster builder: presets, form fields and scenario text. An unusable configuration is rejected
+//! with a fix hint, and the URL of a built cluster reopens it.
 
 use crate::{page::Page, server::Server};
 
@@ -7,7 +7,7 @@ const TEXT: &str = "document.querySelector('.build textarea')?.value ?? ''";
 const REFUSED: &str = "document.querySelector('.build [role=alert]')?.innerText ?? ''";
 const BROKERS: &str = "window.lab.view().nodes.filter(n => n.kind === 'broker').length";
 
-/// Puts a value into a field, as somebody who types it and goes on.
+/// Sets the value of a field and fires the events that a user's edit would.
 async fn choose(page: &Page, role: &str, name: &str, value: &str) {
     let put = format!(
         "function() {{ this.focus(); this.value = {value:?}; \
@@ -41,7 +41,7 @@ async fn a_cluster_is_built_and_has_an_address() {
     assert_eq!(page.serious().await, Vec::<String>::new());
     page.screenshot("build-form").await;
 
-    // No record is so small.
+    // No record fits within this limit.
     choose(&page, "combobox", "Add a setting to topic orders", "max.message.bytes").await;
     choose(&page, "textbox", "max.message.bytes of topic orders", "10").await;
     page.press_button("Start this cluster").await;
@@ -62,7 +62,7 @@ async fn a_cluster_is_built_and_has_an_address() {
     page.close().await;
 }
 
-/// What does a third rack buy me? What was done in one cluster is done in the other, and both are held against each other.
+/// Compares two built clusters, e.g. to see the effect of another rack. The same actions are applied to both.
 #[tokio::test]
 async fn two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };
@@ -100,7 +100,7 @@ async fn a_broken_text_names_line_and_cure() {
     page.screenshot("build-phone-text").await;
     page.press_button("Start this cluster").await;
     page.until("two brokers", BROKERS, |brokers| brokers == 2).await;
-    // Racks are there on a phone, too.
+    // Racks are also available on a phone.
     page.press_button("Build").await;
     page.press_button("Two racks").await;
     page.press_button("Start this cluster").await;

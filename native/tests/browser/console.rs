@@ -1,11 +1,12 @@
-//! The page's console: Kafka's own tools with their own flags, answered by the simulated cluster.
+//! Browser tests of the page's console, which runs Kafka's CLI tools with their usual flags against the simulated
+//! cluster.
 
 use crate::{page::Page, server::Server};
 
 const OUTPUT: &str = "document.querySelector('[aria-label=Output]')?.innerText ?? ''";
 const LINE: &str = "document.querySelector('[aria-label=Command]').value";
 
-/// Types a line as people do, and waits for this in the output.
+/// Types `line` key by key and waits until the output contains `answer`.
 async fn type_line(page: &Page, line: &str, answer: &str) -> String {
     page.find("textbox", "Command").await.focus().await;
     for letter in line.chars() {
@@ -32,7 +33,7 @@ async fn kafkas_own_tools_in_the_console() {
     assert!(said.contains("PartitionCount: 3\tReplicationFactor: 3"), "{said}");
     type_line(&page, "kafka-topics --create --topic x --replication-factor 5", "only 3 broker(s) are registered").await;
 
-    // Tab finishes what is clear, and the arrow keys bring back what was typed.
+    // Tab completes as far as it is unambiguous, and the arrow keys recall the history.
     page.find("textbox", "Command").await.focus().await;
     for letter in "kafka-cons".chars() {
         page.press(&letter.to_string()).await;
@@ -45,7 +46,7 @@ async fn kafkas_own_tools_in_the_console() {
     assert_eq!(last, "kafka-topics --create --topic x --replication-factor 5");
     page.eval("document.querySelector('[aria-label=Command]').value = ''").await;
 
-    // What is typed goes to a tool that runs, until it is ended.
+    // Input goes to the running tool until the tool is interrupted.
     type_line(
         &page,
         "kafka-console-producer --topic orders --reader-property parse.key=true --reader-property key.separator=:",
@@ -65,7 +66,7 @@ async fn kafkas_own_tools_in_the_console() {
     page.close().await;
 }
 
-/// The same lines, and a tool that says nothing until somebody types.
+/// Runs the same tools on a live cluster, including one that prints nothing until it receives input.
 #[tokio::test]
 async fn kafkas_own_tools_on_real_processes() {
     let Some(cluster) = Server::up() else { return };
@@ -89,7 +90,7 @@ async fn kafkas_own_tools_on_real_processes() {
     page.close().await;
 }
 
-/// On to the moment, as to a breakpoint, and not past it.
+/// `until` stops the simulation as soon as the condition holds, like a breakpoint.
 #[tokio::test]
 async fn time_runs_until_something_is_the_case() {
     let Some(server) = Server::serve() else { return };
@@ -97,7 +98,7 @@ async fn time_runs_until_something_is_the_case() {
     page.press("/").await;
     page.find("log", "Output").await;
     type_line(&page, "until len(t(\"orders\").p(0).isr", "the expression").await;
-    // What the cluster may still refuse is not called done.
+    // An action that the cluster may still reject is not reported as done.
     type_line(&page, "topics create orders", "already exists").await;
     type_line(&page, "produce nosuch a b", "Requested").await;
     type_line(&page, "kill 2", "done").await;
@@ -107,7 +108,7 @@ async fn time_runs_until_something_is_the_case() {
         /orders.*0/.test(JSON.stringify(e.partition))).at(-1); return lab.view().at - shrank.at; })()";
     let ago = page.eval(ago).await;
     assert!(ago.as_f64().is_some_and(|us| (0.0..=10_000.0).contains(&us)), "{ago} µs after the ISR shrank");
-    // What never comes is given up.
+    // A condition that never holds times out.
     type_line(&page, "until ever(LogCleaned{topic: orders})", "running until the condition holds").await;
     page.until("giving up", "document.body.innerText", |text| {
         text.as_str().is_some_and(|text| text.contains("was not met within 120 seconds"))

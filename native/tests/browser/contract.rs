@@ -9,7 +9,7 @@ use crate::{
     server::{Server, binary},
 };
 
-/// Leader of a partition of `orders`, as the page's own data says it.
+/// Script that returns the leader of `orders-0` according to the page's view data.
 const LEADER: &str = "(() => { const v = window.lab && JSON.parse(JSON.stringify(window.lab.view())); if (!v) return null; \
     const view = typeof v === 'string' ? JSON.parse(v) : v; \
     const active = view.nodes.map(n => n.controller && n.process !== 'down' ? n.controller : null) \
@@ -47,7 +47,7 @@ async fn kill_by_keyboard_elects_and_rewind_restores() {
     let same = format!("[{drawn}, {LEADER}]");
     page.until("a drawing of what the engine says", &same, |v| v[0] == v[1] && v[1].as_i64() != Some(before)).await;
 
-    // Rewind with the slider's own keys: Home is the beginning of the recording.
+    // Rewind with the slider's keys: Home jumps to the start of the recording.
     let slider = page.find("slider", "Time").await;
     slider.focus().await;
     page.press("Home").await;
@@ -87,7 +87,7 @@ async fn landmarks_and_names_of_the_contract() {
         let broker = page.try_find_begins("group", "Broker 1").await.expect("a group for broker 1");
         assert!(broker.description.contains("alive"), "its description says its state: {:?}", broker.description);
         page.screenshot(name).await;
-        // The tour tells of the partition that is drawn with a crown on broker 1.
+        // The tour's text names the partition that is shown with a crown on broker 1.
         for button in ["Start the cluster", "Next step"] {
             page.find("button", button).await.focus().await;
             page.press("Enter").await;
@@ -105,7 +105,8 @@ async fn landmarks_and_names_of_the_contract() {
     }
 }
 
-/// Every state that looks different, wide and narrow; in both themes in a full run. Without `AXE` (see `cargo xtask test`) it says so.
+/// Runs axe on every visually distinct state, wide and narrow, and in both themes in a full run. Prints a notice and
+/// skips if `AXE` is unset (see `cargo xtask test`).
 #[tokio::test]
 async fn axe_finds_nothing_serious() {
     if std::env::var_os("AXE").is_none() {
@@ -151,7 +152,7 @@ async fn another_past_is_another_branch_and_both_are_compared() {
         v.as_str().is_some_and(|t| t.contains("was killed") && t.contains("began a graceful shutdown"))
     })
     .await;
-    // The other branch is still there, and it is the one where broker 1 was killed.
+    // The first branch, in which broker 1 was killed, still exists.
     first.focus().await;
     page.press("Enter").await;
     let process = "window.lab.view().nodes.find(n => n.id === 1).process";
@@ -211,7 +212,7 @@ async fn live_page_shows_and_makes_a_real_kill() {
     let tour = "document.querySelector('[aria-label=Lesson]').innerText";
     page.until("the tour to ask for a topic", tour, |v| v.as_str().is_some_and(|text| text.contains(create))).await;
     page.screenshot("live-without-topic").await;
-    // What cannot be done says why to whoever asked.
+    // A rejected action returns the reason to the caller.
     let refused = "window.lab.act({ action: 'kill', node: 9 })";
     page.until("a refusal", refused, |v| v.as_str().is_some_and(|why| why.contains("there is no node 9"))).await;
     let kill = page.find("button", "Kill broker 2").await;
@@ -226,7 +227,7 @@ async fn live_page_shows_and_makes_a_real_kill() {
     page.close().await;
 }
 
-/// A recording of a real broker has the same hash in the browser as natively, and a damaged one is refused.
+/// A real broker's recording replays to the same hash in the browser as natively, and a corrupt recording is rejected.
 #[tokio::test]
 async fn replays_what_a_real_node_did() {
     let Some(cluster) = Server::up_with(&["--brokers", "1", "--controllers", "1", "--record"]) else { return };
@@ -234,12 +235,12 @@ async fn replays_what_a_real_node_did() {
     let fenced = "(() => { const n = window.lab.view().nodes.find(n => n.id === 1); \
         return n && n.broker ? n.broker.fenced : null; })()";
     page.until("broker 1 unfenced", fenced, |v| v == false).await;
-    // What it answered is on its tape: the request came before the answer.
+    // A request is recorded before its response is sent, so this one must be in the recording.
     let dir = cluster.dir.as_ref().expect("a cluster has a folder").path();
     let mut create = Command::new(binary());
     create.args(["topics", "create", "on-the-tape", "--bootstrap"]).arg(cluster.bootstrap.as_ref().expect("its port"));
     assert!(create.status().expect("topics runs").success());
-    // It goes on; what is copied here was cut off as by a kill.
+    // The broker is still running, so the copy is truncated as if by a kill.
     let recording = std::fs::read(dir.join("node-1/recording")).expect("the broker is recorded");
     assert!(recording.windows(11).any(|bytes| bytes == b"on-the-tape"), "{} bytes", recording.len());
     let copy = dir.join("copy");

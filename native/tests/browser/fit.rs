@@ -1,9 +1,9 @@
-//! The page fits: on a desk, on a small laptop, at 200 % and on a phone, with all that can be open beside the cluster, in each way
-//! that somebody may look at pages.
+//! Layout tests: the page fits a desktop, a small laptop, 200% zoom and a phone, with every panel that can be open and
+//! under each display preference.
 
 use crate::{page::Page, server::Server};
 
-/// The last is a small laptop at 200 %.
+/// Viewport sizes. The last is a small laptop at 200% zoom.
 const SIZES: [(u32, u32); 4] = [(1440, 900), (1024, 768), (390, 844), (720, 450)];
 const LOOKS: [(&str, &[(&str, &str)]); 4] = [
     ("light", &[]),
@@ -17,12 +17,13 @@ async fn everything_fits_at_every_size() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     for (index, (width, height)) in SIZES.into_iter().enumerate() {
-        // A sample gives each size one look.
+        // Unless this is a full run, test one display preference per size.
         let looks = if crate::is_full_run() { &LOOKS[..] } else { &LOOKS[index..=index] };
         for &(look, features) in looks {
             page.look(width, height, features).await;
             let place = format!("{width}x{height}-{look}");
-            // A leader is dead, another broker stops: every state of a card. The dead one's past is another branch.
+            // Kill a leader and stop another broker to show every card state. Acting after a rewind creates a second
+            // branch.
             open(&page, &server, "/#scenario=sandbox").await;
             page.act("kill 1; stop 2; wait 10s").await;
             page.press("ArrowLeft").await;
@@ -46,7 +47,7 @@ async fn everything_fits_at_every_size() {
     page.close().await;
 }
 
-/// Anew, also where one is already.
+/// Opens `address` afresh, even if the page is already there.
 async fn open(page: &Page, server: &Server, address: &str) {
     page.goto(&server.url("/#course")).await;
     page.goto(&server.url(address)).await;
@@ -61,7 +62,8 @@ async fn check(page: &Page, place: &str) {
     assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");
 }
 
-/// Words for acts on the time line that leave the page, touch the next one or are crossed by the playhead.
+/// Script that lists the timeline's action labels that overflow the page, overlap the next label or are crossed by the
+/// playhead.
 const ACTS_IN_THE_WAY: &str = "[...document.querySelectorAll('.timeline text.b[y=\"12\"]')].filter((word, i, all) => { \
     const [box, next, now] = [word, all[i + 1], document.querySelector('.now-line')].map(e => e?.getBoundingClientRect()); \
     return box.right > (next?.left ?? innerWidth) || box.bottom > now.top; }).map(word => word.textContent)";

@@ -1,18 +1,19 @@
-//! Consumer groups on the page, in real Chromium and by keyboard: members come and go, the generation rises, every
-//! partition keeps one owner, and a member that is killed leaves a lag.
+//! Browser tests of consumer groups, by keyboard in real Chromium: members join and leave, the generation increases,
+//! every partition keeps one owner, and a killed member causes lag.
 
 use serde_json::Value;
 
 use crate::{page::Page, server::Server};
 
-/// What the page draws of the group: its attributes, and for each member its name and partitions.
+/// Script that returns the group as rendered: its attributes, and each member's name and partitions.
 const DRAWN: &str = "(() => { const g = document.querySelector('[role=group][aria-label=\"Group billing\"]'); \
     if (!g) return null; const members = [...g.querySelectorAll('li')] \
         .map(li => [li.getAttribute('aria-label'), li.dataset.partitions.split(',').filter(p => p)]); \
     return { state: g.dataset.state, generation: +g.dataset.generation, lag: +g.dataset.lag, \
         coordinator: +g.dataset.coordinator, members: Object.fromEntries(members) }; })()";
 
-/// The same group as its coordinator has it in the page's data: generation, and each member's number of partitions.
+/// Script that returns the coordinator's state of the same group from the page's view data: the generation and each
+/// member's partitions.
 const HELD: &str = "(() => { const groups = lab.view().nodes.flatMap(n => n.broker && n.process !== 'down' \
         ? n.broker.groups.map(g => [n.id, g]) : []).filter(([, g]) => g.id === 'billing') \
         .sort((a, b) => b[1].generation - a[1].generation); if (!groups.length) return null; const [id, g] = groups[0]; \
@@ -20,7 +21,7 @@ const HELD: &str = "(() => { const groups = lab.view().nodes.flatMap(n => n.brok
         members: Object.fromEntries(g.members.map(m => ['Consumer ' + m.client_id, \
             m.partitions.map(p => p.topic + '-' + p.partition).sort()])) }; })()";
 
-/// By how many pixels the picture is higher than the place that it has.
+/// Script that returns the diagram's vertical overflow in pixels.
 const OVER: &str =
     "(() => { const s = document.querySelector('.stage .scroll'); return s.scrollHeight - s.clientHeight; })()";
 
@@ -58,7 +59,7 @@ async fn members_come_and_go_by_keyboard() {
     page.screenshot("groups-three").await;
     page.rest().await;
     assert_eq!(page.eval(OVER).await, 0);
-    // Bytes take the picture's place: the group stays in words.
+    // The wire view replaces the diagram, but the group remains available as text.
     page.press("x").await;
     page.find("complementary", "Inspector").await;
     page.find("group", "Group billing").await;
@@ -68,7 +69,7 @@ async fn members_come_and_go_by_keyboard() {
     page.find("group", "Broker 2").await;
     page.press("Escape").await;
     page.find("button", "Add consumer").await;
-    // The page draws what the coordinator holds.
+    // The rendered group matches the coordinator's state.
     let (drawn, held) = (page.eval(DRAWN).await, page.eval(HELD).await);
     for key in ["state", "generation", "coordinator", "members"] {
         assert_eq!(drawn[key], held[key], "{key}");
@@ -79,7 +80,7 @@ async fn members_come_and_go_by_keyboard() {
     assert!(again["generation"].as_i64() > shared["generation"].as_i64(), "{shared} {again}");
     assert!(page.try_find("listitem", "Consumer C").await.is_none());
 
-    // Killed, it says no goodbye: the group counts on it, and what it read stays behind.
+    // A killed consumer sends no LeaveGroup, so it keeps its partitions and their lag grows.
     page.press_button("Kill consumer B").await;
     page.find("button", "Start consumer B").await;
     let lag = |drawn: &Value| drawn["lag"].as_i64().is_some_and(|lag| lag > 20);
