@@ -1,4 +1,4 @@
-//! Puts the lessons of `course.toml` into the list of lessons, and with the feature `folders` their files into the program.
+//! Generates the lesson list from `course.toml`. With the `folders` feature, also embeds the lesson files.
 
 use std::{
     collections::BTreeSet,
@@ -21,24 +21,24 @@ fn main() {
             module.get(key).and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str).collect()
         };
         let about = module.get("name").and_then(Value::as_str).unwrap_or_default();
-        writeln!(modules, "({about:?}, &{:?}, &{:?}),", names("after"), names("lessons")).expect("text grows");
+        writeln!(modules, "({about:?}, &{:?}, &{:?}),", names("after"), names("lessons")).expect("a string accepts writes");
         for name in names("lessons") {
             let folder = root.join(name);
             let file = |file: &str| {
                 let path = folder.join(file);
                 println!("cargo:rerun-if-changed={}", path.display());
-                // A missing file is found by the check, with what to do about it.
+                // The lesson check reports a missing file, with a fix hint.
                 if path.is_file() { format!("include_str!({path:?})") } else { "\"\"".into() }
             };
             let files =
                 format!("lesson: {}, words: {}, quiz: {}", file("lesson.toml"), file("en.md"), file("quiz.toml"));
             if with_files {
-                writeln!(code, "Folder {{ name: {name:?}, {files} }},").expect("text grows");
+                writeln!(code, "Folder {{ name: {name:?}, {files} }},").expect("a string accepts writes");
             }
             number += 1;
             let words = fs::read_to_string(folder.join("en.md")).unwrap_or_default();
             let title = words.lines().find_map(|line| line.strip_prefix("# ")).unwrap_or_default().trim();
-            // What cannot be read is left empty here, and named by the check.
+            // Unreadable values default to empty here; the lesson check reports them.
             let lesson = read(&folder.join("lesson.toml"));
             let minutes = lesson.get("minutes").and_then(Value::as_integer).unwrap_or_default();
             let steps = lesson.get("step").and_then(Value::as_array).map_or(0, Vec::len);
@@ -50,7 +50,7 @@ fn main() {
                 list,
                 "Entry {{ name: {name:?}, number: {number}, title: {title:?}, module: {about:?}, minutes: {minutes}, steps: {steps}, boss: {boss}, terms: &{terms:?}, introduces: &{introduces:?} }},"
             )
-            .expect("text grows");
+            .expect("a string accepts writes");
         }
     }
     let code = format!(
@@ -61,7 +61,7 @@ fn main() {
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
     let code = code + &paths(&course) + &search_data(&root, &course) + &asked(&root);
     let code = code + &exercises(&root, &course, with_files) + &handbook(&root);
-    fs::write(out.join("library.rs"), code).expect("the build folder can be written");
+    fs::write(out.join("library.rs"), code).expect("OUT_DIR is writable");
 }
 
 /// The source of `EXERCISES`.
@@ -166,7 +166,7 @@ fn text<'a>(table: &'a Value, key: &str) -> &'a str {
     table.get(key).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// The words that a lesson's steps set in **bold** or [tie](part) to the scene.
+/// Returns the terms that a lesson's steps set in `**bold**` or tie to the scene with `[term](part)`.
 fn strong_in_steps(words: &str) -> Vec<&str> {
     let steps = words.split("\n## ").filter(|section| section.starts_with("step."));
     let tied = steps.clone().flat_map(|step| step.split('[').skip(1)).filter_map(|rest| Some(rest.split_once("](")?.0));

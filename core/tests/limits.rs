@@ -22,7 +22,7 @@ fn rejected<T>(result: Result<T, String>, reason: &str) {
 
 #[test]
 fn chains_are_limited_like_nesting() {
-    // The stack of a main thread: an unoptimized build needs more than a test's thread has.
+    // Use a main thread's stack size: an unoptimized build overflows a test thread's stack.
     std::thread::Builder::new().stack_size(8 << 20).spawn(check_chains).unwrap().join().unwrap();
 }
 

@@ -1,5 +1,5 @@
-//! What a broker does must not grow with the number of its partitions. Counted, not timed: how often replicas are looked at
-//! in a cluster at rest (`lab_core::replica::partitions`).
+//! Checks that an idle broker's work barely grows with its partition count. The test counts replica accesses
+//! (`lab_core::replica::partitions`) instead of measuring time.
 
 use lab_core::{
     replica::partitions::looks,
@@ -8,17 +8,17 @@ use lab_core::{
 };
 
 const BROKERS: u64 = 3;
-/// A step of a walk lists so many partitions and then sees each (`replica/walk.rs`).
+/// The number of partitions that one step of a walk lists and then visits (`replica/walk.rs`).
 const STEP: u64 = 500;
 
-/// Looks of all brokers within a minute in which nothing happens, and the most that one input led to.
+/// Returns the replica accesses of all brokers during an idle minute, and the maximum caused by a single input.
 fn at_rest(partitions: i32) -> (u64, u64) {
     let mut scenario = Scenario::parse("sandbox,quiet,consumers=off").expect("it exists");
     scenario.topics[0].partitions = partitions;
     let mut world = World::new(scenario, 5);
     world.set_tracing(false);
     world.set_checking(false);
-    // By then the checkpoints have what the creation changed.
+    // Wait until the changes from topic creation have been checkpointed.
     world.run_until(Time::from_ms(90_000));
     let (begun, mut most) = (looks(), 0);
     while world.next_at().is_some_and(|at| at <= Time::from_ms(150_000)) {
@@ -32,7 +32,7 @@ fn at_rest(partitions: i32) -> (u64, u64) {
 #[test]
 fn a_cluster_at_rest_hardly_looks_at_its_partitions() {
     let ((few, _), (many, most)) = (at_rest(10), at_rest(1000));
-    // Every 15 s each replica is looked at for followers that lag. Nothing else walks.
+    // The check for lagging followers visits each replica every 15 s. No other task walks the partitions.
     let walks = 4 * 2 * BROKERS * 990;
     assert!(many <= few + walks, "{few} looks with 10 partitions, {many} with 1000");
     assert!(most <= 2 * STEP, "one input led to {most} looks");

@@ -1,12 +1,13 @@
-//! What Kafka's command-line tools print: `core/testdata/tools/*.txt`, in which every answer was given by the tools of Apache
-//! Kafka 4.3.1. Here those of `lab_core::tool` must print the same, in a simulated cluster.
+//! Checks that `lab_core::tool`, run in a simulated cluster, prints the same output as Kafka's command-line tools. The
+//! expected output in `core/testdata/tools/*.txt` was recorded from Apache Kafka 4.3.1.
 //!
-//! To ask Kafka again: start a controller 101 and brokers 1, 2 and 3 of it, empty; then `KAFKA_LIBS=FOLDER_OF_ITS_JARS
-//! KAFKA_PEER=127.0.0.1:9092 REWRITE=1 cargo test -p lab-core --test tools`. Without `REWRITE` it compares Kafka with the
-//! files.
+//! To record it again, start an empty Kafka cluster with controller 101 and brokers 1, 2 and 3, then run
+//! `KAFKA_LIBS=KAFKA_JAR_DIR KAFKA_PEER=127.0.0.1:9092 REWRITE=1 cargo test -p lab-core --test tools`. Without
+//! `REWRITE`, this compares Kafka's output with the files.
 //!
-//! A line that begins with `kafka-` is a command; `<<< 'a\nb'` is what it is given to read. What differs from run
-//! to run is blanked: ids, addresses, times. Of a stack trace only sentences are kept that are not there yet.
+//! A line that starts with `kafka-` is a command, and `<<< 'TEXT'` is its standard input, with newlines escaped. Values
+//! that vary between runs (IDs, addresses, times) are masked. Stack traces are reduced to the messages not already
+//! printed.
 
 use std::{collections::VecDeque, env, process::Command};
 
@@ -19,7 +20,7 @@ use lab_core::{
 #[path = "../src/testdata/files.rs"]
 mod files;
 
-/// As long as the slowest of Kafka's tools waits for its cluster.
+/// The longest timeout of any of Kafka's tools.
 const DONE_WITHIN_MS: u64 = 90_000;
 
 #[test]
@@ -42,13 +43,13 @@ fn simulate(text: &str) -> String {
             world.run_for(10);
         }
         let said = world.typed().expect("just typed").said;
-        // What was asked for is everywhere.
+        // Let the change propagate to all nodes.
         world.run_for(500);
         said
     })
 }
 
-/// Has Kafka's own tools do it, all in one process.
+/// Runs the commands with Kafka's own tools, all in one JVM.
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)]
 fn ask_kafka(text: &str) -> String {
     let (peer, libs) = (env::var("KAFKA_PEER").unwrap(), env::var("KAFKA_LIBS").expect("the folder of Kafka's jars"));
@@ -68,7 +69,7 @@ fn ask_kafka(text: &str) -> String {
     print(text, |_| answers.pop_front().expect("one answer for each command").to_owned())
 }
 
-/// Each command with what `run` says to it.
+/// Returns each command followed by the output that `run` produces for it.
 fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     let mut printed = String::new();
     let mut lines = text.lines().peekable();
@@ -88,8 +89,8 @@ fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     printed
 }
 
-/// Takes out what differs from run to run, what only a Java program says, and the list of options, which Kafka explains at
-/// length. `counts`: numbers grow by themselves.
+/// Removes values that vary between runs, Java-specific output, and the option list, which Kafka documents at length.
+/// With `counts`, also masks numbers that grow over time.
 fn blank(said: &str, counts: bool) -> String {
     let mut kept: Vec<String> = Vec::new();
     for line in said.lines() {
@@ -112,32 +113,32 @@ fn blank(said: &str, counts: bool) -> String {
                 _ => word.to_owned(),
             })
             .collect();
-        // Columns are as wide as what stands in them.
+        // Column widths depend on the masked values.
         let line = if blanked == line { line.trim_end().into() } else { squeeze(&blanked) };
         kept.push(line);
     }
     while kept.last().is_some_and(String::is_empty) {
         kept.pop();
     }
-    // Java's sets have no order that would mean something.
+    // The iteration order of Java's sets is arbitrary.
     kept.chunk_by_mut(|a, b| a.split(' ').next() == b.split(' ').next()).for_each(<[String]>::sort);
     kept.iter().map(|line| format!("{line}\n")).collect()
 }
 
-/// Without the names of folders, which stand in JSON.
+/// Masks directory paths, which appear in JSON output.
 fn without_paths(line: &str) -> String {
     let mut parts = line.split("\"/");
     let first = parts.next().unwrap_or_default().to_owned();
     parts.fold(first, |text, part| text + "\"_\"" + part.split_once('"').map_or("", |(_, rest)| rest))
 }
 
-/// An address, an id, a time.
+/// Whether `word` is an address, an ID or a timestamp.
 fn varies(word: &str) -> bool {
     let word = word.trim_matches(['"', ',', '{', '}', '[', ']']);
     let is_id = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     let is_address =
         word.contains(':') && ["127.0.0.1", "broker-", "CONTROLLER://"].iter().any(|host| word.starts_with(host));
-    // Which broker coordinates a group is as it comes.
+    // Any broker may be the group's coordinator.
     let is_broker =
         word.strip_prefix('(').and_then(|word| word.strip_suffix(')')).is_some_and(|id| id.parse::<i32>().is_ok());
     let is_time_ms = word.len() == 13 && word.parse::<u64>().is_ok();
@@ -145,7 +146,7 @@ fn varies(word: &str) -> bool {
     is_address || is_broker || is_time_ms || is_uuid || word.starts_with("console-consumer-")
 }
 
-/// How long a log is, or a time; not who somebody is.
+/// Whether `word` is a number that may grow, such as an offset or a time. Excludes the controller's node ID.
 fn grows(word: &str) -> bool {
     word.trim_end_matches(',').parse::<u64>().is_ok_and(|number| number != 101)
 }

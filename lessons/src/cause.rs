@@ -1,5 +1,5 @@
-//! After a right answer: with which event did it become true? The question's fork runs once more, and is asked for the answer
-//! again and again, until it is the last one.
+//! The follow-up to a correct answer: which event decided the outcome? Reruns the question's fork and re-evaluates the
+//! answer until it reaches its final value.
 
 use std::mem::discriminant;
 
@@ -16,11 +16,11 @@ use crate::{
     quiz::{self, Offer, Question},
 };
 
-/// So many events that did not decide it stand beside the one that did.
+/// The maximum number of distractor events offered alongside the deciding event.
 const OTHERS: usize = 3;
 
-/// Asks it, of a question that [`quiz::ask`] has made of the same. None where nothing decided it but what was done at once, or where
-/// too little happened to choose from.
+/// Builds the follow-up to the question that [`quiz::ask`] generated from the same arguments. Returns `None` if an
+/// action decided the outcome immediately, or if there are too few events to choose from.
 pub fn cause(
     lesson: &Lesson,
     template: &Template,
@@ -29,7 +29,8 @@ pub fn cause(
     world: &World,
     seed: u64,
 ) -> Option<Question> {
-    // Who leads, and how much is lost, is decided by an event. That nothing happens, or what one may rely on, is not.
+    // An event decides outcomes such as the next leader or the number of lost records, but not a guarantee or the
+    // absence of a change.
     if template.lines.is_empty() || template.answer.is_none() || matches!(template.kind, Kind::Order | Kind::Words) {
         return None;
     }
@@ -42,7 +43,7 @@ pub fn cause(
     let names = world.view();
     let offer = |event: &Event, right: bool, why: &str| Offer {
         name: event.id.0.to_string(),
-        // What happened, and not why: a reason would make the right one the longest.
+        // Drop the event's reason, which would make the correct option the longest.
         text: event.text(&names).split(": ").next().unwrap_or_default().to_owned(),
         right,
         why: why.into(),
@@ -77,9 +78,9 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// When the answer became what it is in the end, as the number of events by then; and all events of the fork.
+    /// Returns the number of events after which the answer reached its final value, and all events of the fork.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
-        // How the answer stood each time somebody looked, and how much had happened.
+        // The answer and the event count at each observation.
         let mut seen = Vec::new();
         let (world, evidence) =
             self.run(&mut |world, evidence| seen.push((self.answer(evidence), world.events().len())))?;
@@ -93,7 +94,7 @@ impl Fork<'_> {
             i += 1;
         })?;
         let (mut near, mut evidence) = copy?;
-        // The last look saw the end, so there was one after this.
+        // The last observation saw the final answer, so `other` has a successor.
         let next = seen[other + 1].1;
         let begin = self.world.events().len();
         while near.events().len() < next && near.step() {
@@ -105,7 +106,7 @@ impl Fork<'_> {
                 return Some((near.events().len() - begin, world.events_since(begin).cloned().collect()));
             }
         }
-        // What was done decided it at once: who knows the question knows that.
+        // An action decided the outcome immediately, so the question itself gives the cause away.
         None
     }
 
@@ -116,7 +117,7 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// The answer, and which options hold.
+    /// Evaluates the answer and each option's `holds` condition.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -124,10 +125,10 @@ impl Fork<'_> {
     }
 }
 
-/// The event that decided it, and some others of other kinds: those that happened next to it. `at` is how many events there were
-/// then, and `words` are those of the question.
+/// Returns the deciding event and nearby events of other kinds as distractors. `at` is the event count at the turning
+/// point, and `words` is the question's text.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
-    // Those that say what became of the cluster, and not which message or which record of the metadata log did it.
+    // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {
         let is_internal = event.kind.partition().is_some_and(|partition| partition.topic.starts_with("__"));
         !is_internal
@@ -137,10 +138,10 @@ fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<
     let instant = events.get(at.checked_sub(1)?)?.at;
     let newest = |is_it: &dyn Fn(&Event) -> bool| events.iter().take(at).rposition(is_it);
     let weighs = |event: &Event| event.at == instant && event.kind.is_interesting();
-    // A controller changes many partitions at once: the one that was asked about is meant.
+    // A controller changes many partitions at once, so prefer the partition that the question names.
     let is_asked =
         |event: &Event| event.kind.partition().is_some_and(|partition| words.contains(&partition.to_string()));
-    // Where only a record came or went, what decided it is a rule, and no event.
+    // If only a record was added or removed, a rule decided the outcome and there is no event to offer.
     let place = newest(&|event| weighs(event) && is_asked(event)).or_else(|| newest(&weighs))?;
     let decided = events[place].clone();
     let mut others: Vec<Event> = Vec::new();
@@ -149,7 +150,7 @@ fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<
     for i in near {
         let event = &events[i];
         let is_new = |other: &Event| discriminant(&other.kind) != discriminant(&event.kind);
-        // What happened at the same instant decided it as well.
+        // Events at the same instant also decided the outcome, so they cannot be distractors.
         if event.at != decided.at && is_new(&decided) && others.iter().all(is_new) {
             others.push(event.clone());
         }
@@ -170,7 +171,7 @@ mod tests {
         lesson,
     };
 
-    /// Of the first questions of a lesson, as far as they have one, in the cluster that it begins with.
+    /// Returns the cause follow-ups, where they exist, of a lesson's first three questions in its initial cluster.
     fn causes(lesson: &Lesson) -> Vec<(String, Question)> {
         let cause_of = |template: &Template| {
             let (session, progress) = prepare(lesson, &Round::of(lesson, template, 5).first).expect("a cluster");
@@ -189,7 +190,7 @@ mod tests {
             let right: Vec<_> = question.options.iter().filter(|option| option.right).collect();
             assert!(right.len() == 1 && question.options.len() >= 3, "{name}: {question:?}");
         }
-        // That nothing acknowledged is lost has no moment at which it became true.
+        // No single event makes "no acknowledged record is lost" true.
         assert!(causes.iter().all(|(name, _)| name != "acked"), "{causes:?}");
         let (_, leads) = causes.iter().find(|(name, _)| name == "next-leader").expect("an election");
         let right = leads.options.iter().find(|option| option.right).expect("one is right");

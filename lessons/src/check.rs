@@ -1,8 +1,9 @@
-//! Whether a lesson keeps its promises. It is run on many seeds: the start does not meet the goals, the right scripts do,
-//! the wrong ones fail at the goal they name, each question is true whenever it can be asked, each sentence is said at
-//! some time, and each word is introduced before it is used.
+//! Validates a lesson on many seeds: the initial state does not meet the goals, the right scripts do, the wrong scripts
+//! fail at the goal they name, each question is correct whenever it can be asked, each text is shown at some point, and
+//! each term is introduced before use.
 //!
-//! Read `introduced` and `terms` (words), `scripts` (what is done), `moments` (when somebody may ask), `questions`, `sentences` and `what_if`.
+//! See `introduced` and `terms` (terminology), `scripts` (actions), `moments` (points at which a question may be
+//! asked), `questions`, `sentences` and `what_if`.
 
 mod introduced;
 mod moments;
@@ -25,7 +26,7 @@ use serde::Serialize;
 use self::sentences::Unsaid;
 use crate::{Folder, Lesson, Trouble};
 
-/// What was found.
+/// The result of checking a lesson.
 #[derive(Debug, Default, Serialize)]
 pub struct Report {
     pub lesson: String,
@@ -35,28 +36,28 @@ pub struct Report {
     pub goals: usize,
     pub scripts: usize,
     pub questions: usize,
-    /// How often a question was asked.
+    /// The number of question instances generated.
     pub asked: usize,
-    /// Each as `lessons/FILE:LINE: problem; cure`. Empty: the lesson is whole.
+    /// Diagnostics, each as `lessons/FILE:LINE: problem; fix hint`. Empty if the lesson is valid.
     pub troubles: Vec<String>,
 }
 
-/// How much is tried.
+/// The thoroughness of a check.
 #[derive(Clone, Copy, Debug)]
 pub struct Effort {
-    /// Clusters, by their seeds from 1 on.
+    /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// At how many moments of each path each question is asked, beside the beginning, the end and when a step was done. None: only
-    /// at the beginning and the end.
+    /// The number of random moments per path at which each question is asked, in addition to the start, the end and
+    /// each step completion. With 0, questions are asked only at the start and the end.
     pub moments: usize,
 }
 
-/// Checks a folder.
+/// Checks the lesson in `folder`.
 pub fn check(folder: &Folder, effort: Effort) -> Report {
     check_in(folder, effort, |_| {})
 }
 
-/// As [`check`], in a world that was tampered with: to see that the check notices.
+/// Like [`check`], but applies `tamper` to the scenario first, to test that the check detects the change.
 pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario)) -> Report {
     let Effort { seeds, moments } = effort;
     let mut report = Report { lesson: folder.name.into(), seeds, ..Report::default() };
@@ -84,7 +85,7 @@ pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario))
             }) {
                 check.add(of_seed);
             }
-            // Kafka's own case is one of many that a seed may bring: it is looked for until it comes.
+            // A pinned case (one confirmed against Kafka) occurs only on some seeds, so try more seeds until it does.
             for seed in seeds + 1..=seeds.max(PINNED_SEEDS) {
                 if check.pinned_is_met() {
                     break;
@@ -105,19 +106,19 @@ pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario))
     report
 }
 
-/// Kafka's own cases are looked for on as many seeds as `lesson check` runs.
+/// The minimum number of seeds searched for pinned cases: as many as `lesson check` runs.
 const PINNED_SEEDS: u64 = 20;
 
-/// What is found on one seed, or on all.
+/// The findings for one seed, or merged over all seeds.
 struct Check<'a> {
     lesson: &'a Lesson,
     moments: usize,
-    /// One trouble a place and problem: the first moment that shows it.
+    /// One diagnostic per location and problem, from the first moment that shows it.
     found: BTreeMap<(String, String), Trouble>,
-    /// For each question how often Kafka's own case came up.
+    /// The number of times each question's pinned case occurred.
     pinned: Vec<u64>,
     asked: usize,
-    /// Questions whose follow-up was another question on some seed.
+    /// Questions whose follow-up differed from the original on some seed.
     anew: BTreeSet<String>,
     unsaid: Unsaid,
 }
@@ -128,7 +129,7 @@ impl<'a> Check<'a> {
         Self { lesson, moments, found, pinned, asked: 0, anew: BTreeSet::new(), unsaid: Unsaid::of(lesson) }
     }
 
-    /// What a later seed showed beside.
+    /// Merges the findings of a later seed.
     fn add(&mut self, other: Self) {
         for (kind, trouble) in other.found {
             self.found.entry(kind).or_insert(trouble);
@@ -139,7 +140,7 @@ impl<'a> Check<'a> {
         self.unsaid.and(&other.unsaid);
     }
 
-    /// `when` says where it was seen.
+    /// Records a diagnostic. `when` describes the moment at which the problem occurred.
     fn report(&mut self, of: &str, when: &str, problem: impl Into<String>, cure: impl Into<String>) {
         let problem = problem.into();
         let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();
@@ -148,7 +149,7 @@ impl<'a> Check<'a> {
     }
 }
 
-/// Does the work for every seed, on all processors, and gives what came of it in their order.
+/// Runs `work` for every seed in parallel and returns the results in seed order.
 fn on_each<T: Send>(seeds: RangeInclusive<u64>, work: impl Fn(u64) -> T + Sync) -> Vec<T> {
     let next = AtomicU64::new(*seeds.start());
     let some = || {

@@ -1,6 +1,6 @@
-//! Frames that Apache Kafka 4.3.1 and its tools really sent each other: each is read, written back byte for byte and
-//! annotated. The files in `testdata/wire` hold the frame as a command and the annotation behind `----`; `REWRITE=1` writes
-//! the annotations anew.
+//! Frames captured from Apache Kafka 4.3.1 and its tools. Each is decoded, re-encoded byte for byte and annotated. The
+//! files in `testdata/wire` hold the frame as a command and its annotation after `----`; `REWRITE=1` regenerates the
+//! annotations.
 
 use std::{
     fmt::Write as _,
@@ -36,7 +36,8 @@ fn frames_of_apache_kafka_are_read_and_written_as_they_were() {
     assert!(frames > 40 || std::env::var_os("ONLY").is_some(), "only {frames} frames");
 }
 
-/// `request` or `response API VERSION`, then lines of hexadecimal digits. Lines that begin with `#` are for people.
+/// Parses `request` or `response API VERSION`, followed by lines of hexadecimal digits. Lines that start with `#` are
+/// comments.
 fn parse(command: &str) -> (What, Bytes) {
     let mut lines = command.lines().filter(|line| !line.starts_with('#'));
     let words: Vec<&str> = lines.next().expect("a command").split(' ').collect();
@@ -53,7 +54,7 @@ fn parse(command: &str) -> (What, Bytes) {
     (what, digits.chunks(2).map(byte).collect::<Vec<u8>>().into())
 }
 
-/// Reads the frame as it says and writes it again.
+/// Checks that decoding and re-encoding the frame yields the same bytes.
 fn check(what: What, frame: &Bytes) -> Result<(), String> {
     let mut reader = Reader::new(frame);
     let mut writer = Writer::new();

@@ -1,4 +1,4 @@
-//! Hostile bytes: nothing panics, and nothing takes more memory than a small multiple of what the frame carries.
+//! Malformed input: decoding never panics, and allocates at most a small multiple of the frame size.
 
 use bytes::Bytes;
 use fastrand::Rng;
@@ -6,8 +6,8 @@ use lab_core::wire::{annotate, api::ApiKey, frame, message::Message, schema::Sch
 
 use crate::{memory::peak, messages::for_each_message, mutate::mutate, random};
 
-/// An element of an array is at most this much larger in memory than on the wire (a vector that grows included):
-/// measured, see the test that prints it. Kafka's own objects are no smaller.
+/// The maximum ratio of an array element's size in memory to its size on the wire, including vector growth. The value
+/// was measured; Kafka's Java objects are no smaller.
 const MOST_PER_BYTE: usize = 64;
 
 fn decode_within_bounds<M: Message>(version: i16, bytes: &Bytes) {
@@ -65,7 +65,7 @@ fn noise_of_any_length_is_within_bounds() {
         for version in M::versions() {
             for seed in 0..20 {
                 let mut rng = Rng::with_seed(seed);
-                // Small bytes make small lengths, which get further than noise does.
+                // Small bytes decode as short lengths, so decoding gets further than with uniform noise.
                 let highest = [255, 3, 1][seed as usize % 3];
                 let bytes: Vec<u8> = (0..rng.usize(..5000)).map(|_| rng.u8(..=highest)).collect();
                 decode_within_bounds::<M>(version, &Bytes::from(bytes));
@@ -80,7 +80,7 @@ fn noise_of_any_length_is_within_bounds() {
     for_each_message!(visit);
 }
 
-/// Six bytes that make the `kafka-protocol` crate ask for gigabytes and abort.
+/// These six bytes make the `kafka-protocol` crate allocate gigabytes and abort.
 #[test]
 fn a_count_of_two_thousand_million_in_six_bytes_costs_nothing() {
     for bytes in [&[0x7f, 0xff, 0xff, 0xff, 0, 0][..], &[0xff, 0xff, 0xff, 0xff, 0x07, 0]] {
@@ -124,7 +124,7 @@ fn hostile_batches_are_annotated_to_the_end() {
             builder.push(rng.i64(0..1000), Some(b"key"), Some(&[1, 2, 3]), &[]);
         }
         let mut bytes = builder.build().to_vec();
-        // Bit flips only in half of the rounds: cuts and insertions rarely get past the header.
+        // Half of the rounds only flip a bit, because truncations and insertions rarely get past the header.
         match round % 2 {
             0 => mutate(&mut rng, &mut bytes),
             _ => {
@@ -141,7 +141,7 @@ fn annotation_covers(schema: &'static Schema, version: i16, bytes: &Bytes) {
     covers(bytes, annotate::annotate_message(schema, version, bytes));
 }
 
-/// Whatever the bytes are, the notes follow each other and reach the end.
+/// Asserts that the annotations are contiguous and cover all bytes.
 fn covers(bytes: &Bytes, notes: Vec<annotate::Note>) {
     let mut at = 0;
     for note in &notes {

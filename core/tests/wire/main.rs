@@ -1,4 +1,4 @@
-//! The codec against itself, against the `kafka-protocol` crate and against hostile bytes: every message, every version.
+//! Tests every version of every message: round trips, comparison with the `kafka-protocol` crate, and malformed input.
 
 mod captured;
 #[path = "../../src/testdata/files.rs"]

@@ -1,11 +1,11 @@
-//! An allocator that counts what each thread holds, for tests of what hostile bytes may cost.
+//! An allocator that tracks memory use per thread, for tests that bound the cost of malformed input.
 
 use std::{
     alloc::{GlobalAlloc, Layout, System},
     cell::Cell,
 };
 
-/// Counts what the current thread holds and the most it ever held.
+/// Tracks the current thread's allocated bytes and their peak.
 struct Counting;
 
 thread_local! {
@@ -14,14 +14,14 @@ thread_local! {
 }
 
 fn count(bytes: isize) {
-    // A thread that is ending has no cells any more; its memory is of no interest.
+    // Thread-locals are unavailable while a thread exits; its memory no longer matters then.
     let _ = HELD.try_with(|held| {
         held.set(held.get() + bytes);
         let _ = PEAK.try_with(|peak| peak.set(peak.get().max(held.get())));
     });
 }
 
-// SAFETY: hands everything to the system's allocator unchanged.
+// SAFETY: forwards every call unchanged to the system allocator.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
@@ -37,7 +37,7 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-/// The most bytes that `work` held above what was held before.
+/// Returns the peak number of bytes allocated during `work`, above the level before it.
 pub fn peak(work: impl FnOnce()) -> usize {
     let before = HELD.get();
     PEAK.set(before);

@@ -1,4 +1,4 @@
-//! The list of all messages, once for all tests.
+//! The list of all messages, shared by the tests.
 
 /// Calls `$visit!(ours, theirs)` for each message, and `$visit!(ours)` for those the `kafka-protocol` crate does not have.
 macro_rules! for_each_message {

@@ -1,8 +1,8 @@
-//! Makes bytes lie.
+//! Corrupts encoded messages.
 
 use fastrand::Rng;
 
-/// Turns a valid message into one that lies: bits, lengths, cuts, insertions.
+/// Corrupts a valid message with bit flips, bogus lengths, truncations and insertions.
 pub fn mutate(rng: &mut Rng, bytes: &mut Vec<u8>) {
     for _ in 0..rng.u8(1..4) {
         let at = rng.usize(..=bytes.len());

@@ -1,6 +1,6 @@
-//! Random messages as bytes, written straight from a schema: an encoder that shares no code with the one under test.
+//! Generates random encoded messages directly from a schema, sharing no code with the encoder under test.
 //!
-//! What it writes is canonical: a tagged field that holds its default is left out.
+//! The encoding is canonical: a tagged field with its default value is omitted.
 
 use fastrand::Rng;
 use lab_core::{
@@ -8,7 +8,8 @@ use lab_core::{
     wire::schema::{Field, Kind, Schema},
 };
 
-/// Values to prefer to arbitrary ones, so that a message means something to whoever gets it. Empty: all arbitrary.
+/// Values preferred over arbitrary ones, so that a message is meaningful to its receiver. If empty, all values are
+/// arbitrary.
 #[derive(Default)]
 pub struct Palette {
     pub texts: Vec<String>,
@@ -36,7 +37,8 @@ struct Generator<'a> {
 }
 
 impl Generator<'_> {
-    /// With `different`, the struct is not equal to its default: its first field sees to that.
+    /// Writes a struct's fields. With `different`, the first field has a non-default value, so the struct differs from
+    /// its default.
     fn fields(&mut self, schema: &Schema, flexible: bool, different: bool, out: &mut Vec<u8>) {
         let version = self.version;
         let present = |field: &&Field| field.versions.contains(version);
@@ -63,7 +65,8 @@ impl Generator<'_> {
 
     fn field(&mut self, field: &Field, flexible: bool, different: bool, out: &mut Vec<u8>) {
         let version = self.version;
-        // Control records repeat their version as their first field (and kafka-protocol 0.18 takes the one for the other).
+        // Control records repeat their version in their first field, and kafka-protocol 0.18 treats that field as the
+        // message version.
         if field.name == "version" {
             return out.extend(version.to_be_bytes());
         }
@@ -73,7 +76,7 @@ impl Generator<'_> {
         self.value(field.kind, flexible, field.nullable.contains(version), null, default, out);
     }
 
-    /// A value other than `not`, if that is given.
+    /// Writes a random value that differs from `not`, if given.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {
@@ -122,7 +125,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Small numbers and edges rather than noise. Never equal to `not` in its lowest byte, so in no width.
+    /// Returns an integer biased toward small and boundary values. Its lowest byte differs from that of `not`, so the
+    /// two differ at every width.
     fn integer(&mut self, not: Option<&str>) -> i64 {
         let not = not.map(|not| {
             let hex = not.strip_prefix("0x").map(|digits| i64::from_str_radix(digits, 16));
@@ -144,7 +148,7 @@ impl Generator<'_> {
         }
     }
 
-    /// One of the palette's, most of the time.
+    /// Picks a value from the palette, with probability 7/8.
     fn preferred<T: Clone>(&mut self, of: impl Fn(&Palette) -> &Vec<T>) -> Option<T> {
         if self.rng.u8(..8) == 0 { None } else { self.rng.choice(of(self.palette)).cloned() }
     }

@@ -1,4 +1,4 @@
-//! Bytes to message to bytes, ours and the `kafka-protocol` crate's, for every message in every version.
+//! Round-trips every version of every message through this codec and the `kafka-protocol` crate.
 
 use bytes::{Bytes, BytesMut};
 use fastrand::Rng;
@@ -12,7 +12,7 @@ use crate::{messages::for_each_message, random};
 
 const ROUNDS: u64 = 60;
 
-/// Random messages of every version: what was read is written back byte for byte, and annotation covers each byte once.
+/// Checks that random messages of every version re-encode byte for byte, and that the annotations cover each byte once.
 fn ours<M: Message>(mut each: impl FnMut(i16, &Bytes)) {
     for version in M::versions() {
         for seed in 0..ROUNDS {
@@ -28,7 +28,7 @@ fn ours<M: Message>(mut each: impl FnMut(i16, &Bytes)) {
     }
 }
 
-/// Length of what annotation could read; checks that the notes follow each other without gaps.
+/// Returns the number of bytes that could be annotated, asserting that the annotations are contiguous.
 fn annotated_len(schema: &'static lab_core::wire::schema::Schema, version: i16, bytes: &Bytes) -> usize {
     let mut at = 0;
     for note in annotate::annotate_message(schema, version, bytes) {
@@ -41,7 +41,8 @@ fn annotated_len(schema: &'static lab_core::wire::schema::Schema, version: i16, 
     at
 }
 
-/// The crate reads what we wrote and writes the same bytes. Gives the versions it does not have.
+/// Checks that the crate decodes our bytes and re-encodes them identically. Returns the versions that it does not
+/// support.
 fn theirs<M: Message, T: TheirMessage + Decodable + Encodable>() -> Vec<i16> {
     ours::<M>(|version, bytes| {
         if (T::VERSIONS.min..=T::VERSIONS.max).contains(&version) {
@@ -69,8 +70,8 @@ fn every_version_of_every_message_round_trips_and_agrees_with_the_kafka_protocol
         };
     }
     for_each_message!(visit);
-    // The crate has the schemas of Kafka 4.1; in these versions only our own two ends agree with each other here, and
-    // `cargo xtask schemas` compares them with Kafka's own description.
+    // The crate has Kafka 4.1's schemas, so these versions are only round-tripped through our own codec. `cargo xtask
+    // schemas` compares them with Kafka's message definitions.
     let expected = [
         ("ListOffsetsRequest", 11),
         ("ListOffsetsResponse", 11),

@@ -24,11 +24,11 @@ impl Check<'_> {
     }
 }
 
-/// Somebody who reads one lesson after another.
+/// Tracks the terms introduced while reading the lessons in order.
 #[derive(Default)]
 struct Reading {
     introduced: Vec<&'static str>,
-    /// What came too early: under which key, which word, and the text around it.
+    /// Terms used before their introduction: the section key, the term and the surrounding text.
     early: Vec<(String, &'static str, String)>,
 }
 
@@ -60,7 +60,7 @@ impl Reading {
         }
     }
 
-    /// What is asked, then the options, then why each is right or wrong.
+    /// Reads a question's stem, then its options, then their explanations.
     fn question(&mut self, lesson: &Lesson, name: &str) {
         let key = format!("quiz.{name}");
         self.text(&key, lesson.words.heading(&key), false);
@@ -69,18 +69,18 @@ impl Reading {
         said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
-    /// Only steps introduce: what stands elsewhere may not be read.
+    /// Reads one text. Only steps introduce terms, because the learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
-        // Names of values are no words.
+        // Variable names are not terms.
         for piece in inline(&Variables::default().fill(text)) {
             match piece {
-                // Names of settings and of keys are explained by what stands around them.
+                // Setting names and keys are explained by their context.
                 Inline::Code(_) => {}
                 Inline::Strong(strong) => match glossary::word(&strong).filter(|_| introduces) {
                     Some(word) => self.introduced.push(word.name),
                     None => self.uses(key, &strong, text),
                 },
-                // The scene shows what a tied word means.
+                // The scene shows what a tied term means.
                 Inline::Tie { text: tied, .. } => self.introduced.extend(glossary::word(&tied).map(|word| word.name)),
                 Inline::Plain(plain) => self.uses(key, &plain, text),
             }
@@ -88,7 +88,7 @@ impl Reading {
     }
 
     fn uses(&mut self, key: &str, piece: &str, text: &str) {
-        // Each is told once.
+        // Report each term only once.
         let told = self.early.iter().map(|(_, word, _)| *word);
         let mut known: Vec<&'static str> = self.introduced.iter().copied().chain(told).collect();
         for found in glossary::find(piece, &mut known) {

@@ -1,27 +1,27 @@
-//! Moments at which somebody may ask: on every right path, above all when a step was just done, and with nothing done at all.
-//! All of one path share its run, since a world can be copied.
+//! Samples the moments at which a learner may be asked a question: along every right path, especially after a step
+//! completes, and with no action taken. A world can be cloned, so each path runs only once.
 
 use lab_core::{goal::Evidence, random, sim::World};
 
 use crate::{Lesson, Progress, Step};
 
-/// The cluster and what was seen of it, at one moment.
+/// A snapshot of the cluster and the learner's progress.
 pub(super) struct Moment {
-    /// For reports.
+    /// A description of the moment, for diagnostics.
     pub when: String,
     pub world: World,
     pub progress: Progress,
 }
 
-/// Watches paths and keeps moments of them.
+/// Observes paths and samples moments from them.
 pub(super) struct Moments<'a> {
     lesson: &'a Lesson,
     begin: &'a Progress,
     rng: fastrand::Rng,
-    /// How many of each path are kept beside those when a step was done.
+    /// The number of random moments kept per path, in addition to step completions.
     most: usize,
     path: String,
-    /// Of the present path.
+    /// Which steps are complete on the current path.
     done: Vec<bool>,
     seen: usize,
     drawn: Vec<Moment>,
@@ -35,7 +35,7 @@ impl<'a> Moments<'a> {
         Self { lesson, begin, rng, most, path, done, seen: 0, drawn, kept }
     }
 
-    /// What is seen from now on is another path.
+    /// Starts a new path.
     pub fn path(&mut self, name: impl Into<String>) {
         self.kept.append(&mut self.drawn);
         self.path = name.into();
@@ -43,7 +43,8 @@ impl<'a> Moments<'a> {
         self.seen = 0;
     }
 
-    /// The path went on. Whether this moment is kept is drawn, each with the same chance, unless a step was just done.
+    /// Observes the next state of the path. Keeps it if a step has just completed, and otherwise applies reservoir
+    /// sampling.
     pub fn see(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;
