@@ -1,4 +1,5 @@
-//! The events that people see, kept once: timeline, caption, event list and announcements are read from here.
+//! The single store of user-visible events, read by the timeline, the caption, the event list and screen reader
+//! announcements.
 
 use lab_core::{
     id::NodeId,
@@ -6,19 +7,20 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-/// Older ones leave the timeline, but for what was done and decided; the backend still knows them.
+/// Number of events retained. Older ones leave the timeline, except for actions and decisions; the backend still has
+/// them.
 const KEPT: usize = 20_000;
-/// So many may be too many: not each new one has the others looked through.
+/// Excess allowed over `KEPT`, so that pruning does not run for every new event.
 const SLACK: usize = 2_000;
 
-/// A killed process is seen to end within this time.
+/// A process exit within this time after a kill is attributed to the kill.
 const KILL_ENDS_MS: u64 = 1000;
 
 /// Visible events of the current branch up to its head, oldest first.
 #[derive(Default)]
 pub struct Story {
     events: Vec<Event>,
-    /// Number of the backend's events taken in, the hidden ones included.
+    /// Number of backend events consumed, including hidden ones.
     taken: usize,
     is_thinned: bool,
     /// Changes whenever `events` does.
@@ -26,12 +28,12 @@ pub struct Story {
 }
 
 impl Story {
-    /// Number of the first event that has not been taken in.
+    /// Index of the first backend event not yet consumed.
     pub fn taken(&self) -> usize {
         self.taken
     }
 
-    /// Takes in what happened since, `count` being the number of all events up to now.
+    /// Appends new events. `count` is the total number of backend events so far.
     pub fn extend(&mut self, new: Vec<Event>, count: usize, background: bool) {
         self.taken = count;
         let before = self.events.len();
@@ -45,8 +47,8 @@ impl Story {
         }
     }
 
-    /// Forgets the oldest `surplus` events, but for those that later ones may come of. Were all of that kind, half of the room is
-    /// theirs.
+    /// Evicts the oldest `surplus` events, except actions and decisions, which may be causes of later events. Those
+    /// fill at most half of the capacity.
     fn thin(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(lasts).collect();
         let from = old.len().saturating_sub(KEPT / 2);
@@ -54,12 +56,12 @@ impl Story {
         self.is_thinned = true;
     }
 
-    /// Whether things have happened until `now` of which nothing is told any more.
+    /// Whether events up to `now` have been evicted, leaving only actions and decisions.
     pub fn has_forgotten(&self, now: Time) -> bool {
         self.is_thinned && self.until(now).iter().all(lasts)
     }
 
-    /// Forgets all: another branch, or other events are wanted.
+    /// Removes all events, after a change of branch or event filter.
     pub fn clear(&mut self) {
         self.events.clear();
         self.is_thinned = false;
@@ -71,12 +73,13 @@ impl Story {
         &self.events
     }
 
-    /// Those up to and including `now`.
+    /// Returns the events up to and including `now`.
     pub fn until(&self, now: Time) -> &[Event] {
         &self.events[..self.events.partition_point(|event| event.at <= now)]
     }
 
-    /// What made this node silent, if it still is: a kill rather than the end of the process that the kill brought about.
+    /// Returns the event that took this node down, if it is still down. A kill is preferred to the process exit that it
+    /// caused.
     pub fn befell(&self, node: NodeId, now: Time) -> Option<&Event> {
         let mut ended = None::<&Event>;
         for event in self.until(now).iter().rev().filter(|event| event.node == node) {
@@ -93,8 +96,7 @@ impl Story {
         ended
     }
 
-    /// The newest thing worth a caption among those that are `shown`: what moved or changed, rather than the
-    /// bookkeeping around it.
+    /// Returns the newest `shown` event that deserves a caption: a transfer or a state change rather than bookkeeping.
     pub fn caption(&self, now: Time, shown: impl Fn(&Event) -> bool) -> Option<&Event> {
         let told = |event: &&Event| {
             !matches!(event.kind, EventKind::FollowerCaughtUp { .. } | EventKind::RecordBuffered { .. }) && shown(event)
@@ -103,7 +105,7 @@ impl Story {
     }
 }
 
-/// What somebody did, and what was decided: the answer to a Why? may be long ago.
+/// Whether the event survives pruning. Actions and decisions do, because the Why tab may need them much later.
 fn lasts(event: &Event) -> bool {
     let kind = &event.kind;
     kind.is_action()

@@ -1,4 +1,4 @@
-//! What the person has chosen to look at: a reducer, so that every change of it has a name.
+//! The view state chosen by the user. It is a reducer, so every change is a named action.
 
 use std::rc::Rc;
 
@@ -12,7 +12,7 @@ use crate::{model::RecordId, settings::Settings};
 pub enum Layout {
     /// All partitions at a glance: a matrix.
     Fleet,
-    /// What runs where.
+    /// Nodes and the replicas that they host.
     Brokers,
     /// Replicas on one axis of offsets.
     Partitions,
@@ -29,7 +29,7 @@ impl Layout {
         }
     }
 
-    /// Nearer (1) or farther (-1); at the ends it stays.
+    /// Zooms in (1) or out (-1), stopping at either end.
     pub fn zoom(self, by: isize) -> Self {
         let at = Self::ALL.iter().position(|layout| *layout == self).unwrap_or(1);
         Self::ALL[at.saturating_add_signed(by).min(Self::ALL.len() - 1)]
@@ -69,7 +69,7 @@ pub enum Dialog {
     Slow(NodeId),
 }
 
-/// What the inspector is about.
+/// The subject of the inspector.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Selection {
     Partition(TopicPartition),
@@ -81,17 +81,17 @@ pub enum Selection {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ui {
     pub layout: Layout,
-    /// Drawn on the stage instead of the layout.
+    /// The scene shown on the stage instead of the layout.
     pub scene: Option<Scene>,
     pub selection: Selection,
-    /// The partition drawn large, also while something else is inspected.
+    /// The enlarged partition. It stays enlarged while something else is inspected.
     pub partition: TopicPartition,
     pub tab: Tab,
-    /// Cards of brokers show all partitions that they hold.
+    /// Whether broker cards show all of their partitions.
     pub unfolded: bool,
     /// The frame whose bytes are shown.
     pub frame: Option<EventId>,
-    /// Wire has the stage's place as well.
+    /// Whether the Wire tab also covers the stage.
     pub wide: bool,
     pub dock: Option<Dock>,
     pub dialog: Option<Dialog>,
@@ -114,16 +114,16 @@ pub enum Choose {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Draws a partition large without inspecting anything else.
+    /// Enlarges a partition. The selection follows only if it is a partition.
     Large(TopicPartition),
     Tab(Tab),
-    /// Shows all partitions on the cards of brokers, or as many as usual.
+    /// Shows all partitions on the broker cards, or the default number.
     Unfold(bool),
     /// Shows the bytes of a frame.
     Frame(EventId),
-    /// Gives Wire the stage's place, or takes it back.
+    /// Expands the Wire tab over the stage, or collapses it.
     Wide(bool),
-    /// Asks why this event happened.
+    /// Opens the Why tab for this event.
     Why(EventId),
     Dock(Option<Dock>),
     Dialog(Option<Dialog>),
@@ -134,7 +134,7 @@ pub enum Choose {
 }
 
 impl Ui {
-    /// Opens with this partition drawn large, in the layout that fits the cluster.
+    /// Creates the initial state with this partition enlarged and selected, in the given layout.
     pub fn new(partition: TopicPartition, layout: Layout) -> Self {
         Self {
             layout,
@@ -218,7 +218,7 @@ impl Reducible for Ui {
             Choose::Dock(dock) => ui.dock = dock,
             Choose::Dialog(dialog) => ui.dialog = dialog,
             Choose::Settings(settings) => {
-                // The next step of the tour speaks of what Compare would cover.
+                // Close Compare, which would cover the subject of the tour's next step.
                 ui.dock.take_if(|dock| *dock == Dock::Compare && settings.tour_step > ui.settings.tour_step);
                 ui.settings = settings;
             }

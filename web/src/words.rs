@@ -1,4 +1,5 @@
-//! The console's words, the same as the command line's: `kill 1`, `cut 1 101 --one-way`, `produce orders alice hello`.
+//! Parses console commands, which match those of the CLI: `kill 1`, `cut 1 101 --one-way`, `produce orders alice
+//! hello`.
 
 use lab_core::{
     command::{AdminCommand, ConsumerCommand},
@@ -9,7 +10,7 @@ use lab_core::{
 
 use crate::model;
 
-/// What can be typed, for `help`.
+/// The command summary that `help` prints.
 pub const HELP: &str = "Kafka's own tools, with their own flags: kafka-topics, kafka-console-producer, kafka-console-consumer,
 kafka-consumer-groups, kafka-configs, kafka-get-offsets, kafka-metadata-quorum and more; Tab completes them
 kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose-rack RACK · slow-disk ID MS · disk-full ID · disk-free ID
@@ -21,7 +22,7 @@ admin grow TOPIC PARTITIONS · admin config TOPIC KEY VALUE · admin delete-topi
 admin reassign TOPIC-N BROKER,BROKER · admin elect TOPIC-N
 wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
-/// What a line of these begins with, for Tab.
+/// The command names, for tab completion.
 pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
                          produce load topics admin play wait until help";
 
@@ -39,7 +40,7 @@ fn ids(ids: impl Iterator<Item = NodeId>) -> String {
     ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// The line of Kafka's own tool that does what a word of the lab asks an administrator for: it prints what the cluster answers.
+/// Translates an admin command into the equivalent Kafka tool invocation, which prints the cluster's response.
 pub fn as_tool(line: &str) -> Option<String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -67,7 +68,7 @@ pub fn as_tool(line: &str) -> Option<String> {
     })
 }
 
-/// Reads a line about the cluster of `view`. The error says what is wrong and what belongs there.
+/// Parses a command for the cluster in `view`. The error names the problem and the expected input.
 pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -78,7 +79,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     };
     let node = |i: usize| -> Result<NodeId, String> {
         let word = rest.get(i).ok_or(&*needs)?;
-        // Clients are called by their names on the stage.
+        // Clients can be referred to by the names shown on the stage.
         let named = || model::client_names(view).into_iter().find(|(_, name)| name == word).map(|(id, _)| id);
         let unknown = || format!("{word:?} is not a node id or a client name; brokers are {}", brokers(view));
         word.parse().ok().map(NodeId).or_else(named).ok_or_else(unknown)
@@ -127,13 +128,13 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
             Err(why) => Err(format!("{line:?} {why}")),
         },
         "admin" => administer(rest, view).map_err(|why| format!("{line:?} {why}")),
-        // The rest is said as links and scenarios say it: lose-rack, slow-disk, disk-full.
+        // The remaining commands (lose-rack, slow-disk, disk-full) use the syntax of links and scenarios.
         other if VERBS.split_whitespace().any(|known| known == other) => read_action(&words.join(" ")),
         other => Err(format!("there is no command {other:?}; type help to list the commands")),
     }
 }
 
-/// The error completes the sentence "`admin ...` ...".
+/// Parses an `admin` command. The caller prefixes an error with the command line.
 fn administer(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
     let command = AdminCommand::parse(rest)?;
     if let AdminCommand::Reassign { replicas, .. } = &command {
@@ -179,7 +180,7 @@ fn create_topic(rest: &[&str]) -> Result<Action, String> {
     })
 }
 
-/// Splits at blanks; double quotes hold a word together.
+/// Splits at whitespace, except inside double quotes.
 fn split(line: &str) -> Vec<String> {
     let (mut words, mut word, mut quoted, mut any) = (Vec::new(), String::new(), false, false);
     for c in line.chars() {

@@ -1,6 +1,7 @@
-//! `cargo xtask bench`: prints figures and ratios; gates nothing.
+//! `cargo xtask bench`: prints measurements and ratios. No result fails the build.
 //!
-//! Where Java is present, each figure stands beside Apache Kafka's from the same run. `docs/performance.md` has the results.
+//! If Java is installed, Apache Kafka is measured in the same run for comparison. `docs/performance.md` has the
+//! results.
 
 mod cleaner;
 mod client;
@@ -26,7 +27,7 @@ use crate::lab::{self, Build};
 
 type Bench = fn(&Path) -> Result<()>;
 
-/// By name, in the order in which they run.
+/// All benchmarks by name, in the order in which they run.
 const ALL: [(&str, Bench); 13] = [
     ("size", |_| size::size()),
     ("sim", simulator::simulator),
@@ -43,7 +44,7 @@ const ALL: [(&str, Bench); 13] = [
     ("partitions-large", partitions::large),
 ];
 
-/// `names`: which benchmarks, else all; after `--binary PATH` with that kafka-lab instead of one built for it.
+/// Runs the named benchmarks, or all of them. `--binary PATH` uses that kafka-lab binary instead of building one.
 pub fn bench(names: &[String]) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "the benchmarks read CPU time and memory from /proc, which only Linux has");
     let (names, binary) = match names.iter().position(|name| name == "--binary") {
@@ -51,12 +52,12 @@ pub fn bench(names: &[String]) -> Result<()> {
         None => (&names.to_vec(), None),
     };
     if let Some(unknown) = names.iter().find(|name| ALL.iter().all(|(known, _)| known != name)) {
-        bail!("no benchmark {unknown}; there are {}", ALL.map(|(name, _)| name).join(", "));
+        bail!("unknown benchmark {unknown}; choose from {}", ALL.map(|(name, _)| name).join(", "));
     }
     // `scenes` is the quick part of `chromium`.
     let is_named = |name: &str| names.iter().any(|wanted| wanted == name || (wanted == "chromium" && name == "scenes"));
     let wanted = || ALL.iter().filter(|(name, _)| names.is_empty() || is_named(name));
-    // Only these look at the page.
+    // Only these benchmarks need the web page.
     let binary = if let Some(binary) = binary {
         binary.into()
     } else if wanted().any(|(name, _)| ["size", "scenes", "chromium"].contains(name)) {

@@ -1,4 +1,4 @@
-//! The controls of time, with their shortcuts, and what time is doing.
+//! The playback controls with their shortcuts, and the playback status.
 
 use std::rc::Rc;
 
@@ -18,7 +18,7 @@ pub struct BarProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// "12.431 seconds, event 214 of 226"
+/// Returns the slider's accessible text, such as "12.431 seconds, event 214 of 226".
 pub fn slider_text(s: &Snapshot) -> String {
     let ms = s.now.as_ms();
     format!("{}.{:03} seconds, event {} of {}", ms / 1000, ms % 1000, s.position.0, s.position.1)
@@ -67,9 +67,9 @@ pub fn Bar(props: &BarProps) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {
     pub playing: bool,
-    /// A real cluster plays by itself.
+    /// Whether the cluster is real, in which case playback cannot be controlled.
     pub live: bool,
-    /// Words beside the icon of Play.
+    /// Whether to use the wide Play button, which shows its shortcut.
     #[prop_or_default]
     pub words: bool,
 }

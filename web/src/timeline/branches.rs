@@ -1,4 +1,4 @@
-//! The branches of history as rows on the axis of time: where each left another, how far it goes, which one is shown.
+//! The history branches as rows on the time axis: where each forked, how far it extends, and which one is shown.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ pub struct BranchesProps {
     pub width: f64,
 }
 
-/// Nothing while there is only one.
+/// Renders the branch rows, or nothing if there is only one branch.
 #[component]
 pub fn Branches(props: &BranchesProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());

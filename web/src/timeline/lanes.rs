@@ -1,4 +1,4 @@
-//! What happened when: you, the partition's leader, its ISR, a consumer group, and the clients.
+//! The timeline lanes: user actions, the partition's leader, its ISR, a consumer group, and the clients.
 
 use std::rc::Rc;
 
@@ -18,25 +18,25 @@ use crate::{context::use_lab, lab::Ghost, model};
 
 #[derive(Properties, PartialEq)]
 pub struct MarksProps {
-    /// Version of the story: marks change with it and with nothing else.
+    /// Version of the event history, which triggers a new render when events change.
     pub story: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
-    /// The ISR at the playhead: all there is to know of it while nothing has changed it.
+    /// The ISR at the playhead, used when no event has changed the ISR.
     pub isr: Isr,
     /// Leader and leader epoch at the playhead, for the same reason.
     pub leader: (i32, i32),
     /// The group that has a row, and its generation at the playhead.
     pub group: Option<(String, i32)>,
-    /// The run that this one is a variation of.
+    /// The baseline run that this run is compared with.
     pub ghost: Option<Rc<Ghost>>,
-    /// What clients are called; nodes have their numbers.
+    /// Display names of the clients. Nodes are shown by id.
     pub clients: Vec<(NodeId, String)>,
     pub acts_from: Time,
     pub width: f64,
 }
 
-/// Who is in sync, and how many of how many have to be.
+/// The ISR members, the minimum ISR size and the replica count.
 #[derive(Default, PartialEq)]
 pub struct Isr {
     members: Vec<NodeId>,
@@ -50,7 +50,7 @@ impl Isr {
     }
 }
 
-/// Where the rows stand: with a group there are five.
+/// Vertical positions of the lanes. There are five with a consumer group, otherwise four.
 #[derive(Clone, Copy)]
 struct Rows {
     leader: f64,
@@ -110,7 +110,7 @@ pub fn Marks(props: &MarksProps) -> Html {
     })
 }
 
-/// What somebody did: the verb, and to whom. The same done to several at one instant is one act.
+/// A user action: its verb and its targets. The same action on several targets at one instant counts as one.
 #[derive(Clone)]
 struct Act {
     at: Time,
@@ -119,7 +119,7 @@ struct Act {
 }
 
 impl Act {
-    /// It breaks nothing.
+    /// Whether the action is a recovery or a command rather than a fault.
     fn mends(&self) -> bool {
         ["started", "resumed", "healed", "disk free", ""].contains(&self.verb)
     }
@@ -127,7 +127,7 @@ impl Act {
 
 fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
     let mut acts: Vec<Act> = Vec::new();
-    // What stands there from the beginning was started by nobody.
+    // Nodes that start at time zero were not started by the user.
     let is_done = |e: &&Event| e.kind.is_action() && (e.at > Time::ZERO || !matches!(e.kind, EventKind::Started));
     for event in events.iter().filter(is_done) {
         let named = |node: NodeId| {
@@ -146,7 +146,7 @@ fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
             EventKind::LinkSlowed { a, b, .. } => ("slowed", format!("{}–{}", named(*a), named(*b))),
             EventKind::LinksHealed => ("healed", String::new()),
             EventKind::Typed { line } => ("", line.split_whitespace().next().unwrap_or_default().into()),
-            // `config orders retention.ms 1000`: the setting says most.
+            // For `config orders retention.ms 1000`, the config key is the most informative label.
             EventKind::AdminAsked { line } => {
                 let words: Vec<&str> = line.split(' ').collect();
                 ("", if words[0] == "config" { words[2] } else { words[0] }.to_owned())
@@ -164,8 +164,8 @@ fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
     acts
 }
 
-/// A cross for a fault, a dot for what mends or only asks. Where one act follows so soon that there is no room for its words, those of
-/// whom the same was done to stand together.
+/// Renders the actions lane: a cross for a fault, a dot for a recovery or a command. Actions with the same verb share a
+/// label when they are too close for separate ones.
 fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
     let acts = acts(events, clients);
     let word = |act: &Act| format!("{} {}", act.verb, act.whom.join(", ")).trim().to_owned();
@@ -184,7 +184,7 @@ fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
         .map(|act| {
             let (x, word) = (scale.x(act.at), word(act));
             let room = width(&word) + 16.0;
-            // At the right edge it stands before its mark.
+            // At the right edge, the label goes to the left of its mark.
             let before = x + room > scale.right() + 14.0;
             let show = if before { x - room >= free_from } else { x >= free_from };
             if !show {
@@ -199,7 +199,7 @@ fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
     let marks = acts.iter().map(|act| {
         let x = scale.x(act.at);
         let color = if act.mends() { "var(--ink-2)" } else { "var(--warn)" };
-        // Under the words of another one there is room for a stroke.
+        // Under another action's label there is only space for a short stroke.
         if taken.iter().any(|(from, to)| (*from..*to).contains(&x)) {
             html! { <path d={format!("M{x} 14v4.5")} stroke={color} stroke-width="2" fill="none" /> }
         } else if act.mends() {
@@ -211,7 +211,7 @@ fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Spans of a value over time: where it changed, and its words. Where there is room they say `of` which partition.
+/// Renders a value over time as labelled spans, one per change. Labels name the partition `of` where it fits.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
@@ -245,7 +245,7 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&
     html! { <>{ for boxes }</> }
 }
 
-/// Leader and ISR of the run before, as thin lines under those of this one.
+/// Renders the leader and ISR of the baseline run as thin lines under those of this run.
 fn behind(ghost: &Ghost, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
     let headline = ghost.view.headline().into_iter().find(|h| h.partition.name == *partition);
     let Some(p) = headline.map(|h| h.partition) else { return Html::default() };
@@ -276,8 +276,8 @@ enum Kind {
     None,
 }
 
-/// Who served the partition: the decision of the controller, and the time between a leader's death and its successor. The first
-/// leader is a plain fact; those that were elected later stand out.
+/// Returns the leader spans: the controller's decisions, and the unavailable time between a leader's failure and the
+/// next election. Leaders after the first are highlighted.
 fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<(Time, String, Kind)> {
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
@@ -294,7 +294,7 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// When the partition was made, as far as it was seen: a row begins when its thing does.
+/// Returns the time at which the partition was created, as far as the events show. Its lane starts there.
 fn begins(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -302,7 +302,8 @@ fn begins(events: &[Event], partition: &TopicPartition, leading: &[(Time, String
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Each ISR is held against the minimum of its time: the topic's own, else the cluster's.
+/// Returns the ISR spans. Each is compared with the `min.insync.replicas` in effect at the time: the topic's, or else
+/// the cluster's.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),
@@ -336,7 +337,7 @@ fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> 
             changes.push(next);
         }
     }
-    // Of a partition that nobody has made there is nothing to say.
+    // A partition that does not exist has no spans.
     if first.is_none() && now.replicas == 0 { Vec::new() } else { changes }
 }
 
@@ -356,7 +357,8 @@ fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
         };
         changes.push((event.at, text, kind));
     }
-    // Before the first event that is known: generations count up by one (ClassicGroup.initNextGeneration), from 1.
+    // Infer the generation before the first known event: generations count up by one from 1
+    // (ClassicGroup.initNextGeneration).
     let before = events.iter().find_map(|event| match &event.kind {
         EventKind::GenerationBegan { group, generation, .. } if group == id => Some(*generation - 1),
         _ => None,
@@ -374,7 +376,8 @@ fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
     spans(changes, scale, y, None)
 }
 
-/// Green: acknowledged or read. Broken orange: refused, to be tried again, lost.
+/// Renders the clients lane: green for an acknowledged batch, broken orange for a retry, a failed batch or a refused
+/// connection.
 fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
     let (mut good, mut bad) = (String::new(), String::new());
     let (mut last_good, mut last_bad) = (-9.0, -9.0);
@@ -423,7 +426,7 @@ mod tests {
         );
         let seconds: Vec<_> = spans.iter().map(|(at, _, kind)| (at.as_ms() / 1000, *kind == Kind::Ok)).collect();
         assert_eq!(seconds, [(15, true), (16, true), (17, false)]);
-        // Also in the moment when it is made, and no broker has heard of it.
+        // The same holds at the moment of creation, before any broker knows the partition.
         let made = events.iter().rposition(|event| matches!(event.kind, EventKind::TopicCreated { .. })).expect("shop");
         let leading = leader(&events[..=made], &name, (p.leader, 0));
         assert_eq!((leading.len(), begins(&events[..=made], &name, &leading)), (0, events[made].at));

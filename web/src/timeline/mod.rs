@@ -1,4 +1,4 @@
-//! Time: its controls, the slider, and what happened when, as lanes.
+//! The timeline: playback controls, the slider and the event lanes.
 
 mod bar;
 mod branches;
@@ -50,7 +50,7 @@ pub fn Timeline(props: &TimelineProps) -> Html {
     let clients = model::client_names(&snapshot.view);
     html! {
         <section class="timeline" role="region" aria-label="Timeline">
-            // Above all else, which stays under the pointer when there is one more.
+            // Placed on top, so that the other controls stay under the pointer when a branch is added.
             <Branches branches={snapshot.branches.clone()} scale={scale.clone()} {width} />
             <Bar snapshot={snapshot.clone()} />
             <div class="lanes">
@@ -70,7 +70,7 @@ pub struct SliderProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// The slider of the keyboard and of screen readers; the pointer uses the picture, whose axis is folded.
+/// The slider for keyboards and screen readers. The pointer uses the graphic instead, whose time axis is not linear.
 #[component]
 pub fn Slider(props: &SliderProps) -> Html {
     let lab = use_lab();
@@ -100,7 +100,7 @@ fn Playhead(props: &PlayheadProps) -> Html {
     let right = props.scale.right();
     let label = pace::seconds(props.now);
     let label_x = x.clamp(LEFT + 30.0, right - 30.0);
-    // A time that would look out from under the label on one side is covered whole.
+    // Hide an axis label completely if the playhead label would cover only part of it.
     let touched = |(x, text): &&(f64, String)| x + 3.0 < label_x + 31.0 && x + 3.0 + width(text) > label_x - 31.0;
     let is_told = |(from, to): &&(Time, Time)| props.scale.x(*to) - props.scale.x(*from) > 54.0;
     let folds = props.scale.folds.iter().filter(is_told).map(|fold| {
@@ -113,10 +113,10 @@ fn Playhead(props: &PlayheadProps) -> Html {
     });
     html! {
         <>
-            // What is right of the playhead is recorded future, right of the head nothing is known yet.
+            // Right of the playhead is the recorded future; beyond the head nothing has been simulated yet.
             <rect x={x.to_string()} y="0" width={(right - x).max(0.0).to_string()} height="80" fill="var(--panel)" opacity=".5" />
             <path class="thin2" stroke-dasharray="2 3" d={format!("M{end} 0V80")} />
-            // It begins below the words for what somebody did.
+            // The line starts below the action labels.
             <path class="now-line" d={format!("M{x} 16V82")} />
             { for covers }
             <rect class="now-label" x={(label_x - 29.0).to_string()} y="82" width="58" height="16" rx="3" />
@@ -130,7 +130,7 @@ struct ScrubProps {
     scale: Rc<Scale>,
 }
 
-/// Where the pointer drags time.
+/// The area in which dragging the pointer seeks in time.
 #[component]
 fn Scrub(props: &ScrubProps) -> Html {
     let lab = use_lab();

@@ -1,17 +1,17 @@
-//! The axis: moments of interest get room, long silences are folded and say so.
+//! The time axis, which stretches around notable events and folds long idle periods, labelling each fold.
 
 use lab_core::{seam::Time, trace::Event};
 
 /// The axis is made of slices at least this long.
 const SLICE_US: u64 = 50_000;
-/// A silence longer than this is folded.
+/// An idle period longer than this is folded.
 const SILENCE_US: u64 = 1_500_000;
-/// Share of a folded slice, of an ordinary one, and of one where something notable happened.
+/// Relative width of a folded slice. The following constants size ordinary slices and slices with a notable event.
 const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
 const MOST_NOTABLE: f64 = 14.0;
-/// So much time is on the axis at once.
+/// The longest time span that the axis shows.
 const LONGEST_US: u64 = 180_000_000;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -19,27 +19,27 @@ pub struct Scale {
     left: f64,
     start: u64,
     slice: u64,
-    /// For each slice: where it begins, in pixels; one more for the end.
+    /// Start of each slice in pixels, followed by the end of the last.
     edges: Vec<f64>,
-    /// Folded stretches: from, to.
+    /// Start and end of each folded period.
     pub folds: Vec<(Time, Time)>,
-    /// Times that are written under the axis, and where.
+    /// Position and text of each time label under the axis.
     pub ticks: Vec<(f64, String)>,
 }
 
-/// How wide a text of the time line is, about.
+/// Returns the approximate width of a timeline label in pixels.
 pub fn width(text: &str) -> f64 {
     text.len() as f64 * 6.2
 }
 
 impl Scale {
-    /// What stands under a fold: `35.4 s, ×10`.
+    /// Returns the label of a fold, such as `35.4 s, ×10`.
     pub fn folded((from, to): (Time, Time)) -> String {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Where the axis ends. It grows in steps of half a second, so that it does not crawl at every frame; whoever goes back further
-    /// than it reaches gets the stretch in which the playhead is.
+    /// Returns the end of the axis. It grows in steps of half a second, so that the axis does not shift on every frame.
+    /// If the playhead is too far back to fit, the axis shows the window that contains it.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {
@@ -48,7 +48,7 @@ impl Scale {
         Time(now.0.max(1).next_multiple_of(LONGEST_US))
     }
 
-    /// Those of the events that lie on the axis.
+    /// Returns the events that lie on the axis.
     pub fn within<'a>(&self, events: &'a [Event]) -> &'a [Event] {
         between(events, self.start, self.start + (self.edges.len() as u64 - 1) * self.slice)
     }
@@ -66,7 +66,7 @@ impl Scale {
             if at.saturating_sub(last) > SILENCE_US {
                 folds.push((Time(last), Time(at)));
             } else {
-                // Processes tell of themselves in turns: what one says may be older than what another said before.
+                // Processes report their events in turn, so an event may be older than the one before it.
                 weights[index(last.min(at))..=index(last.max(at))]
                     .iter_mut()
                     .for_each(|weight| *weight = weight.max(PLAIN));
@@ -76,7 +76,7 @@ impl Scale {
         let notable = events.iter().filter(|e| e.kind.is_interesting() && !is_repeated(e));
         let mut notable: Vec<usize> = notable.map(|event| index(event.at.0)).collect();
         notable.dedup();
-        // All of them together get this share of the axis, within bounds.
+        // Notable slices together get `NOTABLE_SHARE` of the axis, within bounds.
         let rest: f64 = weights.iter().sum();
         let each =
             (rest * NOTABLE_SHARE / (1.0 - NOTABLE_SHARE) / notable.len().max(1) as f64).clamp(2.0, MOST_NOTABLE);
@@ -113,7 +113,7 @@ impl Scale {
         Time(self.start + ((index as f64 + inside) * self.slice as f64) as u64)
     }
 
-    /// Full seconds where there is room, tenths where it is stretched.
+    /// Places ticks at whole seconds where they fit, and at tenths where the axis is stretched.
     fn find_ticks(&self) -> Vec<(f64, String)> {
         let mut ticks: Vec<(f64, String)> = Vec::new();
         let end = self.start + (self.edges.len() as u64 - 1) * self.slice;
@@ -127,7 +127,7 @@ impl Scale {
                 } else {
                     format!("{}.{}", at / 1_000_000, at / 100_000 % 10)
                 };
-                // The last one has to end on the page too.
+                // The last label must also fit on the page.
                 if x + width(&text) <= self.right() + 8.0
                     && !self.folds.iter().any(folded)
                     && ticks.iter().all(|(taken, _)| (taken - x).abs() >= room)
@@ -146,7 +146,7 @@ fn between(events: &[Event], from_us: u64, to_us: u64) -> &[Event] {
     &events[..events.partition_point(|event| event.at.0 <= to_us)]
 }
 
-/// What repeats for seconds is not worth room each time.
+/// Whether the event repeats for seconds, so that the axis should not stretch for each occurrence.
 pub fn is_repeated(event: &Event) -> bool {
     matches!(event.kind, lab_core::trace::EventKind::BatchRetried { .. })
 }

@@ -1,4 +1,4 @@
-//! Compaction: how much the cleaner goes through a second, and what that takes of CPU and memory.
+//! Log compaction benchmark: the cleaner's throughput, CPU time and memory.
 
 use std::{
     path::Path,
@@ -21,7 +21,7 @@ const TOPIC: &str = "compacted";
 const RECORDS: usize = 5_000_000;
 const KEYS: usize = 200_000;
 const PATIENCE: Duration = Duration::from_secs(300);
-/// Nothing waits for the cleaner's nap.
+/// A short backoff keeps the cleaner's idle time out of the measurement.
 const CONFIG: [(&str, &str); 2] = [("log.cleaner.backoff.ms", "100"), ("log.segment.bytes", "67108864")];
 
 pub fn cleaner(binary: &Path) -> Result<()> {
@@ -51,7 +51,7 @@ fn measure(who: &str, binary: &Path, cluster: &impl Cluster) -> Result<Figures> 
         peak = peak.max(rss_mib(&pids));
         checkpoint(cluster.dir()).then_some(())
     });
-    cleaned.with_context(|| format!("not cleaned within {} s", PATIENCE.as_secs()))?;
+    cleaned.with_context(|| format!("the log was not compacted within {} s", PATIENCE.as_secs()))?;
     let seconds = begun.elapsed().as_secs_f64();
     let cpu_s = (cpu_seconds(&pids) - cpu) / mb * 1000.0;
     let mb_per_s = mb / seconds;
@@ -62,14 +62,14 @@ fn measure(who: &str, binary: &Path, cluster: &impl Cluster) -> Result<Figures> 
     Ok(vec![("MB a second", mb_per_s), ("CPU of a GB", cpu_s), ("memory", peak)])
 }
 
-/// Of the topic's segments.
+/// Returns the size of the topic's segments in MB.
 fn megabytes(dir: &Path) -> f64 {
     let logs = files(dir).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log"));
     let ours = logs.filter(|path| path.parent().is_some_and(|p| p.ends_with(format!("{TOPIC}-0"))));
     ours.filter_map(|path| Some(path.metadata().ok()?.len() as f64 / 1e6)).sum()
 }
 
-/// Whether the cleaner has noted how far it came in the topic.
+/// Whether the cleaner has checkpointed an offset for the topic.
 fn checkpoint(dir: &Path) -> bool {
     let noted = |path: &std::path::PathBuf| std::fs::read_to_string(path).is_ok_and(|text| text.contains(TOPIC));
     files(dir).iter().filter(|path| path.ends_with("cleaner-offset-checkpoint")).any(noted)

@@ -1,4 +1,4 @@
-//! The clients in C under `xtask/bench`, compiled against Debian's librdkafka.
+//! The C clients in `xtask/bench`, compiled against Debian's librdkafka.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use xshell::{Shell, cmd};
 
 use crate::tools::say;
 
-/// `None`, with a printed reason, where it cannot be compiled.
+/// Compiles a client and returns its path. If compilation fails, prints the reason and returns `None`.
 pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
     let source = crate::root().join(format!("xtask/bench/{name}.c"));
     let output = crate::root().join(format!("target/bench-{name}"));

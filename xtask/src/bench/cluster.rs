@@ -1,4 +1,4 @@
-//! A cluster of ours to measure, and finding ports for it.
+//! Starts Kafka Lab clusters for benchmarks and finds free ports for them.
 
 use std::{
     io::{BufRead, BufReader},
@@ -16,7 +16,7 @@ use crate::{
     peer::{self, Peer},
 };
 
-/// A cluster of ours, ended with SIGTERM when dropped.
+/// A Kafka Lab cluster, stopped with SIGTERM when dropped.
 pub struct Ours {
     child: Child,
     dir: tempfile::TempDir,
@@ -29,7 +29,7 @@ impl Ours {
         Self::up_with(binary, nodes, &[])
     }
 
-    /// With keys of `server.properties`.
+    /// Starts a cluster with these `server.properties` overrides.
     pub fn up_with(binary: &Path, nodes: usize, config: &[(&str, &str)]) -> Result<Self> {
         let dir = tempfile::tempdir()?;
         let port = free_range()?;
@@ -42,7 +42,7 @@ impl Ours {
         Self::start(binary, command, dir)
     }
 
-    /// `kafka-lab dev` on a free port. It is one process, and takes no orders.
+    /// Starts `kafka-lab dev` on a free port. It is a single process and accepts no control commands.
     pub fn dev(binary: &Path, args: &[&str]) -> Result<Self> {
         let (dir, mut command) = (tempfile::tempdir()?, Command::new(binary));
         command.args(["dev", "--port", "0"]).args(args).env("TMPDIR", dir.path());
@@ -58,11 +58,11 @@ impl Ours {
         let lines = BufReader::new(child.stdout.take().context("stdout was piped")?).lines();
         let ready =
             lines.map_while(Result::ok).find_map(|line| line.strip_prefix("ready bootstrap=").map(str::to_owned));
-        let bootstrap = ready.context("the cluster ended before it was ready")?;
+        let bootstrap = ready.context("the cluster exited before it was ready")?;
         Ok(Self { child, dir, bootstrap, binary: binary.to_owned() })
     }
 
-    /// A command for this cluster: `kill 1`.
+    /// Runs a control command, such as `kill 1`, against this cluster.
     pub fn order(&self, words: &[&str]) -> Result<()> {
         let out = Command::new(&self.binary).args(words).arg("--dir").arg(self.dir.path()).output()?;
         ensure!(out.status.success(), "{}: {}", words.join(" "), String::from_utf8_lossy(&out.stderr));
@@ -88,9 +88,9 @@ impl Drop for Ours {
 pub trait Cluster {
     fn bootstrap(&self) -> String;
     fn pids(&self) -> Result<Vec<u32>>;
-    /// Where its nodes keep what they keep.
+    /// The directory that contains the nodes' data.
     fn dir(&self) -> &Path;
-    /// Ends the first node at once, and starts it again.
+    /// Kills the first node and restarts it.
     fn kill_and_start(&mut self) -> Result<()>;
 }
 
@@ -131,7 +131,7 @@ impl Cluster for Peer {
     }
 }
 
-/// A port such that brokers and controllers at their fixed distances are free as well.
+/// Returns a free base port whose broker and controller ports, at fixed offsets from it, are also free.
 pub fn free_range() -> Result<u16> {
     let free = |port: u16| std::net::TcpListener::bind(("127.0.0.1", port)).is_ok();
     for _ in 0..200 {
@@ -146,12 +146,12 @@ pub fn free_range() -> Result<u16> {
 pub fn wait_port(bootstrap: &str) -> Result<()> {
     for address in bootstrap.split(',') {
         lab::poll(Duration::from_secs(90), || TcpStream::connect(address).ok())
-            .with_context(|| format!("{address} does not listen"))?;
+            .with_context(|| format!("{address} is not listening"))?;
     }
     Ok(())
 }
 
-/// With our own command line, which speaks to either cluster.
+/// Creates a topic with the Kafka Lab CLI, which works against either kind of cluster.
 pub fn create_topic(binary: &Path, bootstrap: &str, topic: &str, partitions: usize, replicas: usize) -> Result<()> {
     let (partitions, replicas) = (partitions.to_string(), replicas.to_string());
     let first = bootstrap.split(',').next().unwrap_or(bootstrap);

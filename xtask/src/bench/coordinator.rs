@@ -1,4 +1,5 @@
-//! Ten thousand transactional ids: how fast a coordinator takes them, and how much longer it needs after `kill -9` to have them again.
+//! Transaction coordinator benchmark: the rate of registering 10,000 transactional ids, and the extra time to reload
+//! them after `kill -9`.
 
 use std::{
     path::Path,
@@ -18,10 +19,10 @@ use crate::{
 };
 
 const IDS: usize = 10_000;
-/// Enough to be in each of the 50 partitions of `__transaction_state`.
+/// Enough ids to cover all 50 partitions of `__transaction_state`.
 const FEW: usize = 500;
 const PATIENCE: Duration = Duration::from_secs(120);
-/// A node alone.
+/// Settings for a single-node cluster.
 const CONFIG: [(&str, &str); 2] =
     [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
 
@@ -50,7 +51,8 @@ fn measure(who: &str, cluster: &mut impl Cluster) -> Result<Figures> {
     Ok(vec![("ids a second", rate), ("CPU of each", cpu_ms), ("return with all of them", back_s)])
 }
 
-/// Seconds from the kill until the coordinators answer for `ids` ids, and the node's memory then.
+/// Kills and restarts the node. Returns the seconds until the coordinators serve `ids` ids, and the node's memory at
+/// that point.
 fn back(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)> {
     let begun = Instant::now();
     cluster.kill_and_start()?;
@@ -58,7 +60,7 @@ fn back(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)> {
     Ok((begun.elapsed().as_secs_f64(), rss_mib(&cluster.pids()?)))
 }
 
-/// Asks for a producer id for each of them, until every one is given.
+/// Requests a producer id for each of `ids` transactional ids, retrying until all succeed.
 fn answered(address: &str, ids: usize) -> Result<()> {
     let mut next = 0;
     let done = lab::poll(PATIENCE, || {
@@ -69,20 +71,20 @@ fn answered(address: &str, ids: usize) -> Result<()> {
         }
         Some(())
     });
-    done.with_context(|| format!("no answer for {ids} ids within {} s: {next} were given", PATIENCE.as_secs()))
+    done.with_context(|| format!("InitProducerId did not succeed for {ids} ids within {} s: {next} succeeded", PATIENCE.as_secs()))
 }
 
-/// FindCoordinator, which makes `__transaction_state` where there is none.
+/// Sends FindCoordinator, which creates `__transaction_state` if it does not exist.
 fn find(stream: &mut std::net::TcpStream) -> Result<()> {
     call(stream, 10, 1, &[0, 1, b'x', 1])?;
     Ok(())
 }
 
-/// InitProducerId; returns the error code.
+/// Sends InitProducerId and returns the error code.
 fn init(stream: &mut std::net::TcpStream, id: usize) -> Result<i16> {
     let id = format!("application-{id}");
     let body = [&u16::try_from(id.len())?.to_be_bytes(), id.as_bytes(), &60_000_u32.to_be_bytes()].concat();
     let answer = call(stream, 22, 1, &body)?;
-    ensure!(answer.len() == 16, "an answer of {} bytes", answer.len());
+    ensure!(answer.len() == 16, "unexpected InitProducerId response size: {} bytes", answer.len());
     Ok(i16::from_be_bytes([answer[4], answer[5]]))
 }

@@ -1,12 +1,13 @@
-//! The commands of ../../README.md, read from standard input and answered on standard output, a JSON object a line.
+//! Serves the commands of ../../README.md: reads them from standard input and responds on standard output, one JSON
+//! object per line.
 
 use std::{fmt::Display, io::BufRead};
 
 use serde_json::{Value, json};
 
-/// What a command came to.
+/// The reason a command failed.
 pub enum Failed {
-    /// The library has no such thing; says why.
+    /// The library does not support the feature, for the given reason.
     Lacks(&'static str),
     Error(String),
 }
@@ -19,7 +20,7 @@ impl<E: Display> From<E> for Failed {
 
 pub type Answer = Result<Value, Failed>;
 
-/// Answers command after command until standard input ends.
+/// Handles commands until standard input is closed.
 pub async fn serve(library: &str, version: &str, answer: impl AsyncFn(&str, &Value) -> Answer) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
@@ -43,7 +44,7 @@ pub fn count(command: &Value) -> usize {
     command["count"].as_u64().unwrap_or_default() as usize
 }
 
-/// The records that are to be written.
+/// Returns the records to produce.
 pub fn records(command: &Value) -> &[Value] {
     command["records"].as_array().map(Vec::as_slice).unwrap_or_default()
 }
@@ -54,7 +55,7 @@ pub fn headers(record: &Value) -> impl Iterator<Item = (&str, Option<&str>)> {
     pairs.iter().map(|pair| (pair[0].as_str().unwrap_or_default(), pair[1].as_str()))
 }
 
-/// A record that was read.
+/// Converts a consumed record to JSON.
 pub fn read<'a>(
     key: Option<&[u8]>,
     value: Option<&[u8]>,

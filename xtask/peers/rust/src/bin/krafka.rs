@@ -1,4 +1,4 @@
-//! The crate krafka. See ../../../README.md.
+//! Test client for the krafka crate. See ../../../README.md.
 
 use std::{env::args, time::Duration};
 

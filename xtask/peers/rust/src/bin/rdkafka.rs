@@ -1,4 +1,4 @@
-//! The crate rdkafka (librdkafka). See ../../../README.md.
+//! Test client for the rdkafka crate (librdkafka). See ../../../README.md.
 
 use std::{env::args, time::Duration};
 
