@@ -1,15 +1,16 @@
-//! Plays the behaviour tests of core's own modules: blocks of commands, `----`, and what they printed (`core/testdata/*`).
+//! Runs the data-driven tests of core's modules (`core/testdata/*`). Each block has commands, `----`, and the expected
+//! output.
 
-// Tests outside of the crate take this file by its path.
+// Tests outside the crate include this file by path.
 pub(crate) mod files;
 
-/// Plays every file of `core/testdata/FOLDER`, each to a story of its own (see [`files::compare`]). A story is given one
-/// command at a time and answers with lines, or with nothing.
+/// Runs every file in `core/testdata/FOLDER` with a fresh handler from `new_story` (see [`files::compare`]). The
+/// handler receives one command at a time and returns its output, which may be empty.
 pub(crate) fn play<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
     files::compare(folder, |text| Ok(tell(text, new_story())));
 }
 
-/// The text again, with the output that its commands have now. A line that begins with `#` is a remark.
+/// Returns `text` with each block's output regenerated. Lines that start with `#` are comments.
 fn tell(text: &str, mut story: impl FnMut(&str) -> String) -> String {
     let mut told = String::new();
     for block in text.split("\n\n") {
@@ -32,11 +33,11 @@ fn tell(text: &str, mut story: impl FnMut(&str) -> String) -> String {
     told
 }
 
-/// The words after a command: `key=value`, or plain.
+/// The arguments of a command: `key=value` pairs or plain words.
 pub(crate) struct Words<'a>(pub Vec<&'a str>);
 
 impl<'a> Words<'a> {
-    /// The verb of a command, and the words behind it.
+    /// Splits a command into its verb and arguments.
     pub(crate) fn of(command: &'a str) -> (&'a str, Self) {
         let mut words = command.split_whitespace();
         (words.next().unwrap_or_default(), Self(words.collect()))
@@ -62,7 +63,7 @@ impl<'a> Words<'a> {
         self.plain().map(|word| word.parse().unwrap()).collect()
     }
 
-    /// Pairs with keys that are not among `known`.
+    /// Returns the pairs whose keys are not in `known`.
     pub(crate) fn others(&self, known: &[&str]) -> Vec<(&'a str, &'a str)> {
         self.0.iter().filter_map(|word| word.split_once('=')).filter(|(k, _)| !known.contains(k)).collect()
     }

@@ -1,9 +1,9 @@
-//! Time as the driver tells it.
+//! Time, as supplied by the driver.
 
 use serde::{Deserialize, Serialize};
 
-/// Monotonic microseconds since the driver started. Our own type, because `std::time::Instant` cannot be built from
-/// a number, cannot be written down, and traps in WASM.
+/// Monotonic microseconds since the driver started. A custom type, because `std::time::Instant` cannot be built from a
+/// number, cannot be serialized, and traps in WASM.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Time(pub u64);
 
@@ -19,7 +19,7 @@ impl Time {
         self.0 / 1000
     }
 
-    /// `self + ms`, saturating: a deadline that overflows never comes.
+    /// Returns `self + ms`, saturating, so that an overflowing deadline never expires.
     #[must_use]
     pub const fn plus_ms(self, ms: u64) -> Self {
         Self(self.0.saturating_add(ms.saturating_mul(1000)))
@@ -31,7 +31,8 @@ impl Time {
     }
 }
 
-/// What the driver says the time is. `mono` never goes back; `wall_ms` (Unix epoch) may jump either way.
+/// The current time according to the driver. `mono` never decreases; `wall_ms` (Unix epoch) may jump in either
+/// direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Now {
     pub mono: Time,

@@ -1,4 +1,4 @@
-//! The world as people see it: each node's own beliefs, the clients, the links and what is on them.
+//! Builds the cluster view for display: each node's local state, the clients, the links and the frames in flight.
 
 use super::{
     World,
@@ -40,7 +40,7 @@ impl World {
                 Role::Client(_, client) => {
                     let runs = node.process.as_ref().and_then(Process::client).map(|client| client.client_view());
                     let shown = runs.or_else(|| node.last_view.client.clone());
-                    // One that has never run can be added.
+                    // A client that has never run is shown as available to add.
                     let shown = shown.unwrap_or_else(|| self.scenario.clients[client].waiting_view());
                     view.clients.push(shown.in_state(node.state));
                 }
@@ -53,7 +53,7 @@ impl World {
         view
     }
 
-    /// What the node believes now, or last believed if it is down or paused.
+    /// Returns the node's current view, or its last one if the node is down or paused.
     fn node_view(&self, ix: NodeIndex) -> NodeView {
         let node = &self.nodes[ix];
         let mut view = match &node.last_view.node {
@@ -68,7 +68,7 @@ impl World {
         let node = &self.nodes[ix];
         let now = self.clock();
         let (controller, broker) = match &node.process {
-            // Nobody watches: what only people look at is left out.
+            // Without tracing, omit the details that only the UI needs.
             Some(Process::Controller(controller)) if !self.tracing => (Some(controller.brief_view(now)), None),
             Some(Process::Broker(broker)) if !self.tracing => (None, Some(broker.brief_view(now))),
             Some(Process::Controller(controller)) => (Some(controller.view(&node.disk, now)), None),
@@ -88,7 +88,7 @@ impl World {
         }
     }
 
-    /// Keeps what the process believes, before it is gone or silent.
+    /// Saves the process's view before it exits or is paused.
     pub(super) fn remember_view(&mut self, ix: NodeIndex) {
         let belief = self.beliefs(ix);
         let node = &mut self.nodes[ix];
@@ -133,7 +133,7 @@ impl World {
                 let held = self.net.link(from, to).cut;
                 for frame in &flow.queue {
                     let Item::Frame { sent, .. } = frame.item else { continue };
-                    // What has arrived and waits in a muted or paused receiver's socket is no longer on its way.
+                    // A frame that waits in a muted or paused receiver's socket is no longer in flight.
                     if frame.arrives_at <= self.now && !held {
                         continue;
                     }

@@ -1,4 +1,4 @@
-//! One change, tried on many seeds: is it the change, or was it luck?
+//! Tries one configuration change on many seeds, to separate its effect from chance.
 
 use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
 use crate::{
@@ -8,27 +8,27 @@ use crate::{
     view::Action,
 };
 
-/// What was done last is given so much time to show what comes of it: sessions end, leaders follow.
+/// How long a run continues after the last action, so that broker sessions can expire and new leaders be elected.
 const AFTERMATH_MS: u64 = 20_000;
 
-/// The same clusters twice: as they are, and with another setting. What was done in the session is done in each of them at the
-/// same instants, as far as it can be done there.
+/// Compares a scenario with and without one changed setting. Both runs replay the session's actions at the same
+/// instants, wherever they are applicable.
 #[derive(Clone, Debug)]
 pub struct WhatIf {
     as_it_is: Scenario,
     changed: Scenario,
     actions: Vec<(Time, Action)>,
-    /// The same where the setting holds.
+    /// The same actions, rewritten so that they do not override the new setting.
     overruled: Vec<(Time, Action)>,
     until: Time,
 }
 
 impl WhatIf {
-    /// `setting` as scenarios write it: `min.insync.replicas=1`. Runs end at the session's cursor, or later where
-    /// something was done shortly before.
+    /// Creates a comparison for `setting`, given in scenario syntax: `min.insync.replicas=1`. Runs end at the session's
+    /// cursor, or later if an action came shortly before it.
     ///
     /// # Errors
-    /// When there is no such setting, or it changes nothing.
+    /// Fails if the setting does not exist or changes nothing.
     pub fn new(session: &Session, setting: &str) -> Result<Self, String> {
         let as_it_is = Scenario::parse(&session.scenario)?;
         let changed = with_setting(&as_it_is, setting)?;
@@ -38,7 +38,7 @@ impl WhatIf {
         Ok(Self { as_it_is, changed, actions: session.actions.clone(), overruled, until })
     }
 
-    /// How it ends with this seed: as it is, and changed.
+    /// Runs both variants with `seed` and returns their outcomes, the baseline first.
     pub fn run(&self, seed: u64) -> [Outcome; 2] {
         [(&self.as_it_is, &self.actions), (&self.changed, &self.overruled)].map(|(scenario, actions)| {
             let mut timeline = Timeline::of(World::new(scenario.clone(), seed), actions.clone());
@@ -48,12 +48,13 @@ impl WhatIf {
     }
 }
 
-/// What was done, where the setting holds instead of what was said of it later: `kafka-configs --add-config KEY=VALUE` and its like
-/// say the new value.
+/// Rewrites `actions` so that `setting` stays in force: `kafka-configs --add-config KEY=VALUE` and similar actions get
+/// the new value.
 pub(super) fn overruled(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
     let setting = normalize(setting);
     let Some((key, new)) = setting.split_once('=') else { return actions.to_vec() };
-    // `orders.retention.ms` is of one topic; `log.retention.ms` is of brokers, and what a topic says goes before it.
+    // `orders.retention.ms` applies to one topic. `log.retention.ms` is a broker setting, which topic settings
+    // override.
     let of_topic = |name: &&str| table::key(Scope::Broker, key).is_none() && key.ends_with(name);
     let known = table::keys(Scope::Topic).iter().map(|known| known.name);
     let key = known.filter(of_topic).max_by_key(|name| name.len()).unwrap_or(key);
@@ -77,10 +78,10 @@ pub(super) fn overruled(actions: &[(Time, Action)], setting: &str) -> Vec<(Time,
     actions.iter().map(|(at, action)| (*at, overrule(action))).collect()
 }
 
-/// The scenario with one more setting.
+/// Returns the scenario with one additional setting.
 ///
 /// # Errors
-/// When there is no such setting, or it changes nothing.
+/// Fails if the setting does not exist or changes nothing.
 pub(super) fn with_setting(before: &Scenario, setting: &str) -> Result<Scenario, String> {
     let setting = setting.trim();
     let scenario = Scenario::parse(&format!("{},{setting}", before.name))?;

@@ -1,5 +1,5 @@
-//! Files that hold commands and what they printed: each is printed anew and compared. `REWRITE=1` writes down what comes
-//! out now (read the difference before you keep it), and `ONLY=name` takes the files with that in their name.
+//! Golden files of commands and their output, which tests regenerate and compare. `REWRITE=1` saves the current output
+//! (review the diff before committing it), and `ONLY=name` selects the files whose name contains `name`.
 
 use std::{
     env, fs,
@@ -8,13 +8,13 @@ use std::{
     thread,
 };
 
-/// Prints every file of `core/testdata/FOLDER` anew, on all cores, and names what differs. An error of `print` is a
-/// difference, too.
+/// Regenerates every file in `core/testdata/FOLDER` in parallel and panics with the differences. An error from `print`
+/// counts as a difference.
 pub(crate) fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sync) {
     let only = env::var("ONLY").unwrap_or_default();
     let mut files = files(folder);
     files.retain(|file| file.file_stem().unwrap().to_string_lossy().contains(&only));
-    // Apache Kafka itself is asked by one file at a time.
+    // Files run one at a time against a real Apache Kafka.
     let is_asked = env::var_os("KAFKA_PEER").is_some();
     let threads = if is_asked { 1 } else { thread::available_parallelism().map_or(1, NonZero::get) };
     let (files, print) = (&files, &print);
@@ -40,7 +40,7 @@ fn compare_file(file: &Path, print: impl Fn(&str) -> Result<String, String>) -> 
     }
 }
 
-/// The files of `core/testdata/FOLDER`, of which there are some.
+/// Lists the files in `core/testdata/FOLDER`, which must not be empty.
 pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
     let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("testdata").join(folder);
     let entries = fs::read_dir(&dir).unwrap_or_else(|why| panic!("{}: {why}", dir.display()));
@@ -50,7 +50,8 @@ pub(crate) fn files(folder: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Every line that differs, with the command before it; or, where lines are missing or new, what follows the first.
+/// Describes each differing line with the command before it. If the line counts differ, shows only the lines from the
+/// first difference.
 fn difference(printed: &str, expected: &str) -> String {
     let [got, wanted]: [Vec<&str>; 2] = [printed, expected].map(|text| text.lines().collect());
     let mut differing: Vec<usize> = (0..got.len().max(wanted.len())).filter(|&i| got.get(i) != wanted.get(i)).collect();

@@ -1,4 +1,4 @@
-//! Connections: frames travel in order, are held by cuts and mutes, and end for both sides.
+//! Simulated connections: frames arrive in order, link cuts and muting hold them back, and a close reaches both ends.
 
 use bytes::{Bytes, BytesMut};
 
@@ -16,7 +16,7 @@ use crate::{
     view::ProcessState,
 };
 
-/// One gigabit a second.
+/// 1 Gbit/s.
 const BYTES_PER_US: u64 = 125;
 
 impl World {
@@ -47,7 +47,7 @@ impl World {
         let arrives_at = latency.max(c.flows[side].last_arrival);
         let info = Sent { from: self.nodes[from].id, to: self.nodes[to].id, response: side == 1, arrives_at };
         let described = facts::describe(&mut c.facts, &mut self.topic_names, &info, &bytes, self.tracing);
-        // People read what a tool says, not how it came to know it.
+        // A CLI tool's requests count as background traffic, because users care only about its output.
         let of_tool = [from, to].into_iter().any(|end| matches!(self.nodes[end].role, Role::Tool(_)));
         if let Some(checks) = self.checks.as_mut().filter(|_| of_tool && side == 0) {
             checks.administered(&bytes);
@@ -68,7 +68,8 @@ impl World {
         self.push_at(key, side, Item::Frame { bytes, sent }, arrives_at);
     }
 
-    /// Puts the parts of a frame together. `None`: a file changed under its slice, and what is left is torn.
+    /// Concatenates the parts of a frame. Returns `None` if a file changed after it was sliced, which would tear the
+    /// frame.
     fn whole_frame(&self, ix: NodeIndex, mut parts: Vec<Part>) -> Option<Bytes> {
         if let [Part::Bytes(bytes)] = &mut parts[..] {
             return Some(std::mem::take(bytes));
@@ -115,7 +116,7 @@ impl World {
         self.schedule(key, side);
     }
 
-    /// Plans the arrival of the front of a flow, unless it is planned.
+    /// Schedules the arrival of a flow's first item, unless it is already scheduled.
     pub(in crate::sim) fn schedule(&mut self, key: ConnKey, side: usize) {
         let now = self.now;
         let Some(conn) = self.net.conns.get_mut(&key) else { return };
@@ -154,7 +155,7 @@ impl World {
         if receiver.open && (muted || self.nodes[receiver.node].state == ProcessState::Paused) {
             return;
         }
-        let InFlight { item, .. } = flow.queue.pop_front().expect("looked at above");
+        let InFlight { item, .. } = flow.queue.pop_front().expect("checked above");
         flow.held_since = None;
         if receiver.open {
             self.deliver(key, side, receiver.node, receiver.id, item);
@@ -190,8 +191,8 @@ impl World {
         }
     }
 
-    /// A SYN arrives: the kernel accepts it even for a paused process, and refuses it for one that is dead or does not
-    /// listen yet.
+    /// Handles an arriving SYN. The kernel accepts it even for a paused process, and rejects it if the process is down
+    /// or not yet listening.
     pub(super) fn connect_arrives(&mut self, key: ConnKey) {
         let Some((from, to)) = self.net.conns.get(&key).map(|c| c.path(0)) else { return };
         let cut = self.net.link(from, to).cut || self.net.link(to, from).cut;
@@ -233,7 +234,7 @@ impl World {
         }
     }
 
-    /// One end closes: it hears nothing more; the other end learns when what was sent before has arrived.
+    /// Closes one end, which receives nothing further. The peer sees the close after all earlier frames have arrived.
     pub(in crate::sim) fn close(&mut self, ix: NodeIndex, conn: ConnId, cause: Option<EventId>) {
         let Some(key) = self.nodes[ix].conns.remove(&conn) else {
             self.tell_outside(conn, Answer::Closed);
@@ -250,7 +251,7 @@ impl World {
         }
     }
 
-    /// Breaks a connection for both ends at once.
+    /// Resets a connection at both ends simultaneously.
     pub(in crate::sim) fn break_conn(&mut self, key: ConnKey, cause: Option<EventId>) {
         let Some(conn) = self.net.conns.remove(&key) else { return };
         for end in conn.ends {

@@ -1,4 +1,4 @@
-//! The hash of a world: everything that machines were told and asked for.
+//! Hashes all state machine inputs and outputs of a world.
 
 use super::World;
 use crate::{
@@ -19,7 +19,7 @@ impl World {
                 words(&[2, conn.0, listener.map_or(0, |l| l as u64 + 1)]);
                 hash.bytes(peer.as_bytes());
             }
-            // The bytes were folded when they were sent.
+            // The bytes were hashed when they were sent.
             Input::Frame { conn, bytes, .. } => words(&[3, conn.0, bytes.len() as u64]),
             Input::Writable { conn } => words(&[4, conn.0]),
             Input::Closed { conn } => words(&[5, conn.0]),

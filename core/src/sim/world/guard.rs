@@ -21,12 +21,12 @@ const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
 /// Sending this many bytes takes about as long as an ordinary step.
 const STEP_BYTES: u64 = 2048;
-/// Logs and queued records. A timeline has less, because it runs in a browser.
+/// The memory limit for logs and queued records. A timeline's limit is lower, because it runs in a browser.
 const MAX_MIB: u64 = 1024;
 const MAX_TIMELINE_MIB: u64 = 512;
-/// Files on all disks. A replica has about four, and so has each further segment.
+/// The limit on files across all disks. A replica has about four, and so does each further segment.
 const MAX_FILES: usize = 100_000;
-/// Replicas of all partitions, however they were created.
+/// The limit on replicas across all partitions, however they were created.
 const MAX_REPLICAS: usize = 20_000;
 /// Replicas are counted after this many steps, because one request can create thousands.
 const COUNT_STEPS: u64 = 32;
@@ -37,10 +37,10 @@ const ITEM_BYTES: usize = 200;
 /// Memory is measured after this many steps or bytes sent, whichever comes first.
 const MEASURE_STEPS: u64 = 4096;
 const MEASURE_BYTES: u64 = 8 << 20;
-/// Replicas share their bytes each time the disks have grown by this much.
+/// Replica files are deduplicated each time the disks have grown by this much.
 const SHARE_BYTES: u64 = 64 << 20;
 
-/// The reason why a world stopped for good.
+/// The reason why a world halted permanently.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("the simulation stopped at {} ms: {why}", at.as_ms())]
 pub struct Halt {
@@ -64,7 +64,7 @@ pub(super) struct Guard {
     sent_bytes: u64,
     /// Bytes of all Produce requests so far.
     produced_bytes: u64,
-    /// The size of all disks when their bytes were last shared.
+    /// The size of all disks at the last deduplication.
     shared_at_bytes: u64,
 }
 
@@ -172,7 +172,7 @@ impl World {
     }
 }
 
-/// The inputs that wait for a paused node, the records that wait in a producer, and the node's recording.
+/// Estimates the memory of a paused node's queued inputs, a producer's buffered records, and the node's recording.
 fn queued_bytes(node: &Node) -> u64 {
     let producer = match &node.process {
         Some(Process::Producer(producer)) => Some(&**producer),

@@ -1,8 +1,9 @@
-//! The world: nodes, links, disks and time. One queue of things to come, in a total order of time and number.
+//! The simulated world: nodes, links, disks and time, driven by one queue that is totally ordered by time and sequence
+//! number.
 //!
-//! Here is what a world is made of and what can be asked of it. `queue` moves it, `processes` and `connections` are what
-//! moves, `traffic` is what its clients are told to do, `outputs` what machines ask for, `promises` what is checked on
-//! the way, `guard` what stops a runaway, and `fold` the hash of it all.
+//! This file defines the state and its accessors. `queue` advances time, `processes` and `connections` simulate nodes
+//! and the network, `traffic` generates client commands, `outputs` performs the state machines' outputs, `promises`
+//! checks invariants, `guard` halts runaway simulations, and `fold` hashes the run.
 
 mod queue;
 
@@ -53,17 +54,18 @@ use crate::{
     view::Action,
 };
 
-/// Unix milliseconds at the beginning of every world: 2026-01-01 00:00 UTC.
+/// The wall-clock time at which every world starts, in Unix milliseconds: 2026-01-01 00:00 UTC.
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// So many bytes on disks take the room of one event and its share of the frames, with what checkers and keyframes know of them.
-/// Measured in WASM, where an event is smaller than natively (`cargo xtask bench chromium`).
+/// The number of disk bytes that use as much memory as one event and its share of the frames, including checker and
+/// keyframe overhead. Measured in WASM, where an event is smaller than in a native build (`cargo xtask bench
+/// chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
-/// However long the logs are.
+/// The minimum number of events retained, regardless of log size.
 const FEWEST_EVENTS: usize = 20_000;
 
-/// One simulated cluster. `Clone` forks it; what is old is shared.
+/// One simulated cluster. `Clone` forks it; the forks share their older data.
 #[derive(Clone)]
 pub struct World {
     pub(in crate::sim) scenario: Arc<Scenario>,
@@ -71,10 +73,10 @@ pub struct World {
     pub(in crate::sim) now: Time,
     queue: BinaryHeap<Reverse<Entry>>,
     next_entry: u64,
-    /// Those of the scenario by ID, then those added later. An index never changes.
+    /// The scenario's nodes in ID order, followed by nodes added later. Indexes are stable.
     pub(in crate::sim) nodes: Vec<Node>,
     pub(in crate::sim) net: Network,
-    /// Jitter, drawn once for each frame.
+    /// The source of network jitter, sampled once per frame.
     rng: fastrand::Rng,
     pub(in crate::sim) fault_rng: fastrand::Rng,
     traffic_rng: fastrand::Rng,
@@ -83,36 +85,36 @@ pub struct World {
     frames: History<(EventId, Bytes)>,
     pub(in crate::sim) tracing: bool,
     hash: Fold,
-    /// Whether processes that start are recorded.
+    /// Whether newly started processes are recorded.
     recording: bool,
-    /// Of processes that ended.
+    /// The recordings of processes that have exited.
     recordings: Vec<Bytes>,
     pub(in crate::sim) actions: Vec<(Time, Action)>,
-    /// What was typed for tools of Kafka's.
+    /// The command lines entered for Kafka's CLI tools.
     pub(in crate::sim) lines: Vec<String>,
     pub(in crate::sim) violations: Vec<String>,
-    /// When each was found.
+    /// The time at which each violation was found.
     violated_at: Vec<Time>,
     frames_delivered: u64,
-    /// Requests from outside so far, and the one that waits.
+    /// The number of external requests so far. `outside` holds the pending one.
     asked: u64,
     outside: Option<outside::Outside>,
     pub(in crate::sim) topic_names: TopicNames,
-    /// `None`: nobody checks.
+    /// The invariant checkers, or `None` if checking is off.
     pub(in crate::sim) checks: Option<Box<Checks>>,
     records_lost: u64,
-    /// Where this run came by; `None`: nobody wants to know.
+    /// The coverage of this run, or `None` if it is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
-    /// Inputs that were looked at.
+    /// The number of inputs checked so far.
     checked: u64,
     guard: guard::Guard,
-    /// Records per second and record size of the loads that run, by producer and topic.
+    /// Records per second and record size of each active load, by producer and topic.
     pub(in crate::sim) loads: BTreeMap<(NodeIndex, String), (u32, u32)>,
     /// Reused between steps.
     outputs: Vec<Output>,
 }
 
-/// What a world remembers of what happened: its newest events and frames.
+/// A world's retained history: its most recent events and frames.
 #[derive(Clone)]
 pub(in crate::sim) struct Memory {
     pub events: History<Event>,
@@ -120,7 +122,7 @@ pub(in crate::sim) struct Memory {
 }
 
 impl Memory {
-    /// As [`World::frame`].
+    /// See [`World::frame`].
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
@@ -139,7 +141,8 @@ impl World {
         Memory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
-    /// Logs grow, and none of their bytes can be given up. So they take their room from old events, which replay brings back.
+    /// Drops old events to offset the memory of growing logs. Log bytes cannot be discarded, whereas replay restores
+    /// events.
     pub(in crate::sim) fn make_room(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
@@ -149,12 +152,12 @@ impl World {
         self.frames.keep(events * KEPT_FRAMES / KEPT_EVENTS);
     }
 
-    /// The same world, which remembers nothing.
+    /// Returns a copy of this world without its retained events and frames.
     pub(in crate::sim) fn without_memory(&self) -> Self {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
 
-    /// Remembers what it has in common with a later world of the same history.
+    /// Restores retained events and frames from a later state of the same run, up to this world's position.
     pub(in crate::sim) fn recall(&mut self, later: &Memory) {
         if later.events.first() < self.events.first() {
             self.events = later.events.until(self.events.len());
@@ -164,12 +167,12 @@ impl World {
         }
     }
 
-    /// A cluster at the moment its processes start, on formatted disks.
+    /// Creates a cluster with formatted disks and starts its processes.
     pub fn new(scenario: Scenario, seed: u64) -> Self {
         Self::begin(scenario, seed, false)
     }
 
-    /// As [`Self::new`], and every process is recorded from its start to its end: see [`Self::recordings`].
+    /// Like [`Self::new`], but records every process from start to exit. See [`Self::recordings`].
     pub fn recorded(scenario: Scenario, seed: u64) -> Self {
         Self::begin(scenario, seed, true)
     }
@@ -191,7 +194,7 @@ impl World {
 
     fn build(scenario: Scenario, seed: u64, mut roles: Vec<(NodeId, Role)>, recording: bool) -> Self {
         roles.sort_by_key(|&(id, _)| id);
-        assert!(roles.is_sorted_by(|a, b| a.0 < b.0), "each node and client has an id of its own");
+        assert!(roles.is_sorted_by(|a, b| a.0 < b.0), "node and client IDs must be unique");
         let rng = |what| fastrand::Rng::with_seed(child_seed(seed, what));
         let mut world = Self {
             seed,
@@ -231,7 +234,7 @@ impl World {
             if world.scenario.spare.contains(&world.nodes[node].id) {
                 continue;
             }
-            world.start_process(node).expect("a new node starts");
+            world.start_process(node).expect("a new node must start");
         }
         let scenario = world.scenario.clone();
         for topic in &scenario.topics {
@@ -250,12 +253,12 @@ impl World {
         world
     }
 
-    /// A world at the session's cursor, its actions done up to there. A world that halts earlier is an error.
+    /// Replays a session's actions up to its cursor. Fails if the world halts before the cursor.
     pub fn from_session(session: &Session) -> Result<Self, String> {
         let mut world = Self::new(Scenario::parse(&session.scenario)?, session.seed);
         for (at, action) in session.actions.iter().filter(|(at, _)| *at <= session.cursor) {
             world.run_until(*at);
-            // An action that could not be done then cannot be done now: the same sentence came back.
+            // An action that was rejected in the original run is rejected again, with the same error.
             let _ = world.act(action);
         }
         world.run_until(session.cursor);
@@ -275,17 +278,18 @@ impl World {
         self.now
     }
 
-    /// Actions done so far and when.
+    /// Returns the actions performed so far, with their times.
     pub fn actions(&self) -> &[(Time, Action)] {
         &self.actions
     }
 
-    /// The newest 70,000 events (in a [`super::timeline::Timeline`] with long logs down to 20,000), numbered from the beginning of the world.
+    /// Returns the newest 70,000 events (as few as 20,000 in a [`super::timeline::Timeline`] with long logs), indexed
+    /// from the start of the run.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }
 
-    /// Events from number `index` on.
+    /// Returns the events from `index` onward.
     pub fn events_since(&self, index: usize) -> impl DoubleEndedIterator<Item = &Event> {
         self.events.since(index)
     }
@@ -294,47 +298,47 @@ impl World {
         self.events.iter().rev().find(|event| event.id == id)
     }
 
-    /// Facts and bytes of a recently sent frame, by its `Sent` event.
+    /// Returns the facts and bytes of a recently sent frame, identified by its `Sent` event.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
 
-    /// Folds everything that machines were told and asked for since the beginning. Traces are left out.
+    /// Returns a hash of all state machine inputs and outputs so far, excluding traces.
     pub fn hash(&self) -> u64 {
         self.hash.finish()
     }
 
-    /// Whether events are recorded. Off, a run is several times faster; its hash is the same.
+    /// Sets whether events are recorded. Without tracing, a run is several times faster and has the same hash.
     pub fn set_tracing(&mut self, tracing: bool) {
         self.tracing = tracing;
         self.nodes.iter_mut().for_each(|node| node.out.set_tracing(tracing));
     }
 
-    /// The recordings of a world that was made by [`Self::recorded`], one for each life of each process: first those
-    /// that ended, in that order, then those that still run, which end where the world is now.
+    /// Returns one recording per process incarnation, if the world was created by [`Self::recorded`]. Exited processes
+    /// come first, in order of exit, followed by running ones, whose recordings end at the current time.
     pub fn recordings(&self) -> Vec<Bytes> {
         let running = self.nodes.iter().filter_map(|node| node.recorder.as_ref());
         let running = running.map(|recorder| Bytes::copy_from_slice(recorder.sink()));
         self.recordings.iter().cloned().chain(running).collect()
     }
 
-    /// Promises that the checkers found broken. Empty, or there is a bug.
+    /// Returns the invariant violations that the checkers found. Any entry indicates a bug.
     pub fn violations(&self) -> &[String] {
         &self.violations
     }
 
-    /// When that promise was first found broken.
+    /// Returns when the given invariant was first found violated.
     pub fn broken_at(&self, promise: &str) -> Option<Time> {
         let first = self.violations.iter().position(|violation| violation.split(':').next() == Some(promise));
         first.map(|first| self.violated_at[first])
     }
 
-    /// Nodes that somebody made sync slowly.
+    /// Returns the nodes with injected fsync latency.
     pub(in crate::sim) fn slow_disks(&self) -> Vec<NodeId> {
         self.nodes.iter().filter(|node| node.sync_extra_us > 0).map(|node| node.id).collect()
     }
 
-    /// Frames delivered so far.
+    /// Returns the number of frames delivered so far.
     pub fn frames_delivered(&self) -> u64 {
         self.frames_delivered
     }
@@ -354,7 +358,7 @@ impl World {
         self.events.push(event);
     }
 
-    /// Records an event in the name of `node`. The id advances whether or not somebody watches.
+    /// Records an event on behalf of `node`. The event ID advances even when tracing is off.
     pub(in crate::sim) fn record_event(
         &mut self,
         node: NodeIndex,

@@ -1,4 +1,4 @@
-//! What machines ask for, performed in order.
+//! Performs the outputs of state machines, in order.
 
 use super::{World, queue::What};
 use crate::{
@@ -32,7 +32,7 @@ impl World {
                         let at = self.now_plus_latency(ix, target, 0);
                         self.plan(at, What::Connect { conn: key });
                     }
-                    // No such host: the name cannot be resolved, which a client learns as a closed connection.
+                    // Unknown host: name resolution fails, which the client sees as a closed connection.
                     None => {
                         let key = self.net.connect(ix, conn, ix, Listener::Broker);
                         self.nodes[ix].conns.insert(conn, key);
@@ -57,7 +57,7 @@ impl World {
                 let at = Time(self.now.0 + self.scenario.job_us);
                 self.plan(at, What::JobDone { node: ix, incarnation, token, result });
             }
-            // Links know their nodes anyway.
+            // Simulated links already know their nodes.
             Output::Identified { .. } => {}
             Output::Exit => self.exited(ix),
             Output::Trace { id, cause, kind, note: _ } => {

@@ -1,4 +1,4 @@
-//! Requests that come from outside of the world: tests ask a server as a stranger would, without a client in between.
+//! External requests, which let tests send raw frames to a server without a simulated client.
 
 use bytes::Bytes;
 
@@ -10,45 +10,45 @@ use crate::{
     sim::network::NodeIndex,
 };
 
-/// What a server did with a request.
+/// The outcome of an external request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     Frame(Bytes),
-    /// It closed the connection.
+    /// The server closed the connection.
     Closed,
-    /// It accepts no connections.
+    /// The server is not accepting connections.
     Refused,
-    /// The time was over.
+    /// The request timed out.
     Nothing,
 }
 
-/// The connection from outside that is open.
+/// The pending external request.
 #[derive(Clone, Debug)]
 pub(super) struct Outside {
     pub(super) conn: ConnId,
     pub(super) answer: Answer,
 }
 
-/// As long as whoever asks waits.
+/// How long an external client keeps its connection open.
 const HANGS_UP_MS: u64 = 30_000;
 
-/// Far above the connections that the world counts.
+/// The base of external connection IDs, far above those that the world allocates.
 const FIRST_CONN: u64 = 1 << 40;
 
 impl World {
-    /// Sends one request frame to a server on a connection of its own, which takes no time, and lets the world go on
-    /// until it is answered or `limit_ms` are over.
+    /// Sends one request frame to a server over a dedicated zero-latency connection, and runs the world until the
+    /// server responds or `limit_ms` elapses.
     ///
     /// # Panics
-    /// When `server` is not a server of this world.
+    /// Panics if `server` is not a server of this world.
     pub fn ask(&mut self, server: NodeId, frame: Bytes, limit_ms: u64) -> Answer {
         self.ask_as("User:ANONYMOUS", server, frame, limit_ms)
     }
 
-    /// As [`Self::ask`], by somebody with a name.
+    /// Like [`Self::ask`], but authenticated as `principal`.
     ///
     /// # Panics
-    /// When `server` is not a server of this world.
+    /// Panics if `server` is not a server of this world.
     pub fn ask_as(&mut self, principal: &str, server: NodeId, frame: Bytes, limit_ms: u64) -> Answer {
         let ix = self.index(server).expect("a server of this world");
         let listener = self.nodes[ix].role.listener();
@@ -74,7 +74,7 @@ impl World {
         answer
     }
 
-    /// Sends a request as [`Self::ask`] does and does not wait for the answer. Whoever sent it hangs up after a while.
+    /// Sends a request like [`Self::ask`], but does not wait for the response. The connection closes after a timeout.
     pub(in crate::sim) fn post(&mut self, ix: NodeIndex, frame: Bytes, cause: Option<EventId>) {
         let listener = self.nodes[ix].role.listener();
         self.asked += 1;
@@ -86,18 +86,18 @@ impl World {
         self.plan(self.now.plus_ms(HANGS_UP_MS), What::HangUp { node: ix, incarnation, conn });
     }
 
-    /// The disk of a node, to look at its files.
+    /// Returns a node's disk for inspection.
     pub fn disk(&self, node: NodeId) -> Option<&MemDisk> {
         self.index(node).map(|ix| &self.nodes[ix].disk)
     }
 
-    /// The disk of a node, to break it.
+    /// Returns a node's disk for fault injection.
     pub(in crate::sim) fn disk_mut(&mut self, node: NodeId) -> Result<&mut MemDisk, String> {
         let ix = self.index(node).ok_or_else(|| format!("there is no node {node}"))?;
         Ok(&mut self.nodes[ix].disk)
     }
 
-    /// Takes what a server tells somebody outside.
+    /// Stores a server's response to the pending external request.
     pub(super) fn tell_outside(&mut self, conn: ConnId, answer: Answer) {
         if self.outside.as_ref().is_some_and(|o| o.conn == conn && o.answer == Answer::Nothing) {
             self.outside = Some(Outside { conn, answer });

@@ -1,4 +1,4 @@
-//! The processes of a world: started, given inputs, woken, paused and ended.
+//! The process lifecycle: start, input dispatch, timers, pause and exit.
 
 use super::{World, queue::What};
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
     view::ProcessState,
 };
 
-/// Consecutive inputs after which a node may still ask to be woken immediately.
+/// The limit on consecutive inputs after which a node requests an immediate wake-up.
 const MAX_IDLE_WAKES: u32 = 10_000;
 
 impl World {
@@ -51,7 +51,7 @@ impl World {
         node.process = Some(started.map_err(|error| error.to_string())?);
         node.state = ProcessState::Alive;
         if node.incarnation == 1 {
-            // It was just formatted, and formatting ends when all of it is safe.
+            // The disk was just formatted, and formatting completes only once every file is durable.
             let paths: Vec<String> = node.disk.files().map(|(path, _)| path.to_string()).collect();
             for path in paths {
                 node.disk.sync(&SyncTarget::Path(path)).map_err(|error| error.to_string())?;
@@ -61,7 +61,7 @@ impl World {
         Ok(())
     }
 
-    /// Gives one input to a process that runs, and does what it asks for.
+    /// Delivers one input to a running process and performs its outputs.
     pub(in crate::sim) fn dispatch(&mut self, ix: NodeIndex, input: Input, cause: Option<EventId>) {
         let now = self.clock();
         self.fold_input(ix, &input);
@@ -76,7 +76,7 @@ impl World {
         }
         let node = &mut self.nodes[ix];
         let Some(process) = &mut node.process else { return };
-        // Whatever a tool does comes of what was typed.
+        // All events of a CLI tool are caused by its command line.
         let typed = if let Role::Tool(_) = node.role { node.ended_by } else { None };
         node.out.begin(cause.or(typed));
         node.disk.set_clock(now.wall_ms);
@@ -88,7 +88,7 @@ impl World {
         self.perform_outputs(ix);
     }
 
-    /// As [`Self::dispatch`], for inputs that a paused process finds when it wakes up.
+    /// Like [`Self::dispatch`], but queues the input if the process is paused.
     pub(in crate::sim) fn answer(&mut self, ix: NodeIndex, input: Input) {
         let node = &mut self.nodes[ix];
         if node.state == ProcessState::Paused {
@@ -113,7 +113,7 @@ impl World {
         self.dispatch(ix, Input::Wake, None);
     }
 
-    /// Plans the wake that the process wants, unless an earlier one is planned.
+    /// Schedules a wake-up at the process's deadline, unless an earlier one is scheduled.
     pub(super) fn arm(&mut self, ix: NodeIndex) {
         let now = self.now;
         let node = &mut self.nodes[ix];
@@ -138,7 +138,7 @@ impl World {
         }
     }
 
-    /// Wakes a process that was paused: first what happened meanwhile, then its connections and its timers.
+    /// Resumes a paused process: delivers its queued inputs, then reschedules its timers and connections.
     pub(in crate::sim) fn resume_process(&mut self, ix: NodeIndex) {
         while let Some(input) = self.nodes[ix].parked.pop_front() {
             self.dispatch(ix, input, None);
@@ -156,14 +156,14 @@ impl World {
         }
         let cause = self.nodes[ix].ended_by;
         let stopped = match (cause, self.nodes[ix].role) {
-            // That a tool is done is seen where its line was typed.
+            // A CLI tool's exit is shown at its command line, so it needs no event.
             (Some(typed), Role::Tool(_)) => typed,
             _ => self.record_event(ix, cause, || EventKind::Stopped),
         };
         self.end_process(ix, stopped);
     }
 
-    /// The process is gone: its files are closed, its connections end, its beliefs become its last ones.
+    /// Terminates a process: saves its last view, and closes its files and connections.
     pub(in crate::sim) fn end_process(&mut self, ix: NodeIndex, cause: EventId) {
         self.remember_view(ix);
         self.loads.retain(|(producer, _), _| *producer != ix);

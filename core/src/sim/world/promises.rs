@@ -1,4 +1,4 @@
-//! The checkers, shown each step of each node, and what they found.
+//! Runs the invariant checkers after each step of each node, and records their findings.
 
 use bytes::Bytes;
 
@@ -16,11 +16,11 @@ use crate::{
     trace::EventKind,
 };
 
-/// Of so many inputs one is followed by the question whether anything was left undone.
+/// One in this many inputs is followed by a check that the process left no work pending.
 const SETTLED_EVERY: u64 = 499;
 
 impl World {
-    /// Hands the checkers what this node did. The results of clients are collected whether or not somebody checks.
+    /// Passes the node's new state to the checkers. Client results are drained even when checking is off.
     pub(super) fn check(&mut self, ix: NodeIndex) {
         let now = self.clock();
         let node = &mut self.nodes[ix];
@@ -60,8 +60,8 @@ impl World {
         self.check_settled(ix);
     }
 
-    /// All that an input leads to is done within it: woken at once, a machine that has nothing due has nothing to say.
-    /// Now and then a copy is asked.
+    /// Checks that an input was processed completely: a state machine with no deadline due must produce no output when
+    /// woken immediately. The check runs periodically, on a clone.
     fn check_settled(&mut self, ix: NodeIndex) {
         self.checked += 1;
         let node = &self.nodes[ix];
@@ -75,12 +75,12 @@ impl World {
         out.set_tracing(false);
         process.handle(&mut Ctx { now: self.clock(), disk: &mut disk, out: &mut out }, Input::Wake);
         if let Some(late) = out.written().first() {
-            let detail = format!("{} would have gone on with {late:?}", node.id);
+            let detail = format!("{} still had pending output {late:?}", node.id);
             self.break_promise(ix, None, "all that an input leads to is done within it", detail);
         }
     }
 
-    /// A request reaches a server.
+    /// Reports a request that reached a server to the checkers.
     pub(super) fn check_question(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
         if conn.is_outbound() {
@@ -94,7 +94,7 @@ impl World {
         }
     }
 
-    /// A server answers a request.
+    /// Checks a response that a server sends.
     pub(super) fn check_answer(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
         if let Some(reach) = &mut self.reach {
@@ -106,7 +106,7 @@ impl World {
         self.tell(ix, None, found);
     }
 
-    /// Makes events of what the checkers found at a node.
+    /// Records the checkers' findings for a node as events.
     pub(super) fn tell(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.came_by(what));
@@ -120,8 +120,8 @@ impl World {
         }
     }
 
-    /// Demands that the logs of all replicas are equal, and what was committed: for a cluster that is whole, in which
-    /// nobody produces any more.
+    /// Checks that all replica logs are identical and match what was committed. Call it only on a healthy cluster whose
+    /// producers have stopped.
     pub fn check_converged(&mut self) {
         let Some(mut checks) = self.checks.take() else { return };
         for ix in 0..self.nodes.len() {
@@ -135,8 +135,8 @@ impl World {
         self.checks = Some(checks);
     }
 
-    /// Looks at everything that is cheap to look at only now and then: every leader has all that was acknowledged, and
-    /// no request has waited for its answer for more than `limit_ms`.
+    /// Runs the checks that are too expensive for every step: every leader has all acknowledged records, and no request
+    /// has waited more than `limit_ms` for its response.
     pub fn check_at_rest(&mut self, limit_ms: u64) {
         if let Some(halt) = self.halted().map(ToString::to_string) {
             self.break_promise(0, None, "a run stays within the simulator's limits", halt);
@@ -156,7 +156,7 @@ impl World {
             if self.now.ms_since(oldest.arrives_at) > limit_ms {
                 let [from, to] = [0, 1].map(|i| self.nodes[conn.ends[i].node].id);
                 let key = crate::wire::api::ApiKey::from_code(oldest.api_key).map_or("a request", |k| k.name());
-                let detail = format!("{to} has not answered {key} of {from} since {} ms", oldest.arrives_at.as_ms());
+                let detail = format!("{to} has not responded to {key} from {from} since {} ms", oldest.arrives_at.as_ms());
                 broken.push((conn.ends[1].node, "every request is answered once", detail));
             }
         }
@@ -165,7 +165,7 @@ impl World {
         }
     }
 
-    /// Whether promises are checked after every step. On unless turned off, for speed.
+    /// Sets whether invariants are checked after every step. On by default; turn it off for speed.
     pub fn set_checking(&mut self, checking: bool) {
         if !checking {
             self.checks = None;
@@ -174,12 +174,12 @@ impl World {
         }
     }
 
-    /// Batches acknowledged to producers with acks=all, as far as they were counted.
+    /// Returns the number of batches acknowledged to `acks=all` producers while checking was on.
     pub fn acknowledged(&self) -> usize {
         self.checks.as_ref().map_or(0, |checks| checks.acknowledged())
     }
 
-    /// Committed records that unclean elections lost, with Kafka's leave.
+    /// Returns the number of committed records lost in unclean leader elections, which Kafka permits.
     pub fn records_lost(&self) -> u64 {
         self.records_lost
     }
@@ -191,7 +191,7 @@ impl World {
         promise: &str,
         detail: String,
     ) {
-        // A broken promise is found again and again; the first few tell all.
+        // The same violation is found repeatedly, so the first few suffice.
         if self.violations.len() < 20 {
             self.violations.push(format!("{promise}: {detail}"));
             self.violated_at.push(self.now);

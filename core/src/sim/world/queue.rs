@@ -1,4 +1,4 @@
-//! What will happen, in a total order of time and number, and the moving on to it.
+//! The event queue, totally ordered by time and sequence number, and the methods that advance it.
 
 use std::cmp::Reverse;
 
@@ -13,11 +13,11 @@ use crate::{
     trace::Event,
 };
 
-/// Something that will happen.
+/// A scheduled task.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     at: Time,
-    /// Breaks ties: what was planned first happens first.
+    /// Breaks ties in scheduling order.
     number: u64,
     what: What,
 }
@@ -28,7 +28,7 @@ pub(super) enum What {
         node: NodeIndex,
         incarnation: u32,
     },
-    /// The front of a flow reaches the other end.
+    /// The first item of a flow reaches the other end.
     Arrive {
         conn: ConnKey,
         side: usize,
@@ -41,7 +41,7 @@ pub(super) enum What {
         incarnation: u32,
         token: Token,
         target: SyncTarget,
-        /// The target was an open file when the sync was asked for.
+        /// Whether the target was an open file when the sync was requested.
         was_open: bool,
     },
     JobDone {
@@ -55,7 +55,7 @@ pub(super) enum What {
         side: usize,
         since: Time,
     },
-    /// Somebody outside gives a connection up.
+    /// An external client closes its connection.
     HangUp {
         node: NodeIndex,
         incarnation: u32,
@@ -87,13 +87,13 @@ impl Ord for Entry {
 }
 
 impl World {
-    /// Handles the next thing that happens. False: nothing ever will.
+    /// Handles the next queue entry. Returns `false` if the queue is empty or the world has halted.
     pub fn step(&mut self) -> bool {
         if self.halted().is_some() {
             return false;
         }
         let Some(Reverse(Entry { at, what, .. })) = self.queue.pop() else { return false };
-        debug_assert!(at >= self.now, "nothing happens in the past");
+        debug_assert!(at >= self.now, "an entry was scheduled in the past");
         self.now = self.now.max(at);
         match what {
             What::Wake { node, incarnation } => self.wake(node, incarnation),
@@ -102,7 +102,8 @@ impl World {
             What::Synced { node, incarnation, token, target, was_open } => {
                 if self.nodes[node].incarnation == incarnation && self.nodes[node].process.is_some() {
                     let result = match self.nodes[node].disk.sync(&target) {
-                        // The driver held the file since it was asked: that it was closed meanwhile is no failure.
+                        // The driver holds the file from the time of the request, so closing it meanwhile is not an
+                        // error.
                         Err(DiskError::NotFound(_)) if was_open => Ok(()),
                         result => result,
                     };
@@ -145,12 +146,12 @@ impl World {
         true
     }
 
-    /// When the next thing happens.
+    /// Returns the time of the next queue entry.
     pub fn next_at(&self) -> Option<Time> {
         self.queue.peek().filter(|_| self.halted().is_none()).map(|Reverse(entry)| entry.at)
     }
 
-    /// Everything up to and including `to` happens.
+    /// Runs everything scheduled up to and including `to`.
     pub fn run_until(&mut self, to: Time) {
         while self.next_at().is_some_and(|at| at <= to) {
             self.step();
@@ -162,7 +163,7 @@ impl World {
         self.run_until(self.now.plus_ms(ms));
     }
 
-    /// Runs until an event for which `wanted` holds, and all else of that instant, or until `limit`.
+    /// Runs until an event matches `wanted` and finishes that instant, or runs until `limit`.
     pub fn run_until_event(&mut self, mut wanted: impl FnMut(&Event) -> bool, limit: Time) -> Option<Event> {
         let mut seen = self.events.len();
         while self.next_at().is_some_and(|at| at <= limit) {

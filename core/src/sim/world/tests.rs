@@ -1,4 +1,4 @@
-//! Faults of the world's own, shown on toys that ping each other.
+//! Tests of network and process faults, using toy state machines that ping each other.
 
 use super::*;
 use crate::command::AdminCommand;
@@ -8,7 +8,7 @@ use crate::program::Process;
 use crate::program::toy::Toy;
 use crate::view::ProcessState;
 
-/// Two toys that ping each other; node 1 is ahead by its place in the queue only.
+/// Creates two toy nodes that ping each other. Node 1 goes first only because of its position in the queue.
 fn toys(seed: u64) -> World {
     let scenario = Scenario::cluster("toys", 0, 2);
     World::with_nodes(scenario, seed, vec![(NodeId(1), Role::Toy), (NodeId(2), Role::Toy)])
@@ -158,7 +158,8 @@ fn a_setting_that_no_topic_has_is_refused_at_once() {
     assert_eq!(world.actions(), []);
 }
 
-/// `node.id` is free in Kafka: by its own, one of these brokers was a controller here, and the other a producer.
+/// Kafka allows any `node.id`, so a node's role must not be inferred from its ID. These two IDs look like a
+/// controller's and a producer's.
 #[test]
 fn a_broker_is_a_broker_whatever_its_number() {
     let brokers = vec![NodeId(150), NodeId(1001)];

@@ -1,4 +1,4 @@
-//! What happens in a scenario by itself while the world runs: its clients are told to do something, or an accident happens.
+//! A scenario's scheduled activity: producer traffic and injected faults.
 
 use super::{World, queue::What};
 use crate::{command::Command, hash::child_seed, seam::Input};
@@ -23,10 +23,10 @@ impl World {
     pub(super) fn accident(&mut self, i: usize) {
         let scenario = self.scenario.clone();
         let one_of = &scenario.accidents[i].one_of;
-        // A choice of its own, so that the rest of the world is as without accidents.
+        // A separate generator, so that faults do not disturb the world's other random choices.
         let mut rng = fastrand::Rng::with_seed(child_seed(self.seed, u64::MAX - 3 - i as u64));
         for action in &one_of[crate::random::index(&mut rng, one_of.len())] {
-            // What cannot happen does not: who is down cannot be killed.
+            // Skip inapplicable actions, such as killing a node that is already down.
             let _ = self.perform_action(action);
         }
     }
