@@ -1,7 +1,6 @@
-//! A hash that is the same on every machine, seeds drawn from seeds, and Java's hash of strings, by which Kafka places and
-//! orders.
+//! A platform-independent hash, seed derivation, and Java's string hash, which Kafka uses for placement and ordering.
 
-/// Folds words and bytes, eight at a time. For telling runs apart, not for keeping secrets.
+/// A non-cryptographic hasher that consumes eight bytes at a time. Used to fingerprint runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Fold(u64);
 
@@ -26,12 +25,12 @@ impl Fold {
     }
 }
 
-/// The seed of a child: `what` names it within its parent.
+/// Derives a child seed from `seed`. `what` identifies the child within its parent.
 pub fn child_seed(seed: u64, what: u64) -> u64 {
     mix(seed ^ mix(what))
 }
 
-/// The finalizer of SplitMix64 (Steele, Lea, Flood 2014): every bit of the input moves every bit of the output.
+/// The SplitMix64 finalizer (Steele, Lea, Flood 2014): every input bit affects every output bit.
 fn mix(word: u64) -> u64 {
     let mut z = word.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -39,12 +38,13 @@ fn mix(word: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// Java's `String.hashCode`: over UTF-16 units, wrapping around.
+/// Java's `String.hashCode`: computed over UTF-16 code units with wrapping arithmetic.
 pub fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
-/// Where a string stands in the order in which Java's `HashMap` of up to 12 entries is walked. Kafka breaks ties by it.
+/// Returns the string's bucket in a Java `HashMap` of up to 12 entries, which determines iteration order. Kafka breaks
+/// ties in this order.
 pub fn hash_map_slot(text: &str) -> i32 {
     let hash = java_hash(text);
     (hash ^ ((hash as u32) >> 16) as i32) & 15

@@ -1,4 +1,4 @@
-//! Names of things: nodes, connections, events, topics. Newtypes, so that one is never taken for another.
+//! Identifiers of nodes, connections, events and topics. Each is a newtype, so they cannot be mixed up.
 
 use std::fmt;
 
@@ -7,12 +7,12 @@ pub use crate::deprecated::Command;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-/// `node.id` of a broker or controller, or the number of a client. It does not tell which: see [`NodeKind`].
+/// The `node.id` of a broker or controller, or the id of a client. The value does not imply the role: see [`NodeKind`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub i32);
 
 impl NodeId {
-    /// Ids that are made for other people's clients begin here, far from those that people give to nodes.
+    /// The first id generated for external clients, well above typical configured node ids.
     pub const FIRST_CLIENT: i32 = 1_000_000;
 }
 
@@ -22,7 +22,8 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// What a process is. Whoever makes one says so, and nobody takes it from a number: Kafka lets a broker be 150 or 1001.
+/// The role of a process. It is always given explicitly and never inferred from the node id, because Kafka allows any
+/// broker id, such as 150 or 1001.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -34,34 +35,34 @@ pub enum NodeKind {
     Combined,
     Producer,
     Consumer,
-    /// A consumer and a producer in one.
+    /// A client that both consumes and produces.
     Application,
     Admin,
 }
 
 impl NodeKind {
-    /// A word: "broker", "producer".
+    /// Returns the lowercase name, such as "broker" or "producer".
     pub fn name(self) -> &'static str {
         self.into()
     }
 
-    /// Clients that may be members of a group.
+    /// Whether this is a client that consumes, and so can be a group member.
     pub const fn reads(self) -> bool {
         matches!(self, Self::Consumer | Self::Application)
     }
 
-    /// Nodes of the cluster, as opposed to its clients.
+    /// Whether this is a cluster node rather than a client.
     pub const fn is_server(self) -> bool {
         matches!(self, Self::Broker | Self::Controller | Self::Combined)
     }
 }
 
-/// A connection, unique within a machine's lifetime.
+/// A connection id, unique within the lifetime of a `Machine`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ConnId(pub u64);
 
 impl ConnId {
-    /// Set in connections that the machine itself opened.
+    /// The bit that marks connections opened by the state machine itself.
     pub const OUTBOUND: u64 = 1 << 63;
 
     pub const fn is_outbound(self) -> bool {
@@ -69,20 +70,20 @@ impl ConnId {
     }
 }
 
-/// Which of a node's listeners accepted a connection.
+/// The listener that accepted a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Listener {
-    /// Clients and other brokers.
+    /// Serves clients and other brokers.
     Broker,
-    /// The quorum: voters, and brokers that observe it.
+    /// Serves the metadata quorum: voters, and brokers as observers.
     Controller,
 }
 
-/// Pairs a request for durability or long work with its answer.
+/// Correlates a sync request or a background job with its completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Token(pub u64);
 
-/// An event: node in the high bits, a counter in the low 40.
+/// An event id: the node id in the high bits and a counter in the low 40 bits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EventId(pub u64);
 
@@ -145,7 +146,8 @@ impl Uuid {
         self == Self::ZERO
     }
 
-    /// A random (version 4) id. As Kafka's, never one whose text begins with a dash, which tools would take for a flag.
+    /// Generates a random (version 4) UUID. As in Kafka, its text never starts with a dash, which tools would parse as
+    /// a flag.
     pub fn random(rng: &mut fastrand::Rng) -> Self {
         loop {
             let mut bytes = [0; 16];
@@ -159,7 +161,7 @@ impl Uuid {
         }
     }
 
-    /// Reads the 22 characters that `Display` writes.
+    /// Parses the 22-character form that `Display` writes.
     pub fn parse(text: &str) -> Option<Self> {
         let mut bits: u128 = 0;
         if text.len() != 22 {

@@ -1,4 +1,5 @@
-//! Long work as pure functions of owned input, so that `handle` never stalls and heartbeats always go out.
+//! Background jobs: long-running work as pure functions of owned input, so that `handle` never blocks and heartbeats
+//! are sent on time.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -9,25 +10,27 @@ use crate::log::{
     validator::{RecordRules, ValidBatch, validate},
 };
 
-/// The closed list of long work. The simulator runs it inline and charges modelled time; native runs it on a pool.
+/// A background job. The simulator runs it inline and charges modelled time; the native driver runs it on a thread
+/// pool.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Job {
-    /// Unpack the records of each batch, check them as `LogValidator` does, and pack them anew if the topic wants it.
+    /// Decompresses each batch, validates its records as `LogValidator` does, and recompresses them if the topic config
+    /// requires it.
     ValidateBatches { batches: Vec<(Bytes, RecordRules)> },
-    /// A step of compaction.
+    /// One step of log compaction.
     Clean(Work),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobResult {
-    /// For each batch, what may be appended.
+    /// The validation result of each batch.
     Validated(Vec<Result<ValidBatch, Refusal>>),
-    /// Or why a batch cannot be read.
+    /// The result of a compaction step, or the reason that a batch could not be read.
     Cleaned(Result<Worked, String>),
 }
 
 impl Job {
-    /// Does the work.
+    /// Runs the job to completion.
     pub fn run(&self) -> JobResult {
         match self {
             Self::ValidateBatches { batches } => JobResult::Validated(
@@ -37,7 +40,7 @@ impl Job {
         }
     }
 
-    /// Bytes to be worked through: what the simulator charges time for.
+    /// Returns the number of bytes to process, from which the simulator computes the job's duration.
     pub fn size(&self) -> usize {
         match self {
             Self::ValidateBatches { batches } => batches.iter().map(|(bytes, _)| bytes.len()).sum(),

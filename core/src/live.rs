@@ -1,9 +1,9 @@
-//! What the page and a running cluster say to each other over `/api/live`: JSON text frames, one message each.
+//! The `/api/live` protocol between the page and a running cluster: one JSON message per WebSocket text frame.
 //!
-//! The page opens `ws://HOST/api/live?token=TOKEN`; the token of the run comes from `GET /api/session`, which only a page of
-//! the same origin can read. The server then sends [`ServerMessage::Hello`] once, several times a second the sections of
-//! the view that have changed ([`Update`]), and events as they come. Each [`ClientMessage`] is answered by exactly one
-//! [`ServerMessage::Done`] or [`ServerMessage::Frame`] with its id.
+//! The page opens `ws://HOST/api/live?token=TOKEN`. The per-run token comes from `GET /api/session`, which only a
+//! same-origin page can read. The server sends [`ServerMessage::Hello`] once, then the changed sections of the view
+//! ([`Update`]) several times a second, and events as they occur. Each [`ClientMessage`] gets exactly one
+//! [`ServerMessage::Done`] or [`ServerMessage::Frame`] with the same id.
 
 mod clients;
 mod sections;
@@ -19,16 +19,16 @@ use crate::{
     view::{Action, Typed},
 };
 
-/// The answer of `GET /api/session`.
+/// The response to `GET /api/session`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionInfo {
-    /// A real cluster runs behind this server; without one there is only the page.
+    /// Whether a real cluster runs behind this server. If not, the server only serves the page.
     pub live: bool,
-    /// Proves that whoever opens `/api/live` could read this answer. Empty without a cluster.
+    /// Authenticates `/api/live` by proving that the client could read this response. Empty if there is no cluster.
     pub token: String,
 }
 
-/// Server to page.
+/// A message from the server to the page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum ServerMessage {
@@ -37,23 +37,23 @@ pub enum ServerMessage {
         cluster_id: String,
         /// `HOST:PORT,...` for Kafka clients.
         bootstrap: String,
-        /// Names of what a real cluster cannot do, with the reason, to be shown instead of the control.
+        /// Features that a real cluster does not support. The page shows the reason in place of the control.
         cannot: Vec<Cannot>,
     },
-    /// What has changed. `at` and every other time share one clock, that of the supervisor.
+    /// The changed sections of the view. `at` and all other times use the supervisor's clock.
     Update(Box<Update>),
-    /// Events in the order they became known; `dropped` events were lost before these because they came too fast.
+    /// Events in the order received. `dropped` counts earlier events that were discarded because they arrived too fast.
     Events { events: Vec<Event>, dropped: u64 },
-    /// Answer to the action with this id; `error` says why it was not done.
+    /// The response to the action with this id. `error` is set if the action failed.
     Done { id: u64, error: Option<String> },
-    /// What stands in the terminal of this page, whenever it changes.
+    /// The contents of this page's terminal, sent on every change.
     Typed(Typed),
-    /// Answer to [`Ask::Frame`]: the bytes without their length prefix in hexadecimal, of which a long frame has only the
-    /// first; `len` is how long it was.
+    /// The response to [`Ask::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
+    /// `len` is its full length.
     Frame { id: u64, frame: EventId, hex: String, len: u32 },
 }
 
-/// Something the simulator does and a real cluster does not.
+/// A simulator feature that a real cluster does not support.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cannot {
     /// "rewind", "power_loss", ...
@@ -61,10 +61,10 @@ pub struct Cannot {
     pub why: String,
 }
 
-/// Page to server.
+/// A message from the page to the server.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClientMessage {
-    /// Chosen by the page; comes back in the answer.
+    /// Chosen by the page and echoed in the response.
     pub id: u64,
     #[serde(flatten)]
     pub ask: Ask,
@@ -73,24 +73,24 @@ pub struct ClientMessage {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Ask {
-    /// The bytes of a frame whose `Sent` event was seen lately.
+    /// Requests the bytes of a frame from a recent `Sent` event.
     Frame {
         frame: EventId,
     },
-    /// The topics and clients of this lesson.
+    /// Requests the topics and clients of this lesson.
     Lesson {
         lesson: String,
     },
     Act(Action),
 }
 
-/// Bytes as hexadecimal digits.
+/// Encodes bytes as lowercase hexadecimal.
 pub fn to_hex(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     bytes.iter().flat_map(|b| [DIGITS[usize::from(b >> 4)], DIGITS[usize::from(b & 15)]]).map(char::from).collect()
 }
 
-/// The bytes that [`to_hex`] was given; `None` for anything else.
+/// Decodes the output of [`to_hex`]. Returns `None` if `text` is not valid hexadecimal.
 pub fn from_hex(text: &str) -> Option<Vec<u8>> {
     let digit = |c: u8| char::from(c).to_digit(16).map(|digit| digit as u8);
     let pairs = text.as_bytes().chunks(2);

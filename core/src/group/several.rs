@@ -1,5 +1,5 @@
-//! Requests about several groups, which may live in several partitions: each gives its part of the answer, and the last
-//! one makes it whole.
+//! Requests that cover several groups, possibly in different `__consumer_offsets` partitions. Each partition
+//! contributes a part, and the response is sent when the last part arrives.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -18,16 +18,16 @@ use crate::{
     },
 };
 
-/// An answer about several groups that is being put together.
+/// A multi-group response that is still collecting its parts.
 #[derive(Clone, Debug)]
 pub(super) struct Gather {
     reply: Reply,
-    /// In the order in which they were asked for.
+    /// The group ids, in request order.
     groups: Vec<String>,
     parts: Vec<Part>,
 }
 
-/// Everything that is known about the groups of an answer about several.
+/// The combined results of a multi-group request.
 #[derive(Clone, Debug)]
 pub enum Gathered {
     Deleted(Reply, DeleteGroupsResponse),
@@ -35,8 +35,8 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// The offsets of several groups. `stable`: also what was written just now, once it is safe. `may`: whether whoever asks may
-    /// have them told of a resource.
+    /// Handles OffsetFetch for several groups. With `stable`, the response includes recent writes and waits until they
+    /// are committed. `may` returns whether the caller is authorized to describe a resource.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -72,7 +72,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Of a group that is named twice there is one answer.
+    /// Handles DeleteGroups. A group that is listed twice gets one result.
     pub fn delete_groups(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, mut groups: Vec<String>) {
         let mut seen = BTreeSet::new();
         groups.retain(|group| seen.insert(group.clone()));
@@ -102,7 +102,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Refused while any of them is being loaded: the list would not be whole.
+    /// Handles ListGroups. Fails while any partition is loading, because the list would be incomplete.
     pub fn list(&self, request: &ListGroupsRequest) -> ListGroupsResponse {
         let mut groups = Vec::new();
         for (partition, _) in self.contexts() {
@@ -120,7 +120,7 @@ impl GroupCoordinator {
         self.last_gather
     }
 
-    /// A part is there. When it was the last one, the whole.
+    /// Records one part of a response. Returns the combined result once the last part has arrived.
     pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);
@@ -129,7 +129,7 @@ impl GroupCoordinator {
         }
         let Gather { mut reply, groups, parts } = self.gathers.remove(&id)?;
         reply.cause = cause;
-        // A group that was asked for twice has two places, and its parts come in that order.
+        // A group that was requested twice has two positions, which its parts fill in order.
         let mut places: BTreeMap<&String, VecDeque<usize>> = BTreeMap::new();
         groups.iter().enumerate().for_each(|(at, group)| places.entry(group).or_default().push_back(at));
         let mut place = |id: &String| places.get_mut(id).and_then(VecDeque::pop_front);

@@ -1,4 +1,4 @@
-//! The groups of one partition of `__consumer_offsets`, and how far they have read (`GroupCoordinatorShard`).
+//! The groups and committed offsets of one `__consumer_offsets` partition (`GroupCoordinatorShard`).
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// The groups as a log has them, all of it safe: what a coordinator that takes over would know.
+    /// Builds a shard by replaying `batches`, all treated as committed: the state that a new coordinator would load.
     pub fn of_log(batches: &[Batch]) -> Self {
         coordinator::context::of_log(batches)
     }
@@ -77,7 +77,7 @@ impl CoordinatorShard for Shard {
             }
             GroupRecord::Offset(key, value) => {
                 if value.is_some() {
-                    // Whoever only commits offsets makes a simple group by that.
+                    // An offset commit for an unknown group creates a simple group.
                     self.groups.entry(key.group.clone()).or_insert_with(|| ClassicGroup::new(&key.group, now_ms));
                 }
                 self.offsets.replay(offset, &key, value.as_ref());
@@ -97,7 +97,8 @@ impl CoordinatorShard for Shard {
         self.offsets.transaction_ended(offset, producer_id, committed);
     }
 
-    /// A group's state is ahead of its own records; offsets and removals take effect by being written.
+    /// Applies offsets and tombstones when they are written. Group metadata is skipped: the in-memory state is already
+    /// ahead of its records.
     fn written(&mut self, env: &mut Env, offset: i64, record: GroupRecord) {
         match &record {
             GroupRecord::Group(_, Some(_)) => return,
@@ -111,7 +112,8 @@ impl CoordinatorShard for Shard {
         self.offsets.commit(high_watermark);
     }
 
-    /// The members have a session to say that they live (`GroupMetadataManager.onLoaded`).
+    /// Starts each member's session timer, so that it has one session timeout to heartbeat
+    /// (`GroupMetadataManager.onLoaded`).
     fn loaded(&mut self, env: &mut Env, records: u64) {
         let (partition, groups) = (env.partition, self.groups.len() as u32);
         env.ctx.out.trace(|| EventKind::CoordinatorLoaded { partition, groups, records });
@@ -124,7 +126,7 @@ impl CoordinatorShard for Shard {
                 ids.iter().for_each(|id| group.refresh_session(env, id));
             }
             if ids.len() > max {
-                // Nobody has asked for anything yet.
+                // No request is waiting that could receive the error.
                 let _ = group.prepare_rebalance(env, "the group is larger than group.max.size");
             }
         }
@@ -172,7 +174,7 @@ impl CoordinatorShard for Shard {
 
     fn timer_due(&mut self, env: &mut Env, timer: GroupTimer) {
         let Some(group) = self.groups.get_mut(&timer.group) else { return };
-        // Nobody is there to tell: Kafka logs that no generation could begin.
+        // No request is waiting for the result. Kafka only logs that the new generation could not start.
         let _ = match &timer.what {
             What::Join => group.join_timed_out(env),
             What::Sync => group.sync_timed_out(env),

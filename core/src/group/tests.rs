@@ -1,5 +1,5 @@
-//! Groups as text: `core/testdata/group/*.txt`. A coordinator and its log, driven by hand; who asks is named by the first
-//! word after the command.
+//! Scripted group coordinator tests (`core/testdata/group/*.txt`). The harness drives one coordinator and its log
+//! directly. The first word after a command names the client.
 
 mod script;
 
@@ -27,10 +27,10 @@ struct World {
     log: Vec<Batch>,
     end: i64,
     high_watermark: i64,
-    /// Followers do not fetch.
+    /// Whether follower fetches are paused, so that the high watermark does not advance.
     held: bool,
     fail: Option<ErrorCode>,
-    /// Client to member id, generation; and member ids to short names.
+    /// Member id and generation by client name; `names` maps member ids to short names.
     members: BTreeMap<String, (String, i32)>,
     names: BTreeMap<String, String>,
     printed: String,
@@ -161,13 +161,13 @@ impl World {
         Some(self.end)
     }
 
-    /// Member ids end in a random UUID; here they are named after their client and numbered.
+    /// Replaces member ids, which end in a random UUID, with the client name and a sequence number.
     fn short(&mut self, text: &str) -> String {
         let mut text = text.to_owned();
         for (id, short) in &self.names {
             text = text.replace(id, short);
         }
-        // An id that is seen for the first time.
+        // Assign a short name to each new member id.
         while let Some((from, to)) = find_uuid(&text) {
             let prefix = text[..from].rsplit([' ', ',', '=']).next().unwrap_or("").trim_end_matches('-').to_owned();
             let id = text[from - prefix.len() - 1..to].to_owned();

@@ -1,4 +1,4 @@
-//! The timers of groups.
+//! Group coordinator timers.
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GroupTimer {
@@ -6,13 +6,13 @@ pub struct GroupTimer {
     pub what: What,
 }
 
-/// What is due.
+/// The timeout that a group timer tracks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum What {
-    /// Members were given their time to join; or a new group its time for more of them.
+    /// The rebalance timeout for members to join, or the initial rebalance delay of a new group.
     Join,
-    /// Members of this generation were given their time to fetch their assignment.
+    /// The timeout for the members of this generation to send SyncGroup.
     Sync,
-    /// Nothing was heard of the member for its session timeout.
+    /// The member's session timeout.
     Session { member: String },
 }

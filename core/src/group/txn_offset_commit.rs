@@ -1,5 +1,6 @@
-//! TxnOffsetCommit, and the markers that end a transaction in `__consumer_offsets`: offsets wait beside those that count until
-//! their transaction is committed (KIP-98, KIP-447; `OffsetMetadataManager.commitTransactionalOffset`, `replayEndTransactionMarker`).
+//! TxnOffsetCommit and transaction markers in `__consumer_offsets`. Transactional offsets stay pending, separate from
+//! committed offsets, until their transaction commits (KIP-98, KIP-447;
+//! `OffsetMetadataManager.commitTransactionalOffset`, `replayEndTransactionMarker`).
 
 use super::{
     Answer, Effect, Env, GroupCoordinator, Then,
@@ -22,7 +23,7 @@ use crate::{
     },
 };
 
-/// Which part of which WriteTxnMarkers waits.
+/// Identifies one part of a pending WriteTxnMarkers request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerPart {
     pub conn: ConnId,
@@ -30,7 +31,8 @@ pub struct MarkerPart {
 }
 
 impl GroupCoordinator {
-    /// `response`: the same partitions in the same order; what has an error was refused before. `guard`: as in [`Within`].
+    /// Handles TxnOffsetCommit. `response` lists the request's partitions in the same order; those that already have an
+    /// error are skipped. For `guard`, see [`Within`].
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -48,7 +50,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// A transaction ends in a partition of `__consumer_offsets`, and with it the offsets that wait for it (`completeTransaction`).
+    /// Writes a transaction marker to a `__consumer_offsets` partition, which commits or aborts the transaction's
+    /// pending offsets (`completeTransaction`).
     pub fn complete_transaction(
         &mut self,
         ctx: &mut Ctx,
@@ -113,7 +116,7 @@ impl Shard {
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         match self.groups.get(&request.group_id) {
             Some(group) => group.check_txn_offset_commit(request),
-            // Offsets alone, of somebody who assigns partitions by hand.
+            // A consumer with manual assignment commits offsets without joining a group.
             None if request.generation_id < 0 => Ok(()),
             None => Err(ErrorCode::IllegalGeneration),
         }
@@ -121,8 +124,8 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// As of any offset commit, but that producers of old do not say for whom they commit, and that a rebalance under way does not
-    /// hinder it (`ClassicGroup.validateOffsetCommit`).
+    /// Validates like a regular offset commit, except that older producers send no member identity and that a rebalance
+    /// in progress does not block the commit (`ClassicGroup.validateOffsetCommit`).
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         let (generation, instance_id) = (request.generation_id, request.group_instance_id.as_deref());
         if self.is_in(State::Dead) {
@@ -137,5 +140,5 @@ impl ClassicGroup {
     }
 }
 
-/// Offsets of transactions that are open.
+/// Pending offsets of open transactions.
 pub(super) type Waiting = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;

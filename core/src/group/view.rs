@@ -1,4 +1,4 @@
-//! Groups as people see them.
+//! Builds the views of groups that the UI displays.
 
 use super::{
     GroupCoordinator,
@@ -39,7 +39,7 @@ impl GroupCoordinator {
         let committed =
             |name: &TopicPartition| shard.offsets().get(&group.id, name, false).map_or(-1, |offset| offset.offset);
         let members = group.members().map(|m| {
-            // Only consumers' assignments can be read; of others it is not known what they mean.
+            // Only the consumer protocol's assignments can be decoded; other protocols are opaque.
             let assignment: ConsumerProtocolAssignment = consumer_protocol::decode(&m.assignment).unwrap_or_default();
             let partitions = assign::flat(&assignment.assigned_partitions).into_iter().map(|name| PositionView {
                 committed: committed(&name),

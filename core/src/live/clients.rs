@@ -1,16 +1,15 @@
-//! The clients of a real cluster, as its brokers see them: who produces, who consumes, and who is which member of which
-//! group.
+//! Infers a real cluster's producers, consumers and group members from the connections that its brokers report.
 //!
-//! Clients choose their `client.id`, and many programs leave it at their library's: a name is no identity. What tells two
-//! members of one name apart is what Kafka gave them: a member fetches what it was assigned and nothing else, each
-//! partition from its leader, on a connection of its own.
+//! A `client.id` is not unique, because many applications keep their library's default. Members that share one are
+//! distinguished by their assignments: a member fetches only its assigned partitions, each from its leader, on its own
+//! connection.
 
 use crate::view::{
     ClientView, ClusterView, ConnectedClient, ConnectionView, ConsumerView, GroupView, MemberView, PositionView,
     ProducerView,
 };
 
-/// Adds to the lab's own clients, which tell of themselves, those of everybody else.
+/// Adds external clients to `view`. The lab's own clients report their state themselves and are already present.
 pub fn add_clients(view: &mut ClusterView) {
     let ours = |name: &str| view.clients.iter().any(|client| client.who().name == name);
     let (groups, clients) = (view.groups(), view.connected_clients());
@@ -29,7 +28,7 @@ pub fn add_clients(view: &mut ClusterView) {
     view.clients.extend(foreign);
 }
 
-/// A client that has produced, as far as its brokers can tell.
+/// Returns a producer view if the brokers have received a Produce request from `client`.
 fn producer(client: &ConnectedClient) -> Option<ProducerView> {
     client.versions.iter().any(|(api, _)| api == "Produce").then(|| ProducerView {
         id: client.id,
@@ -44,7 +43,8 @@ fn name(client: &ConnectedClient) -> String {
     if client.client_id.is_empty() { "unnamed".into() } else { client.client_id.clone() }
 }
 
-/// One for each member of that name; without members, one that reads what it chose itself.
+/// Returns one consumer per group member with this client id, or a single manually assigned consumer if there are no
+/// members.
 fn consumers_of(
     view: &ClusterView,
     client: ConnectedClient,
@@ -60,7 +60,7 @@ fn consumers_of(
         ..ConsumerView::default()
     };
     let consumer = |i: usize, (group, member): (&GroupView, &MemberView), positions| ConsumerView {
-        // Frames are known by name and host only, and end at the first of that name.
+        // Frames identify a client only by client id and host, so they are attributed to the first such member.
         id: if i == 0 { client.id } else { ConnectedClient::id_of(&member.id, &client.host) },
         group_id: Some(group.id.clone()),
         member_id: Some(member.id.clone()),
@@ -80,9 +80,10 @@ fn consumers_of(
     }
 }
 
-/// Which member's each connection of that name can only be. It is one's who was assigned all that it fetches; and since
-/// nobody fetches from one broker on two connections, whoever is known to have one has no other there. The newest are
-/// settled first: who lost a partition in a rebalance may have fetched it before.
+/// Matches this client id's connections to members, where only one match is possible. A member is a candidate if it is
+/// assigned every partition that the connection fetches. A member has at most one fetch connection per broker, so a
+/// match eliminates it from that broker's other connections. The most recently used connections are matched first,
+/// because an older one may have fetched a partition before a rebalance moved it.
 fn settled<'a>(
     view: &'a ClusterView,
     client: &ConnectedClient,
@@ -150,7 +151,7 @@ mod tests {
     /// A partition and an offset.
     type Place = (i32, i64);
 
-    /// Member id and what it is known to have read, of each consumer.
+    /// Returns each consumer's member id and known positions.
     fn told(groups: Vec<GroupView>, brokers: Vec<Vec<ConnectionView>>) -> Vec<(Option<String>, Vec<Place>)> {
         let mut groups = Some(groups);
         let node = |(id, clients)| NodeView {
@@ -172,7 +173,7 @@ mod tests {
     fn members_of_one_name_are_told_apart_by_what_they_were_assigned() {
         let billing = group("billing", &[("a", &[(0, -1), (1, -1)]), ("b", &[(2, -1)]), ("c", &[])]);
         let first = vec![connection(1, 9, &[(0, 40)]), connection(2, 9, &[(2, 60)])];
-        // The member that idles read orders-1 before it was the first one's.
+        // The idle member read orders-1 before it was reassigned to the first member.
         let second = vec![connection(3, 9, &[(1, 50)]), connection(4, 5, &[(1, 45)])];
         let wanted = [
             (Some("a".to_owned()), vec![(0, 40), (1, 50)]),
@@ -188,9 +189,9 @@ mod tests {
             let billing = group("billing", &[("a", &[(0, -1), (1, -1), (2, -1)])]);
             vec![billing, group("audit", &[("z", &[(1, -1), (2, -1)])])]
         };
-        // Who fetches orders-0 is billing, so the other on that broker is not.
+        // Only billing fetches orders-0, so the other connection to that broker belongs to audit.
         let first = vec![connection(1, 9, &[(0, 40), (1, 50)]), connection(2, 9, &[(1, 7)])];
-        // Of these two nobody can tell.
+        // These two connections are ambiguous.
         let second = vec![connection(3, 9, &[(2, 60)]), connection(4, 9, &[(2, 8)])];
         let wanted = [(Some("z".to_owned()), vec![(1, 7)]), (Some("a".to_owned()), vec![(0, 40), (1, 50)])];
         assert_eq!(told(groups(), vec![first, second]), wanted);

@@ -1,4 +1,4 @@
-//! A view in sections: what has not changed since the last time is not sent again.
+//! Incremental view updates: the view is split into sections, and only changed sections are sent.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ use crate::{
 /// The sections that changed between two versions of a view.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Update {
-    /// One more than that of the update before; the first of a connection is 1.
+    /// Increases by one with each update, starting at 1 on each connection.
     pub version: u64,
     pub at: Time,
     /// Number of events so far.
@@ -22,11 +22,11 @@ pub struct Update {
     pub sections: Vec<Section>,
 }
 
-/// A part of the view that changes by itself. It replaces what was there.
+/// An independently updated part of the view. It replaces the previous value.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "section", rename_all = "snake_case")]
 pub enum Section {
-    /// The process; its beliefs are sections of their own.
+    /// The state of the process. Its broker and controller state are separate sections.
     Node {
         id: NodeId,
         kind: NodeKind,
@@ -39,7 +39,7 @@ pub enum Section {
         node: NodeId,
         view: Option<Box<ControllerView>>,
     },
-    /// Without replicas and clients.
+    /// Broker state, excluding replicas and clients.
     Broker {
         node: NodeId,
         view: Option<Box<BrokerView>>,
@@ -48,7 +48,7 @@ pub enum Section {
         node: NodeId,
         view: Box<ReplicaView>,
     },
-    /// The node no longer holds it.
+    /// The node no longer hosts this replica.
     NoReplica {
         node: NodeId,
         name: TopicPartition,
@@ -63,13 +63,13 @@ pub enum Section {
     Presets {
         views: Vec<Preset>,
     },
-    /// The lab's own clients, where there are any.
+    /// The lab's own clients, if any.
     LabClients {
         views: Vec<ClientView>,
     },
 }
 
-/// The sending end: remembers what was sent.
+/// The sending side: computes updates relative to the last view sent.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     version: u64,
@@ -77,7 +77,7 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// What has to be sent for `view`; `None` when nothing but time has passed.
+    /// Returns the update for `view`, or `None` if no section has changed.
     pub fn of(&mut self, view: &ClusterView) -> Option<Update> {
         let mut sections = Vec::new();
         for node in &view.nodes {
@@ -135,7 +135,7 @@ fn changes_of_node(node: &NodeView, sent: Option<&NodeView>, sections: &mut Vec<
     }
 }
 
-/// Without what has sections of its own.
+/// Returns a copy of `broker` without the fields that have their own sections.
 fn bare(broker: &BrokerView) -> BrokerView {
     BrokerView {
         broker_epoch: broker.broker_epoch,
@@ -149,7 +149,7 @@ fn bare(broker: &BrokerView) -> BrokerView {
     }
 }
 
-/// The receiving end: puts the view together again.
+/// The receiving side: rebuilds the view from updates.
 #[derive(Clone, Debug, Default)]
 pub struct Assembly {
     version: u64,
@@ -161,13 +161,13 @@ impl Assembly {
         &self.view
     }
 
-    /// Takes an update in.
+    /// Applies an update.
     ///
     /// # Errors
-    /// A sentence, when an update is missing before this one; the view stays as it was.
+    /// Returns a message, and leaves the view unchanged, if an earlier update is missing.
     pub fn apply(&mut self, update: Update) -> Result<(), String> {
         if update.version != self.version + 1 {
-            return Err(format!("update {} came after {}: some of the view is missing", update.version, self.version));
+            return Err(format!("received update {} after update {}: the view is incomplete", update.version, self.version));
         }
         self.version = update.version;
         self.view.at = update.at;

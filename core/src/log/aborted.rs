@@ -1,5 +1,6 @@
-//! `.txnindex`: the transactions that were aborted with a marker in this segment (`TransactionIndex`, `AbortedTxn`). Consumers that
-//! read what is committed are told of them, and leave their records out. The file is there only when there is one.
+//! The `.txnindex` file: the transactions whose abort marker is in this segment (`TransactionIndex`, `AbortedTxn`).
+//! `read_committed` consumers receive these entries and skip the aborted records. The file exists only if it has
+//! entries.
 
 use crate::disk::{Disk, DiskError, DiskResult};
 
@@ -9,11 +10,12 @@ const LEN: usize = 34;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AbortedTxn {
     pub producer_id: i64,
-    /// Of its first record in this partition.
+    /// Offset of the transaction's first record in this partition.
     pub first_offset: i64,
-    /// Of its marker.
+    /// Offset of the abort marker.
     pub last_offset: i64,
-    /// Where the log was stable once the marker was there: who reads no further than this has met all that matter to it.
+    /// The last stable offset after the marker was appended. A read that ends at or before this offset needs no later
+    /// entries.
     pub last_stable_offset: i64,
 }
 
@@ -38,25 +40,25 @@ impl AbortedTxn {
     }
 }
 
-/// Those of one segment, by the offsets of their markers.
+/// The aborted transactions of one segment, ordered by marker offset.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AbortedTxns {
     path: String,
     entries: Vec<AbortedTxn>,
-    /// So many of them are in the file.
+    /// Number of entries already written to the file.
     written: usize,
     pub(super) synced: bool,
 }
 
 impl AbortedTxns {
-    /// Reads the file at `path`, if there is one. It ends where it makes no sense.
+    /// Reads the file at `path`, if it exists, up to the first invalid entry.
     pub(super) fn open(disk: &dyn Disk, path: String) -> DiskResult<Self> {
         let bytes = match disk.read(&path) {
             Err(DiskError::NotFound(_)) => return Ok(Self { path, ..Self::default() }),
             bytes => bytes?,
         };
         let entries: Vec<AbortedTxn> = bytes.chunks_exact(LEN).map_while(AbortedTxn::decode).collect();
-        // Cut short, it is written anew with what comes next.
+        // A truncated or corrupt file is rewritten in full by the next write.
         let written = if entries.len() * LEN == bytes.len() { entries.len() } else { usize::MAX };
         Ok(Self { path, entries, written, synced: false })
     }
@@ -65,7 +67,7 @@ impl AbortedTxns {
         &self.entries
     }
 
-    /// Those whose markers are at `offset` or behind it.
+    /// Returns the entries whose marker is at or after `offset`.
     pub(super) fn ending_from(&self, offset: i64) -> &[AbortedTxn] {
         &self.entries[self.entries.partition_point(|aborted| aborted.last_offset < offset)..]
     }
@@ -74,13 +76,14 @@ impl AbortedTxns {
         &self.path
     }
 
-    /// A full disk stops appends, not what is known: it is written with the next, or made again from the segment.
+    /// Adds an entry. If the write fails, such as on a full disk, the entry stays in memory and is written with the
+    /// next one or rebuilt from the segment.
     pub(super) fn push(&mut self, disk: &mut dyn Disk, aborted: AbortedTxn) {
         self.entries.push(aborted);
         let _ = self.write(disk);
     }
 
-    /// Writes what is not in the file yet.
+    /// Writes the entries that are not yet in the file.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.written == self.entries.len() {
             return Ok(());
@@ -101,7 +104,7 @@ impl AbortedTxns {
         Ok(())
     }
 
-    /// Those whose markers are at `from` or behind it are `anew`.
+    /// Replaces the entries whose marker is at or after `from` with `anew`.
     pub(super) fn replace_from(&mut self, disk: &mut dyn Disk, from: i64, anew: &[AbortedTxn]) -> DiskResult<()> {
         let keep = self.entries.partition_point(|aborted| aborted.last_offset < from);
         if self.entries[keep..] != *anew {

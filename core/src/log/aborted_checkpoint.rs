@@ -1,18 +1,20 @@
-//! `aborted-checkpoint`, a file that Kafka does not have: of each segment with a `.txnindex` the offset of its last marker, a line each.
-//! Most segments have no such index, so without this nobody would miss one, and aborted records would count again.
+//! The `aborted-checkpoint` file, which Kafka does not have: one line per segment with a `.txnindex`, holding the
+//! offset of its last abort marker. Most segments have no such index, so without this file a lost index would go
+//! undetected and aborted records would become visible.
 
 use super::partition_log::Log;
 use crate::disk::{Disk, DiskResult};
 
 impl Log {
-    /// When a segment is complete, or the log is closed.
+    /// Writes the checkpoint. Called when a segment is rolled or the log is closed.
     pub(super) fn checkpoint_aborted(&self, disk: &mut dyn Disk) -> DiskResult<()> {
         let last = self.segments.iter().filter_map(|segment| segment.aborted.entries().last());
         let text: String = last.map(|aborted| format!("{}\n", aborted.last_offset)).collect();
         if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), false) }
     }
 
-    /// Base offset of the first segment whose index lacks what it had. Where the cleaner took that, it is looked for in vain once.
+    /// Returns the base offset of the first segment whose index lacks a checkpointed marker. If the cleaner removed the
+    /// marker, this causes one unnecessary scan.
     pub(super) fn first_lacking_aborted(&self, disk: &dyn Disk) -> Option<i64> {
         let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
         let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());

@@ -1,4 +1,4 @@
-//! Appending: leaders assign offsets and check producers, followers copy.
+//! Log appends. A leader assigns offsets and validates producer state; a follower appends batches unchanged.
 
 use bytes::Bytes;
 
@@ -13,23 +13,23 @@ use crate::{
     wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN, batches},
 };
 
-/// What was appended.
+/// The result of a successful append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
     pub base_offset: i64,
     pub last_offset: i64,
     /// Leader epoch of the (last) batch.
     pub leader_epoch: i32,
-    /// The broker's time if `message.timestamp.type` is `LogAppendTime`, otherwise -1: the answer's field.
+    /// The broker's time if `message.timestamp.type` is `LogAppendTime`, otherwise -1, as in the Produce response.
     pub log_append_time_ms: i64,
     pub records: i64,
     pub bytes: usize,
 }
 
 impl Log {
-    /// A leader appends the one batch that a client sent for this partition: it gets the next offsets and the leader's
-    /// epoch. A duplicate of one of the producer's last five batches is [`AppendError::Duplicate`] and not appended.
-    /// After any error the log is as it was.
+    /// Appends a client's batch as the leader, assigning the next offsets and the leader epoch. A duplicate of one of
+    /// the producer's last five batches is not appended and returns [`AppendError::Duplicate`]. On any error the log is
+    /// unchanged.
     pub fn append_as_leader(
         &mut self,
         disk: &mut dyn Disk,
@@ -50,7 +50,7 @@ impl Log {
         self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), Some(now_ms))
     }
 
-    /// Checks the batch and appends it as [`Self::append_as_leader`] does.
+    /// Validates the batch, then appends it like [`Self::append_as_leader`].
     pub fn validate_and_append(
         &mut self,
         disk: &mut dyn Disk,
@@ -62,7 +62,7 @@ impl Log {
         self.append_as_leader_at(disk, &valid, leader_epoch, now_ms)
     }
 
-    /// A leader appends a batch of its own making: the quorum's records and control records.
+    /// Appends a batch that the leader itself created: quorum records or control records.
     pub fn append_internal(
         &mut self,
         disk: &mut dyn Disk,
@@ -81,8 +81,9 @@ impl Log {
         )
     }
 
-    /// A follower appends what it fetched: offsets and epochs stay as the leader made them. A batch cut short at the end
-    /// is left out (KIP-74). `None`: there was no whole batch. After an error, whole batches before it may have been kept.
+    /// Appends fetched batches as a follower, keeping the leader's offsets and epochs. A partial batch at the end is
+    /// ignored (KIP-74). Returns `None` if there was no complete batch. On error, earlier batches may already have been
+    /// appended.
     pub fn append_as_follower(
         &mut self,
         disk: &mut dyn Disk,
@@ -118,7 +119,7 @@ impl Log {
             bytes: found.iter().map(|batch| batch.bytes.len()).sum(),
         };
         self.make_files(disk)?;
-        // One write for as many batches as fit the segment: nearly always all.
+        // Write all batches that fit in the segment at once. That is almost always all of them.
         let (mut rest, mut bytes) = (&found[..], &fetched[..appended.bytes]);
         while let Some(first) = rest.first() {
             self.maybe_roll(disk, &first.header, now_ms)?;
@@ -147,7 +148,7 @@ impl Log {
         Ok(Some(appended))
     }
 
-    /// The whole batches of what was fetched, each of which continues the log.
+    /// Parses the complete batches in `fetched` and checks that each continues the log.
     fn continuing(&mut self, disk: &mut dyn Disk, fetched: &Bytes) -> Result<Vec<Batch>, AppendError> {
         let mut found = Vec::new();
         let mut next = self.log_end_offset();
@@ -156,15 +157,15 @@ impl Log {
                 Err(BatchError::Incomplete { .. }) => break,
                 batch => batch?,
             };
-            // The leader's log may begin within a batch (DeleteRecords). A log that is empty there begins with that batch
-            // (`Partition.appendRecordsToFollowerOrFutureReplica`).
+            // After DeleteRecords, the leader's log can start in the middle of a batch. A log that is empty at that
+            // offset restarts at the batch's base offset (`Partition.appendRecordsToFollowerOrFutureReplica`).
             let is_empty = found.is_empty() && self.log_start_offset() == next;
             if is_empty && batch.header.base_offset < next && next < batch.header.next_offset() {
                 batch.check_crc()?;
                 self.truncate_fully_and_start_at(disk, batch.header.base_offset)?;
                 next = batch.header.base_offset;
             }
-            // A hole wider than an index can count is no hole that compaction leaves.
+            // Compaction never leaves a gap too large for the index's relative offsets.
             let too_far = batch.header.last_offset() - self.log_end_offset() > i64::from(i32::MAX);
             if batch.header.base_offset < next || too_far {
                 return Err(AppendError::OffsetsOutOfOrder { log_end_offset: next, found: batch.header.base_offset });
@@ -176,7 +177,7 @@ impl Log {
         Ok(found)
     }
 
-    /// Stamps and writes one batch: one write, and nothing but the header is copied.
+    /// Sets the batch's base offset and leader epoch, and appends it in one write. Only the header is copied.
     fn append_stamped(
         &mut self,
         disk: &mut dyn Disk,
@@ -187,7 +188,7 @@ impl Log {
         now_ms: Option<i64>,
     ) -> Result<Appended, AppendError> {
         let size = header.total_len();
-        assert_eq!(size, HEADER_LEN + records.len(), "a header and its records");
+        assert_eq!(size, HEADER_LEN + records.len(), "the batch length must match the header plus the records");
         if size > self.config.segment_bytes as usize {
             return Err(AppendError::LargerThanSegment { size, limit: self.config.segment_bytes });
         }
@@ -210,7 +211,7 @@ impl Log {
         })
     }
 
-    /// What an appended batch says of its producer, and of a transaction that it ends.
+    /// Updates producer state for an appended batch, and indexes the transaction if the batch aborts one.
     fn note_producer(&mut self, disk: &mut dyn Disk, header: &BatchHeader, records: &Bytes) {
         if let Some(completed) = self.producers.update(header, records)
             && let Some(aborted) = self.producers.aborted(&completed)
@@ -228,7 +229,7 @@ impl Log {
     }
 }
 
-/// Exactly one batch (a rule of Produce since version 3).
+/// Parses `bytes` as exactly one batch, as Produce requires since version 3.
 fn one_batch(bytes: &Bytes) -> Result<Batch, AppendError> {
     if bytes.is_empty() {
         return Err(AppendError::NotOneBatch(0));

@@ -1,9 +1,9 @@
 //! The log of one partition: segments of record batches, their indexes, leader epochs and producer state.
 //!
-//! Every file has the name and the format of Apache Kafka's, so that its tools read ours. The same log serves topics
-//! and `__cluster_metadata`. Offsets are those of records; a position is a byte in a segment file.
+//! Files have Apache Kafka's names and formats, so its tools can read them. The same log type stores topics and
+//! `__cluster_metadata`. An offset identifies a record; a position is a byte index in a segment file.
 
-// What callers use.
+// Public interface.
 pub mod checkpoint;
 pub mod cleaner;
 mod config;
@@ -12,7 +12,7 @@ mod partition_log;
 pub mod refusal;
 pub mod validator;
 
-// What a log is made of.
+// Components of a log.
 mod aborted;
 mod aborted_checkpoint;
 mod epoch_cache;
@@ -26,7 +26,7 @@ mod tail;
 mod time_index;
 mod transactions;
 
-// What happens to it.
+// Operations on a log.
 mod append;
 mod read;
 mod recovery;

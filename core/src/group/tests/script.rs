@@ -1,4 +1,4 @@
-//! The commands of the stories: a verb, who asks, and `key=value` for whatever is not as usual.
+//! The commands of the scripted tests: a verb, a client name, and `key=value` pairs that override defaults.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ use crate::{
 
 const GROUP: &str = "g";
 
-/// What a line says, and as whom its client asks.
+/// A parsed script line, with the member identity that its client uses.
 struct Line<'a> {
     who: &'a str,
     words: Words<'a>,
@@ -66,7 +66,7 @@ impl Line<'_> {
         }
     }
 
-    /// `t-0=5`: partitions with offsets; `t-0`: partitions alone.
+    /// Parses partitions with offsets (`t-0=5`) or without (`t-0`).
     fn partitions(&self) -> Vec<(TopicPartition, i64)> {
         let parse = |word: &&str| {
             let (partition, offset) = word.split_once('=').unwrap_or((word, "-1"));
@@ -100,7 +100,7 @@ impl World {
                 let deleted = [(line.who.to_owned(), Uuid([7; 16]))];
                 self.with(|c, ctx, image| c.topics_deleted(ctx, image, &deleted));
             }
-            // A group's tombstone without those of its offsets.
+            // Writes a group tombstone without tombstones for its offsets.
             "tombstone" => self.with(|c, ctx, image| {
                 let records = vec![group_tombstone(&line.group_id)];
                 c.runtime.serve(ctx, image, 0, |_, env| env.append(records, Then::Nothing)).unwrap();
@@ -108,17 +108,17 @@ impl World {
             "describe" => self.describe(&line),
             "list" => self.list(&line),
             "wait" => self.wait(line.who),
-            // Followers stop fetching, or go on.
+            // Pause or resume follower fetches.
             "hold" => self.held = true,
             "release" => self.held = false,
             "fail" => self.fail = ErrorCode::ALL.iter().copied().find(|e| e.name() == line.who),
-            // The coordinator is another broker, and then this one again, which knows only the log. What was not on every
-            // in-sync replica is gone.
+            // The coordinator moves away and back, and reloads its state from the log. Records above the high watermark
+            // are lost.
             "failover" => {
                 self.lose_the_rest();
                 self.load();
             }
-            // The same, up to where the log is to be read; `load` does that.
+            // Like `failover`, but stops before loading the log; `load` completes it.
             "elect" => {
                 self.lose_the_rest();
                 self.with(|c, ctx, _| c.runtime.elected(ctx.now.mono, 0, 1, 0));
@@ -129,7 +129,7 @@ impl World {
         self.settle();
     }
 
-    /// A client asks as the member that it last became.
+    /// Parses a line. By default, a client uses the member id and generation that it last received.
     fn line<'a>(&self, words: Words<'a>) -> Line<'a> {
         let who = words.0.first().copied().unwrap_or_default();
         let known = self.members.get(who);
@@ -137,7 +137,7 @@ impl World {
             Some("(empty)") => "",
             group => group.unwrap_or(GROUP),
         };
-        // `member=B` borrows another's id, `member=x` is nobody's.
+        // `member=B` uses client B's member id; `member=x` is an unknown id.
         let member_id = match words.text("member") {
             Some("(none)") => "",
             Some(other) => self.members.get(other).map_or(other, |(id, _)| id),
@@ -153,7 +153,7 @@ impl World {
         }
     }
 
-    /// A coordinator with another setting, which reads its log again.
+    /// Restarts the coordinator with a changed setting and reloads its log.
     fn set(&mut self, line: &Line<'_>) {
         let value = line.words.0[1];
         let config = Arc::make_mut(&mut self.config);
@@ -189,7 +189,7 @@ impl World {
         self.with(|c, ctx, image| c.join(ctx, image, caller, &request));
     }
 
-    /// `A=x`: what client A is to read.
+    /// Sends SyncGroup. `A=x` gives client A the assignment `x`.
     fn sync(&mut self, line: Line<'_>) {
         let given = line.words.others(&[]).into_iter().filter_map(|(client, assignment)| {
             let (member_id, _) = self.members.get(client)?.clone();
@@ -354,7 +354,7 @@ impl World {
         self.say(&line.reply(ApiKey::ListGroups, 5), &text);
     }
 
-    /// `3s` or `50ms`: lets the coordinator's timers run.
+    /// Advances time by a duration such as `3s` or `50ms`, firing the coordinator's timers.
     fn wait(&mut self, time: &str) {
         let ms = match time.strip_suffix("ms") {
             Some(ms) => ms.parse().unwrap(),
@@ -374,7 +374,7 @@ impl World {
     }
 }
 
-/// A subscription, version 0.
+/// Encodes a version 0 consumer subscription.
 fn subscription(topics: &[&str]) -> Bytes {
     let mut bytes = vec![0, 0];
     bytes.extend((topics.len() as i32).to_be_bytes());
