@@ -1,9 +1,10 @@
-//! `cargo xtask hammer KIND`: by the million what `core/tests/hammer` samples. Arguments: KIND INPUTS SEED.
+//! The input fuzzer behind `cargo xtask hammer KIND`: runs millions of the inputs that `core/tests/hammer` only
+//! samples. Arguments: KIND INPUTS SEED.
 //!
-//! A panic, an input that takes more than ten seconds and memory beyond the bounds end it, with the seed that does the
-//! same again: `cargo xtask hammer KIND --inputs 1 --seed SEED`.
+//! It stops on a panic, an input that takes more than ten seconds, or memory use over the limit, and prints the seed.
+//! Reproduce the failure with `cargo xtask hammer KIND --inputs 1 --seed SEED`.
 
-#![allow(clippy::disallowed_types, clippy::disallowed_methods)] // It measures, and stops what hangs.
+#![allow(clippy::disallowed_types, clippy::disallowed_methods)] // Measures time and detects hangs.
 
 use std::{
     process::ExitCode,
@@ -29,7 +30,7 @@ fn main() -> ExitCode {
     for block in seed..seed + blocks {
         at.store(block, Ordering::Relaxed);
         if std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(block))).is_err() {
-            eprintln!("{kind}: seed {block} fails; again: cargo xtask hammer {kind} --inputs 1 --seed {block}");
+            eprintln!("{kind}: seed {block} failed; reproduce with: cargo xtask hammer {kind} --inputs 1 --seed {block}");
             return ExitCode::FAILURE;
         }
     }
@@ -42,7 +43,7 @@ fn usage() -> ExitCode {
     ExitCode::FAILURE
 }
 
-/// Ends the process when a block does not.
+/// Starts a watchdog that exits the process if a block of inputs hangs.
 fn watch(at: Arc<AtomicU64>) {
     std::thread::spawn(move || {
         let mut last = (u64::MAX, Instant::now());
@@ -52,7 +53,7 @@ fn watch(at: Arc<AtomicU64>) {
             if block != last.0 {
                 last = (block, Instant::now());
             } else if last.1.elapsed() > Duration::from_secs(10) {
-                eprintln!("seed {block} does not end");
+                eprintln!("seed {block} timed out after 10 s");
                 std::process::exit(1);
             }
         }

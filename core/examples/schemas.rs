@@ -1,5 +1,5 @@
-//! Prints what this project says about Kafka's messages, as JSON in the shape of Kafka's own schema files, for
-//! `cargo xtask schemas` to compare. An object: `apis` by key, and all `messages`.
+//! Prints this project's message schemas as JSON in the format of Kafka's schema files, for `cargo xtask schemas` to
+//! compare. The output is an object with `apis` (by key) and `messages`.
 
 use lab_core::wire::{
     api::ApiKey,
@@ -84,7 +84,7 @@ fn type_name(kind: &Kind) -> String {
     }
 }
 
-/// Kafka's notation.
+/// Formats a version range in Kafka's notation.
 fn versions(versions: Versions) -> String {
     match versions {
         _ if versions.is_empty() => "none".to_owned(),

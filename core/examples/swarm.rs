@@ -1,6 +1,7 @@
-//! The fuzz and nothing else, for `cargo xtask swarm`: `swarm SCENARIO FIRST COUNT` prints each seed that breaks a promise.
+//! A standalone simulation fuzzer for `cargo xtask swarm`: `swarm SCENARIO FIRST COUNT` prints each seed that violates
+//! an invariant.
 
-#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it tells how fast it is")]
+#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it reports its throughput")]
 
 use std::{
     panic::catch_unwind,
@@ -29,12 +30,12 @@ fn main() -> ExitCode {
         while let Some(done) = Some(next.fetch_add(1, Relaxed)).filter(|done| *done < count) {
             let seed = first + done;
             let violation = catch_unwind(|| {
-                let outcome = fuzz::run(seed, scenario).expect("the name is good");
+                let outcome = fuzz::run(seed, scenario).expect("the scenario name was validated");
                 sim_ms.fetch_add(outcome.sim_ms, Relaxed);
                 frames.fetch_add(outcome.frames, Relaxed);
                 outcome.violations.into_iter().next()
             });
-            if let Some(violation) = violation.unwrap_or_else(|_| Some("a machine panicked".into())) {
+            if let Some(violation) = violation.unwrap_or_else(|_| Some("a state machine panicked".into())) {
                 broken.fetch_add(1, Relaxed);
                 println!("seed {seed}: {violation}");
             }
@@ -48,7 +49,7 @@ fn main() -> ExitCode {
     let rate = count as f64 / began.elapsed().as_secs_f64() / cores as f64;
     let [broken, sim_ms, frames] = [broken, sim_ms, frames].map(AtomicU64::into_inner);
     println!(
-        "{count} seeds, {rate:.1} a second and core: {} simulated s, {frames} frames, {broken} seed(s) broke a promise",
+        "{count} seeds, {rate:.1} per second per core: {} simulated s, {frames} frames, {broken} seed(s) violated an invariant",
         sim_ms / 1000
     );
     ExitCode::from(u8::from(broken > 0))

@@ -1,6 +1,6 @@
-//! Who may do what (KIP-11). A handler names the resource that it is about to touch; which operation that is stands here,
-//! for every API, as `KafkaApis` and `ControllerApis` demand it. Everybody may do all, unless
-//! a node is given [`Acl`]s.
+//! Authorization (KIP-11). A handler names the resource it is about to access, and this module maps each API to the
+//! operation that `KafkaApis` and `ControllerApis` require. Everything is allowed unless the node is configured with
+//! [`Acl`]s.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::deprecated::authorize;
 use crate::wire::{api::ApiKey, error::ErrorCode};
 
-/// What a request wants to do; names and numbers are Kafka's (`AclOperation`).
+/// An operation on a resource, with Kafka's names and codes (`AclOperation`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum Operation {
@@ -33,21 +33,21 @@ pub enum ResourceType {
     TransactionalId,
 }
 
-/// The plainest of Kafka's rules: `principal` may do all to all resources of that type. Nobody can make one yet; they are there
-/// so that what each API demands can be held to Kafka.
+/// The simplest kind of Kafka ACL: allows `principal` every operation on all resources of one type. Clients cannot
+/// create ACLs yet; they exist so that each API's authorization checks can be compared with Kafka's.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acl {
-    /// `User:alice`.
+    /// For example, `User:alice`.
     pub principal: String,
     pub resource_type: ResourceType,
 }
 
-/// What it wants to do it to.
+/// The resource that a request accesses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resource<'a> {
     Cluster,
     Topic(&'a str),
-    /// Whichever it is (`Authorizer.authorizeByResourceType`).
+    /// Any topic (`Authorizer.authorizeByResourceType`).
     SomeTopic,
     Group(&'a str),
     TransactionalId(&'a str),
@@ -63,7 +63,7 @@ impl Resource<'_> {
         }
     }
 
-    /// What is answered to those who may not.
+    /// The error returned when access to this resource is denied.
     pub fn denied(self) -> ErrorCode {
         match self {
             Self::Cluster => ErrorCode::ClusterAuthorizationFailed,
@@ -73,7 +73,7 @@ impl Resource<'_> {
         }
     }
 
-    /// What can be done to it at all (`AclEntry.supportedOperations`).
+    /// The operations that this type of resource supports (`AclEntry.supportedOperations`).
     fn operations(self) -> &'static [Operation] {
         use Operation::{
             Alter, AlterConfigs, ClusterAction, Create, Delete, Describe, DescribeConfigs, IdempotentWrite, Read, Write,
@@ -89,28 +89,28 @@ impl Resource<'_> {
     }
 }
 
-/// Whether `principal` may have `api` done to `resource`.
+/// Whether `principal` is authorized to call `api` on `resource`.
 ///
 /// # Panics
-/// When that API has nothing to do with such resources.
+/// If `api` does not apply to this type of resource.
 pub fn may(acls: Option<&[Acl]>, principal: &str, api: ApiKey, resource: Resource<'_>) -> bool {
-    let operation = operation(api, resource).unwrap_or_else(|| panic!("{api:?} does nothing to {resource:?}"));
+    let operation = operation(api, resource).unwrap_or_else(|| panic!("{api:?} does not apply to {resource:?}"));
     is_allowed(acls, principal, operation, resource)
 }
 
-/// The operations that `principal` may do to `resource`, a bit for each (KIP-430).
+/// Returns the operations that `principal` may perform on `resource`, as a bit field (KIP-430).
 pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Resource<'_>) -> i32 {
     let allowed = resource.operations().iter().filter(|&&op| is_allowed(acls, principal, op, resource));
     allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
 }
 
-/// The place for an authorizer (`Authorizer.authorize`).
+/// The authorization decision, and the extension point for an authorizer (`Authorizer.authorize`).
 pub(crate) fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))
 }
 
-/// What an API does to a resource of that kind; `None`: nothing.
+/// Returns the operation that `api` requires on this type of resource, or `None` if it does not apply.
 #[expect(clippy::too_many_lines, reason = "one flat table of resources and APIs")]
 pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
     use ApiKey as Api;
@@ -119,7 +119,7 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
     };
     let operation = match resource {
         Resource::Cluster => match api {
-            // What nodes ask of each other.
+            // Requests between nodes.
             Api::Fetch
             | Api::OffsetForLeaderEpoch
             | Api::Vote
@@ -174,7 +174,7 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
             Api::AlterConfigs | Api::IncrementalAlterConfigs => AlterConfigs,
             _ => return None,
         },
-        // Whoever may write to one may be sure that each record is stored once.
+        // Write access to any topic permits idempotent writes.
         Resource::SomeTopic if api == Api::InitProducerId => Write,
         Resource::SomeTopic => return None,
         Resource::Group(_) => match api {
@@ -210,7 +210,8 @@ mod tests {
     use super::*;
     use crate::seam::Listener;
 
-    /// What Kafka's brokers answer to everybody. SASL comes before anybody is known, and delegation tokens are their owner's.
+    /// APIs that Kafka serves without authorization. SASL precedes authentication, and delegation tokens belong to
+    /// their owner.
     const FREE: &[ApiKey] = &[
         ApiKey::ApiVersions,
         ApiKey::SaslHandshake,

@@ -1,14 +1,15 @@
-//! The `Message` derive: one Rust struct gives Kafka's defaults, bounded decode and encode for every version, and a
-//! static description of itself (`Schema` in lab-core) that annotation, tests and the compare with Kafka read.
+//! The `Message` derive. From one Rust struct it generates Kafka's defaults, bounded decoding and encoding for every
+//! version, and a static description (`Schema` in lab-core) used by annotation, tests and the comparison with Kafka.
 //!
-//! A struct with `#[message(...)]` is a whole message and gets `wire::message::Message`; one without is nested, and is
-//! flexible where the message around it is. Attributes are Kafka's own words and version notation (`"3+"`, `"0-12"`):
+//! A struct with `#[message(...)]` is a top-level message and implements `wire::message::Message`. A struct without it
+//! is nested, and is flexible whenever the enclosing message is. Attributes use Kafka's own terms and version notation
+//! (`"3+"`, `"0-12"`):
 //!
 //! - `#[message(api_key, versions, flexible)]`
-//! - `#[wire(versions, nullable, default, tag, tagged, flexible, ignorable)]`: `tagged` only where it differs from
-//!   `versions`; `flexible = "none"` for a field that stays rigid in flexible versions.
+//! - `#[wire(versions, nullable, default, tag, tagged, flexible, ignorable)]`: `tagged` is needed only if it differs
+//!   from `versions`; `flexible = "none"` marks a field that keeps the non-flexible encoding in flexible versions.
 //!
-//! The generated code names `crate::wire`, so the derive serves lab-core alone.
+//! The generated code refers to `crate::wire`, so the derive works only in lab-core.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
@@ -30,7 +31,7 @@ struct Versions {
 }
 
 impl Versions {
-    /// Kafka's notation: `"none"`, `"3"`, `"3+"`, `"0-12"`.
+    /// Parses Kafka's notation: `"none"`, `"3"`, `"3+"`, `"0-12"`.
     fn parse(text: &LitStr) -> Result<Self> {
         let value = text.value();
         let number = |digits: &str| digits.parse::<i16>().map_err(|_| Error::new(text.span(), "not a version range"));
@@ -48,7 +49,8 @@ impl Versions {
 
     const NONE: Self = Self { from: 1, to: 0 };
 
-    /// An expression for "the version is in the range", as short as it can be: most are one comparison or none.
+    /// Generates the shortest expression that tests whether the version is in the range, usually one comparison or a
+    /// constant.
     fn contains(self) -> TokenStream {
         let (from, to) = (self.from, self.to);
         if from > to {
@@ -78,7 +80,7 @@ struct MessageAttributes {
 
 struct FieldAttributes {
     ident: syn::Ident,
-    /// Without the `Option` of a nullable field.
+    /// The field's type, without the `Option` of a nullable field.
     ty: Type,
     optional: bool,
     versions: Versions,
@@ -113,7 +115,7 @@ fn expand(input: &DeriveInput) -> Result<TokenStream> {
         }
 
         impl #name {
-            /// What the attributes say, as data.
+            /// The schema declared by the attributes.
             pub const SCHEMA: &'static crate::wire::schema::Schema = #schema;
         }
 
@@ -221,7 +223,7 @@ fn parse_field(field: &Field) -> Result<FieldAttributes> {
                 () if meta.path.is_ident("nullable") => nullable = range,
                 () if meta.path.is_ident("tagged") => tagged = Some(range),
                 () if meta.path.is_ident("flexible") => flexible = Some(range),
-                () => return Err(meta.error("unknown word")),
+                () => return Err(meta.error("unknown `wire` attribute")),
             }
         }
         Ok(())
@@ -249,7 +251,8 @@ fn inner_of_option(ty: &Type) -> Option<&Type> {
 }
 
 impl FieldAttributes {
-    /// Kafka's default: what the schema says, else zero, empty or false. Null only where the schema says so.
+    /// Generates Kafka's default: the schema's value, or else zero, empty or false. It is null only if the schema
+    /// specifies null.
     fn default_value(&self) -> TokenStream {
         let explicit = self.default.as_ref().map(LitStr::value);
         match explicit.as_deref() {
@@ -265,7 +268,7 @@ impl FieldAttributes {
         }
     }
 
-    /// How this field is laid out, given `format` of the struct.
+    /// Generates this field's `Format` from the struct's `format`.
     fn format(&self) -> TokenStream {
         match self.flexible {
             None => quote!(format),
@@ -276,7 +279,7 @@ impl FieldAttributes {
         }
     }
 
-    /// The value as it stands on the wire, null or not.
+    /// Generates the code that decodes the value, which may be null.
     fn read(&self) -> TokenStream {
         let (ty, format, nullable) = (&self.ty, self.format(), self.nullable.contains());
         if self.optional {
@@ -317,7 +320,7 @@ impl FieldAttributes {
         }
     }
 
-    /// In the body proper, as opposed to among the tagged fields.
+    /// Generates the condition under which this is a regular field rather than a tagged one.
     fn plain(&self) -> TokenStream {
         let (versions, tagged) = (self.versions.contains(), self.tagged.contains());
         match self.tag {
@@ -345,7 +348,7 @@ fn min_size(fields: &[FieldAttributes]) -> TokenStream {
     let sizes = fields.iter().filter(|field| !field.never_plain()).map(|field| {
         let (ty, plain, format, nullable) = (&field.ty, field.plain(), field.format(), field.nullable.contains());
         let size = quote!(<#ty as crate::wire::primitive::Value>::min_size(#format));
-        // A null struct is one byte; a null anything else is as long as an empty one.
+        // A null struct takes one byte; any other null value takes as much space as an empty one.
         let size = if field.optional { quote!(if #nullable { #size.min(1) } else { #size }) } else { size };
         quote!(if #plain { size += #size; })
     });
@@ -399,8 +402,8 @@ fn write(fields: &[FieldAttributes]) -> TokenStream {
         let (versions, plain, write) = (field.versions.contains(), field.plain(), field.write());
         let full = full_type(field);
         let write = if field.never_plain() { quote!() } else { quote!(if #plain { #write }) };
-        // As Kafka's generated code does: what the version cannot carry is dropped if ignorable, refused if it is not
-        // (unless the writer is lenient).
+        // As in Kafka's generated code, a value that the version cannot represent is dropped if the field is ignorable,
+        // and rejected otherwise (unless the writer is lenient).
         let refuse = if field.ignorable || versions.to_string() == "true" {
             quote!()
         } else {

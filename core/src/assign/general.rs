@@ -1,5 +1,6 @@
-//! The sticky assignors where members subscribe to different topics (`AbstractStickyAssignor.GeneralAssignmentBuilder`):
-//! keep what is owned, give the rest to whoever has the least, then move partitions as long as that makes it more even.
+//! Sticky assignment for members with different subscriptions (`AbstractStickyAssignor.GeneralAssignmentBuilder`): keep
+//! the owned partitions, assign the rest to the least loaded members, then move partitions while that improves the
+//! balance.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,19 +9,19 @@ use crate::{hash::java_hash, id::TopicPartition};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
-    /// Who may read each topic, and what each may read.
+    /// The potential consumers of each topic, and (`wanted`) the topics of each consumer.
     takers: BTreeMap<&'a str, Vec<&'a str>>,
     wanted: BTreeMap<&'a str, Vec<&'a str>>,
-    /// By consumer; those that cannot take part in moves are set aside meanwhile.
+    /// The assignment by consumer. Consumers that cannot take part in reassignment are removed while balancing.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
     owner: BTreeMap<TopicPartition, &'a str>,
-    /// Who had a partition before its present owner claimed it in a newer generation.
+    /// The owner of each partition before its current owner claimed it in a newer generation.
     previous: BTreeMap<TopicPartition, &'a str>,
     moves: Moves<'a>,
 }
 
 impl<'a> General<'a> {
-    /// `members` in the order in which Java walks them; `owned` after contradicting claims are settled.
+    /// Computes the assignment. `members` must be in Java's iteration order, and `owned` free of conflicting claims.
     pub(super) fn assign(
         topics: &'a BTreeMap<String, i32>,
         members: &[&'a Member],
@@ -54,14 +55,14 @@ impl<'a> General<'a> {
         general.current.into_iter().map(|(id, partitions)| (id.to_owned(), partitions)).collect()
     }
 
-    /// Topics that fewest may read come first.
+    /// Returns all partitions, starting with the topics that have the fewest potential consumers.
     fn all_partitions(&self) -> Vec<TopicPartition> {
         let mut topics: Vec<(&str, usize)> = self.takers.iter().map(|(t, takers)| (*t, takers.len())).collect();
         topics.sort_by_key(|&(topic, takers)| (takers, topic));
         topics.iter().flat_map(|&(t, _)| (0..self.topics[t]).map(move |p| TopicPartition::new(t, p))).collect()
     }
 
-    /// Those with the least come first.
+    /// Returns the consumers, least loaded first.
     fn by_load(&self) -> Vec<&'a str> {
         let mut consumers: Vec<&str> = self.current.keys().copied().collect();
         consumers.sort_by_key(|c| (self.current[c].len(), *c));
@@ -115,7 +116,7 @@ impl<'a> General<'a> {
         for (consumer, partitions) in &self.current {
             owners.extend(partitions.iter().map(|p| (p, *consumer)));
         }
-        // Could somebody take a partition from a member that has at least two more?
+        // Unbalanced if a consumer could take a partition from a member that has at least two more.
         order.iter().all(|consumer| {
             let has = &self.current[consumer];
             has.len() == self.most(consumer)
@@ -158,7 +159,7 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves that partition, or another of the topic by which an earlier move is taken back.
+    /// Moves `partition`, or another partition of the same topic if that undoes an earlier move.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.instead_of(partition, from, to);
@@ -172,14 +173,14 @@ impl<'a> General<'a> {
     }
 }
 
-/// How uneven it is: the differences between all pairs.
+/// The balance score: the sum of the size differences between all pairs of consumers. Lower is better.
 fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     let sizes: Vec<usize> = current.values().map(Vec::len).collect();
     let pairs = sizes.iter().enumerate().flat_map(|(i, a)| sizes[i + 1..].iter().map(move |b| a.abs_diff(*b)));
     pairs.sum()
 }
 
-/// Claims of generations before the newest (`prepopulateCurrentAssignments`).
+/// Returns the owners claimed in generations before the newest (`prepopulateCurrentAssignments`).
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -198,7 +199,7 @@ fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     previous.into_iter().map(|(p, (id, _))| (p, id)).collect()
 }
 
-/// What was moved from whom to whom, so that two partitions of a topic do not change places for nothing
+/// Tracks the source and destination of each move, so that two partitions of a topic are not swapped needlessly
 /// (`PartitionMovements`).
 #[derive(Default)]
 struct Moves<'a> {
@@ -208,7 +209,7 @@ struct Moves<'a> {
 impl<'a> Moves<'a> {
     fn add(&mut self, partition: &TopicPartition, from: &'a str, to: &'a str) {
         match self.of.remove(partition) {
-            // Back to where it came from: as if it had never moved.
+            // The partition returns to its original owner, which cancels the move.
             Some((first, _)) if first == to => {}
             Some((first, _)) => {
                 self.of.insert(partition.clone(), (first, to));
@@ -228,7 +229,7 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// Java takes the first of a `HashSet`, which is the one in the lowest bucket.
+/// The partition's bucket in a Java `HashSet`. Java takes the set's first element, which is in the lowest bucket.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

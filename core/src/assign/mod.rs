@@ -1,7 +1,7 @@
-//! Who reads which partition: the assignors of Kafka's Java client, by which the leader of a group shares out
-//! (`ConsumerPartitionAssignor`). Given the same members they give the same partitions to each.
+//! The partition assignors of Kafka's Java client (`ConsumerPartitionAssignor`), which a group leader runs. For the
+//! same members they compute the same assignment as Java.
 //!
-//! Racks are not looked at: without racks of members the Java client does not either.
+//! Racks are ignored, as they are in the Java client when members have no rack.
 
 mod range;
 mod round_robin;
@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-/// What a member is given.
+/// The partitions assigned to each member, by member ID.
 pub type Assignment = BTreeMap<String, Vec<TopicPartition>>;
 
 /// One entry of `partition.assignment.strategy`.
@@ -37,21 +37,21 @@ pub enum Assignor {
     CooperativeSticky,
 }
 
-/// A member of the group, as its leader knows it.
+/// A group member, as seen by the group leader.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Member {
     pub id: String,
     pub instance_id: Option<String>,
     pub topics: Vec<String>,
     pub owned: Vec<TopicPartition>,
-    /// Of what it says it owns.
+    /// The generation in which the member claims to have owned `owned`.
     pub generation: Option<i32>,
 }
 
 impl Assignor {
     pub const ALL: [Self; 4] = [Self::Range, Self::RoundRobin, Self::Sticky, Self::CooperativeSticky];
 
-    /// By this name members agree on it.
+    /// The protocol name by which members select this assignor.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Range => "range",
@@ -65,12 +65,12 @@ impl Assignor {
         Self::ALL.into_iter().find(|a| a.name() == name)
     }
 
-    /// Members keep what they own through a rebalance and give up only what moves (KIP-429).
+    /// Whether members keep their partitions during a rebalance and revoke only those that move (KIP-429).
     pub const fn is_cooperative(self) -> bool {
         matches!(self, Self::CooperativeSticky)
     }
 
-    /// Shares the partitions of `topics` (name to count) out to `members`. Topics that are not there are left out.
+    /// Assigns the partitions of `topics` (name to partition count) to `members`. Unknown topics are skipped.
     pub fn assign(self, topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
         match self {
             Self::Range => range::assign(topics, members),
@@ -80,7 +80,7 @@ impl Assignor {
         }
     }
 
-    /// What a member that owns `owned` since `generation` says of itself.
+    /// Builds the subscription of a member that has owned `owned` since `generation`.
     pub fn subscription(
         self,
         topics: &[String],
@@ -93,7 +93,7 @@ impl Assignor {
             owned_partitions: by_topic(owned),
             ..Default::default()
         };
-        // An eager member has given everything up when it joins; what it had goes where only this assignor looks.
+        // An eager member revokes all partitions before it joins, so its previous assignment goes into the user data.
         if self == Self::Sticky && !owned.is_empty() {
             subscription.user_data = Some(sticky_user_data(owned, generation));
             subscription.owned_partitions.clear();
@@ -101,7 +101,7 @@ impl Assignor {
         subscription
     }
 
-    /// Reads back what [`Self::subscription`] or a Java client made.
+    /// Decodes a subscription built by [`Self::subscription`] or by a Java client.
     pub fn member(self, id: &str, instance_id: Option<&str>, subscription: &ConsumerProtocolSubscription) -> Member {
         let (owned, generation) = if self == Self::Sticky {
             subscription.user_data.as_ref().and_then(read_sticky_user_data).unwrap_or_default()
@@ -119,7 +119,7 @@ impl Assignor {
     }
 }
 
-/// Static members come first, by their instance ids, then the others by their ids (`MemberInfo.compareTo`).
+/// Sorts static members first, by instance ID, then the others by member ID (`MemberInfo.compareTo`).
 fn in_order(members: &[Member]) -> Vec<&Member> {
     let mut sorted: Vec<&Member> = members.iter().collect();
     sorted.sort_by_key(|m| (m.instance_id.is_none(), m.instance_id.clone().unwrap_or_default(), m.id.clone()));
@@ -150,7 +150,7 @@ pub fn flat(topics: &[TopicPartitions]) -> Vec<TopicPartition> {
 
 const PLAIN: Format = Format { version: 0, flexible: false };
 
-/// `StickyAssignor`'s own format, version 1.
+/// Encodes `StickyAssignor`'s user data, version 1.
 fn sticky_user_data(owned: &[TopicPartition], generation: i32) -> bytes::Bytes {
     let mut writer = Writer::new();
     let written = by_topic(owned).write(&mut writer, PLAIN);

@@ -1,5 +1,5 @@
-//! Range: each topic by itself is cut into as many stretches as there are members that subscribe to it; the first ones
-//! get the longer stretches, and that of every topic (`RangeAssignor`).
+//! The range assignor (`RangeAssignor`): splits each topic into one contiguous range per subscribed member. For every
+//! topic, the first members get the longer ranges.
 
 use std::collections::BTreeMap;
 

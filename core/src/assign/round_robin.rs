@@ -1,5 +1,5 @@
-//! Round-robin: all partitions in order, dealt to the members in a circle; who does not subscribe to the topic is passed
-//! over (`RoundRobinAssignor`).
+//! The round-robin assignor (`RoundRobinAssignor`): assigns all partitions in order to the members in turn, skipping
+//! members that do not subscribe to the topic.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assi
             continue;
         }
         for partition in 0..count {
-            let member = circle.find(|m| m.topics.contains(topic)).expect("somebody subscribes to it");
+            let member = circle.find(|m| m.topics.contains(topic)).expect("the topic has a subscriber");
             let given = assignment.get_mut(&member.id).expect("every member is in it");
             given.push(TopicPartition::new(topic.as_str(), partition));
         }

@@ -1,23 +1,24 @@
-//! Sticky and cooperative-sticky: everybody keeps what they have as far as that is fair, and only the rest is dealt out
-//! (`AbstractStickyAssignor`, KIP-54, KIP-429).
+//! The sticky and cooperative-sticky assignors (`AbstractStickyAssignor`, KIP-54, KIP-429): members keep their
+//! partitions as far as balance allows, and only the rest is reassigned.
 //!
-//! Where all members subscribe to the same topics quotas do it; where they do not, see `general`.
+//! If all members subscribe to the same topics, quotas are enough. Otherwise see `general`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Assignment, Member, general::General, nothing_yet};
 use crate::{hash::java_hash, id::TopicPartition};
 
-/// A member that owns nothing of any generation.
+/// The generation of a member that reports none.
 const NO_GENERATION: i32 = -1;
 
 struct Computed {
     assignment: Assignment,
-    /// What changes hands: its old owner may still read it.
+    /// Partitions that are transferring ownership, with their new owners. The old owner may still be consuming them.
     moving: BTreeMap<TopicPartition, String>,
 }
 
-/// Gives what changes hands to nobody yet: its owner revokes it first, and the next rebalance assigns it.
+/// Leaves partitions that transfer ownership unassigned: the owner revokes them first, and the next rebalance assigns
+/// them.
 pub(super) fn assign_cooperatively(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
     let Computed { mut assignment, moving } = compute(topics, members, false);
     for (partition, to) in moving.into_iter().filter(|_| !bug!(MoveWithoutRevocation)) {
@@ -33,7 +34,7 @@ pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assi
 }
 
 fn compute(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Computed {
-    // Kafka counts the topics that anybody subscribes to.
+    // Kafka counts only topics that have a subscriber.
     let wanted = |topic: &String| members.iter().any(|m| m.topics.contains(topic));
     let topics: BTreeMap<String, i32> =
         topics.iter().filter(|(t, _)| wanted(t)).map(|(t, &n)| (t.clone(), n)).collect();
@@ -46,20 +47,21 @@ fn compute(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> C
     }
 }
 
-/// Who owns what, after claims that contradict each other are settled (`allSubscriptionsEqual`).
+/// The partitions that each member owns, after resolving conflicting claims (`allSubscriptionsEqual`).
 #[derive(Default)]
 struct Claims {
     owned: BTreeMap<String, Vec<TopicPartition>>,
-    /// Two members of one generation claim it: neither can be right.
+    /// Partitions claimed by two members of the same generation. Both claims are invalid.
     disputed: BTreeSet<TopicPartition>,
 }
 
 impl Claims {
-    /// Java looks for the generation of the earlier claim where an eager member has none, so that the later claim wins.
+    /// Resolves the members' claims. Java reads the earlier claim's generation from a field that eager members leave
+    /// unset, so with `eager` the later claim wins.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
-        // A topic may have been made again, with fewer partitions.
+        // The topic may have been recreated with fewer partitions.
         let exists = |p: &&TopicPartition| topics.get(&p.topic).is_some_and(|&count| (0..count).contains(&p.partition));
         for member in in_java_order(members) {
             let generation = member.generation.unwrap_or(NO_GENERATION);
@@ -93,15 +95,16 @@ impl Claims {
     }
 }
 
-/// All subscribe to the same: everybody gets the quota, some one more (`ConstrainedAssignmentBuilder`).
+/// Assignment for identical subscriptions: every member gets the minimum quota, and some get one more
+/// (`ConstrainedAssignmentBuilder`).
 struct Constrained {
     min_quota: usize,
     max_quota: usize,
-    /// So many members get more than the smaller quota, and so many do already.
+    /// The number of members that should exceed the minimum quota, and (`over_min`) the number that already do.
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,
-    /// Taken from a member that had more than its quota.
+    /// Partitions revoked from members that were over their quota.
     revoked: BTreeMap<TopicPartition, String>,
     under_min: Vec<String>,
     exactly_min: VecDeque<String>,
@@ -194,7 +197,7 @@ impl Constrained {
 
 fn unequal(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims) -> Computed {
     let assignment = General::assign(topics, &in_java_order(members), &claims.owned);
-    // `computePartitionsTransferringOwnership`: added to one and taken from another.
+    // `computePartitionsTransferringOwnership`: partitions added to one member and revoked from another.
     let revoked = members.iter().flat_map(|m| m.owned.iter().filter(|p| !assignment[&m.id].contains(p)));
     let revoked: BTreeSet<&TopicPartition> = revoked.collect();
     let mut moving = BTreeMap::new();
@@ -206,7 +209,8 @@ fn unequal(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims) 
     Computed { assignment, moving }
 }
 
-/// Java walks its members as a `HashMap` does: by the bucket of the id's hash, and who keeps one more depends on it.
+/// Sorts members in Java's `HashMap` iteration order (by the hash bucket of the ID), which decides which members keep
+/// an extra partition.
 fn in_java_order(members: &[Member]) -> Vec<&Member> {
     let mut buckets = 16_usize;
     while members.len() * 4 > buckets * 3 {

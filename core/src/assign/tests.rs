@@ -1,5 +1,5 @@
-//! The same assignments as the Java client's: `core/testdata/assign/kafka.txt`, which its own assignors wrote
-//! (`core/testdata/assign/Cases.java`).
+//! Checks that assignments match the Java client's, recorded in `core/testdata/assign/kafka.txt` by
+//! `core/testdata/assign/Cases.java`.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ fn partitions_go_where_the_java_client_sends_them() {
                     _ => member.instance_id = Some(value.to_owned()),
                 }
             }
-            // Through the wire and back, as it comes to a leader.
+            // Round-trip through the subscription, as the group leader receives it.
             let subscription = assignor.subscription(&member.topics, &member.owned, member.generation.unwrap_or(-1));
             let back = assignor.member(&member.id, member.instance_id.as_deref(), &subscription);
             assert_eq!((&back.topics, back.owned.len()), (&member.topics, member.owned.len()), "{case}");
@@ -59,7 +59,7 @@ fn partitions_go_where_the_java_client_sends_them() {
     assert!(count >= 300, "only {count} cases");
 }
 
-/// Members say what they own, and the topic may have been made again since, with fewer partitions.
+/// Members may claim partitions that no longer exist, because the topic was recreated with fewer partitions.
 #[test]
 fn whatever_members_claim_each_partition_that_exists_is_given_once() {
     let mut rng = fastrand::Rng::with_seed(1);

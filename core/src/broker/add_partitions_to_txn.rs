@@ -1,5 +1,5 @@
-//! AddPartitionsToTxn: of clients for one transaction, of brokers for several, and then perhaps only to know
-//! (`KafkaApis.handleAddPartitionsToTxnRequest`).
+//! AddPartitionsToTxn (`KafkaApis.handleAddPartitionsToTxnRequest`). Clients send one transaction per request. Brokers
+//! send several, and may request verification only.
 
 use std::collections::BTreeMap;
 
@@ -19,11 +19,11 @@ use crate::{
     },
 };
 
-/// From here on brokers ask.
+/// The first version that is sent by brokers rather than clients.
 const OF_BROKERS_SINCE: i16 = 4;
 const FENCED_SINCE: i16 = 2;
 
-/// A request some of whose transactions are being written.
+/// A request that is waiting for writes to the transaction log.
 #[derive(Clone, Debug)]
 pub struct Adding {
     reply: Reply,
@@ -59,7 +59,7 @@ impl Api for AddPartitionsToTxnRequest {
         }
         broker.last_adding += 1;
         let gather = broker.last_adding;
-        // One more than there are, so that the answer is whole before it goes.
+        // The extra count keeps the response from being sent before every transaction has been submitted.
         broker.adding.insert(gather, Adding { reply, results, left: adds.len() + 1 });
         for (transaction, add) in adds {
             let asker = Asker::Gathered { gather, transaction };
@@ -70,7 +70,7 @@ impl Api for AddPartitionsToTxnRequest {
 }
 
 impl Broker {
-    /// What is known at once, and what is left to be written.
+    /// Validates one transaction. Returns its provisional result, and the partitions to add if a write is needed.
     fn check_partitions(
         &self,
         reply: &Reply,
@@ -136,7 +136,7 @@ impl Broker {
         (result, Some(add))
     }
 
-    /// One of the transactions is written, or was refused.
+    /// Records the outcome of one transaction in the request.
     pub(super) fn partitions_added(
         &mut self,
         ctx: &mut Ctx,
@@ -184,8 +184,8 @@ fn result_of(
     AddPartitionsToTxnResult { transactional_id: asked.transactional_id.clone(), topic_results: topics.collect() }
 }
 
-/// Where single partitions are refused or verified, each is answered once, however often it was named, and a topic without any is not
-/// (`AddPartitionsToTxnResponse.resultForTransaction`).
+/// Deduplicates the partitions and drops topics that have none, as Kafka does when it rejects or verifies individual
+/// partitions (`AddPartitionsToTxnResponse.resultForTransaction`).
 fn named_once(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
     let mut topics: BTreeMap<String, BTreeMap<i32, AddPartitionsToTxnPartitionResult>> = BTreeMap::new();
     for topic in results.into_iter().filter(|topic| !topic.results_by_partition.is_empty()) {

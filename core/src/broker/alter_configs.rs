@@ -1,5 +1,5 @@
-//! AlterConfigs (key 33) and IncrementalAlterConfigs (key 44, KIP-339): what a broker says itself to what concerns itself
-//! or cannot be right, before the controller is asked for the rest (Kafka: `ConfigAdminManager`).
+//! AlterConfigs (key 33) and IncrementalAlterConfigs (key 44, KIP-339). The broker handles its own loggers and rejects
+//! invalid resources locally, then forwards the rest to the controller (Kafka: `ConfigAdminManager`).
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::{
 
 const LOGGER: i8 = 8;
 
-/// What was answered already: nothing for a resource that the controller has to be asked about.
+/// The results decided locally, by resource. `None` means the resource must be forwarded to the controller.
 pub type Answered = Vec<Option<ResourceResult>>;
 
 impl Broker {
@@ -61,7 +61,7 @@ impl Broker {
                 refuse("Each resource must appear at most once.")
             } else {
                 check_keys(change).and_then(|()| match (change.kind, ResourceType::from_code(change.kind)) {
-                    // Of the rest the controller asks who may.
+                    // The controller authorizes all other resources.
                     (LOGGER, _) if !whole && !may_cluster => Err((Resource::Cluster.denied(), None)),
                     (LOGGER, _) if !whole => {
                         let id = self.config.node_id;
@@ -125,7 +125,7 @@ fn refuse<T>(why: &str) -> Result<T, Refusal> {
     Err((ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
-/// In the order of the request, what the broker said itself and what the controller said to the rest.
+/// Merges the local results with the controller's, in request order.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
     answered: Answered,

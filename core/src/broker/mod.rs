@@ -1,27 +1,27 @@
-//! A broker: what clients talk to. It observes the metadata quorum, holds replicas of partitions, and forwards what only
-//! the controller may decide. Its requests are in one file per API.
+//! The broker, which serves clients. It observes the metadata quorum, hosts partition replicas, and forwards admin
+//! requests to the controller. Request handlers are in one file per API.
 
 mod api;
 mod clients;
 
-// With the controller, and what it decides.
+// Communication with the controller, and metadata updates.
 mod controller_channel;
 mod forward;
 mod lifecycle;
 mod observer;
 mod shutdown;
 
-// Coordinators, beside the replicas whose logs they live by.
+// The coordinators, which store their state in local replicas.
 mod coordinators;
 mod groups;
 mod transactions;
 
-// With other brokers, about transactions.
+// Inter-broker requests for transactions.
 mod broker_channel;
 mod txn_markers;
 mod verification;
 
-// What many APIs need.
+// Helpers shared by many APIs.
 mod once;
 
 // One file per API.
@@ -99,13 +99,13 @@ use crate::{
     },
 };
 
-/// Where a broker keeps its copy of the metadata log; the controller of a combined node has its own beside it.
+/// The directory of the broker's replica of the metadata log. In a combined node, the controller has a separate one.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 
 /// The longest interval between two checks for idle connections.
 const IDLE_CHECK_MS: u64 = 60_000;
 
-/// A broker node, or the broker's half of a combined one.
+/// A broker node, or the broker role of a combined node.
 #[derive(Clone, Debug)]
 pub struct Broker {
     config: Arc<NodeConfig>,
@@ -114,49 +114,49 @@ pub struct Broker {
     shutdown: Option<Shutdown>,
 
     raft: Raft,
-    /// The cluster as far as this broker has replayed the metadata log.
+    /// The cluster metadata, as far as this broker has replayed the metadata log.
     image: MetadataImage,
     /// Quorum epoch of the last batch replayed.
     metadata_epoch: i32,
-    /// The replicas are told what the metadata log says.
+    /// Whether metadata changes are published to the replica manager.
     publishing: bool,
     bytes_since_snapshot: u64,
-    /// A record that could not be replayed: a bug, or damage.
+    /// Set if a metadata record could not be replayed, which indicates a bug or corruption.
     metadata_fault: Option<String>,
 
     replicas: ReplicaManager,
-    /// Produces whose records are being opened by a job.
+    /// Produce requests whose records are being validated by a background job.
     validating: BTreeMap<Token, Validating>,
 
     /// Registration and heartbeats.
     heartbeats: ControllerChannel<Purpose>,
-    /// Questions about ISRs.
+    /// AlterPartition requests.
     isrs: ControllerChannel<Purpose>,
-    /// What clients want of the controller.
+    /// Requests sent to the controller on behalf of clients.
     forwarding: ControllerChannel<Purpose>,
     producer_ids: ProducerIds,
     groups: GroupCoordinator,
 
     transactions: TransactionCoordinator,
-    /// Their ends, on the way to the leaders of partitions.
+    /// Sends transaction markers to partition leaders.
     markers: MarkerChannel,
-    /// What is asked of the coordinators of transactions that begin here.
+    /// Verifies with the transaction coordinator that a partition belongs to a transaction.
     verifier: Verifier,
-    /// Ends of transactions that are being written here.
+    /// WriteTxnMarkers requests in progress on this broker.
     marking: BTreeMap<ConnId, Marking>,
-    /// Partitions that are being added to transactions.
+    /// AddPartitionsToTxn requests in progress.
     adding: BTreeMap<u64, Adding>,
     last_adding: u64,
 
     loggers: Loggers,
-    /// Topics on their way of being created because somebody asked for them.
+    /// Topics with an auto-creation request in flight.
     creating: BTreeSet<String>,
 
     next_idle_check: Time,
     rng: fastrand::Rng,
 }
 
-/// Why the controller was asked.
+/// The reason for a request to the controller, which determines how its response is handled.
 #[derive(Clone, Debug)]
 enum Purpose {
     Register,
@@ -170,10 +170,11 @@ enum Purpose {
 }
 
 impl Broker {
-    /// Opens the data folder: its logs, and its copy of the metadata log. The broker then joins the cluster by itself.
+    /// Opens the partition logs and the metadata log in the data directory. The broker then joins the cluster on its
+    /// own.
     ///
     /// # Errors
-    /// When the folder is not formatted or not this node's, or the disk cannot be read.
+    /// If the directory is not formatted, belongs to another node, or cannot be read.
     pub fn start(mut config: NodeConfig, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         check_formatted(ctx.disk, &mut config)?;
         let config = Arc::new(config);
@@ -194,7 +195,7 @@ impl Broker {
             metadata_fault: None,
             replicas,
             validating: BTreeMap::new(),
-            // Half a session: one lost heartbeat must not end it (KAFKA-14392).
+            // Half the session timeout, so that one lost heartbeat does not expire the broker session (KAFKA-14392).
             heartbeats: channel("heartbeat", config.broker_session_timeout_ms / 2),
             isrs: channel("alter-partition", u64::MAX),
             forwarding: channel("forwarding", config.request_timeout_ms),
@@ -218,32 +219,32 @@ impl Broker {
         Ok(broker)
     }
 
-    /// The cluster as this broker knows it.
+    /// This broker's current view of the cluster metadata.
     pub fn image(&self) -> &MetadataImage {
         &self.image
     }
 
-    /// Its copy of the metadata log, for those who look at it from outside.
+    /// The broker's replica of the metadata log, for inspection.
     pub fn raft(&self) -> &Raft {
         &self.raft
     }
 
-    /// Its replicas, for those who look at it from outside.
+    /// The replica manager, for inspection.
     pub fn replicas(&self) -> &ReplicaManager {
         &self.replicas
     }
 
-    /// The groups that it coordinates.
+    /// The group coordinator.
     pub fn groups(&self) -> &GroupCoordinator {
         &self.groups
     }
 
-    /// A metadata record that this broker could not make sense of, if there was one.
+    /// The error from a metadata record that this broker failed to replay, if any.
     pub fn metadata_fault(&self) -> Option<&str> {
         self.metadata_fault.as_deref()
     }
 
-    /// Nobody, when the connection is gone.
+    /// Returns the connection's principal, or an empty string if the connection is closed.
     fn principal(&self, conn: ConnId) -> &str {
         self.conns.get(conn).map_or("", |c| c.principal.as_str())
     }
@@ -273,7 +274,7 @@ impl Broker {
         self.marking.remove(&conn);
     }
 
-    /// Everything that follows from an input: to be called at the end of each.
+    /// Runs all pending work. Must be called after each input.
     fn settle(&mut self, ctx: &mut Ctx) {
         self.tick(ctx);
         loop {
@@ -286,7 +287,7 @@ impl Broker {
             self.drive_channels(ctx);
             self.drive_shutdown(ctx);
             self.conns.admit(ctx);
-            // What was given up just now may have let the next request of a connection in.
+            // A request that just timed out may have unblocked the next request on its connection.
             if !self.conns.has_ready() {
                 break;
             }
@@ -294,11 +295,11 @@ impl Broker {
         self.conns.mute_busy(ctx);
     }
 
-    /// Sends what is ready, and works on frames until none is left that may be worked on.
+    /// Sends completed responses and handles requests until no more are ready.
     fn answer_and_work(&mut self, ctx: &mut Ctx) {
         loop {
-            // First the coordinators: followers wait for what they append, as for what any producer does. Offsets that were verified
-            // for a transaction go on to the one of groups.
+            // Drive the coordinators first, because followers wait for their appends as for any producer's.
+            // Transactions come before groups, because verified transactional offsets pass on to the group coordinator.
             self.drive_transactions(ctx);
             self.drive_coordinator::<group::Shard>(ctx);
             self.replicas.settle(ctx, &self.image);
@@ -313,7 +314,7 @@ impl Broker {
             }
             let Some((conn, bytes, cause)) = self.conns.next_frame() else { break };
             ctx.out.because(cause);
-            // No answer can be given to what is not understood; Kafka closes the connection too.
+            // A request that cannot be parsed gets no response. Kafka closes the connection too.
             if self.request(ctx, conn, bytes.clone()).is_err() {
                 self.conns.note_rejected(ctx, conn, Listener::Broker, &bytes);
                 self.close(ctx, conn);
@@ -322,7 +323,7 @@ impl Broker {
     }
 
     fn drive_transactions(&mut self, ctx: &mut Ctx) {
-        // What is decided after the logs were synced would not be in them.
+        // State changes made after the logs were flushed for shutdown would be lost.
         if self.is_closing() {
             return;
         }
@@ -348,17 +349,17 @@ impl Broker {
         if served.contains(&version) {
             return handler(self, ctx, Asked { reply, frame, body });
         }
-        // Also one that can be read here and is not stable yet (InitProducerId 6).
+        // This includes versions that can be decoded but are not stable yet (InitProducerId 6).
         if key != ApiKey::ApiVersions {
             return Err(FrameError::UnknownApiKey(key.code()));
         }
-        // The one API that is answered in any version (KIP-511).
+        // ApiVersions is the only API that responds to an unsupported version (KIP-511).
         reply.version = 0;
         self.conns.answer::<ApiVersionsRequest>(ctx, &reply, &controller::api_versions::unsupported());
         Ok(())
     }
 
-    /// What happens to connections to other brokers about transactions. Returns whether it was one.
+    /// Handles an event on an inter-broker connection used for transactions. Returns whether `input` belonged to one.
     fn handle_brokers(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
         self.markers.handle(ctx, input) || self.verifier.handle(ctx, input)
     }
@@ -386,7 +387,7 @@ impl Broker {
         }
     }
 
-    /// The controller answered on one of the channels.
+    /// Handles a response on one of the controller channels.
     fn controller_answered(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         let Some(channel) = self.channels().into_iter().find(|c| c.owns(conn)) else { return };
         let Some(answer) = channel.handle(ctx, input) else { return };
@@ -413,7 +414,7 @@ impl Broker {
                 Some(response) if response.topics.iter().any(|t| t.error_code == ErrorCode::NotController.code()) => {
                     self.forwarding.again(ctx, answer.question);
                 }
-                // Created, or refused: whoever asks for it again finds out.
+                // Created or rejected: the client finds out when it retries.
                 _ => topics.iter().for_each(|name| {
                     self.creating.remove(name);
                 }),
@@ -517,7 +518,7 @@ impl Machine for Broker {
             return None;
         }
         let channels = [&self.heartbeats, &self.isrs, &self.forwarding].into_iter().map(ControllerChannel::deadline);
-        // A heartbeat that is due waits for the one before it, whose end is an input.
+        // A due heartbeat waits for the previous one, whose completion arrives as an input.
         let lifecycle = self.heartbeats.is_idle().then(|| self.lifecycle.deadline());
         let others = [
             self.raft.deadline(),
@@ -527,7 +528,7 @@ impl Machine for Broker {
             self.conns.admission_deadline(),
             lifecycle,
         ];
-        // Nobody drives these while the logs are closed: what is due would stay due.
+        // These are not driven during shutdown, so an expired deadline would never clear.
         let transactions = [self.transactions.deadline(), self.markers.deadline(), self.verifier.deadline()];
         let transactions = transactions.into_iter().filter(|_| !self.is_closing());
         let soonest = channels.chain(others).chain(transactions).flatten().min();
