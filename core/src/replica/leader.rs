@@ -1,19 +1,19 @@
-//! What a leader knows of its followers, and the two rules that follow from it: how far the high watermark may go, and
-//! who belongs into the in-sync replicas (`kafka.cluster.Partition`, `kafka.cluster.Replica`; KIP-497 for the asking).
+//! The leader's view of its followers, and the rules for advancing the high watermark and changing the ISR
+//! (`kafka.cluster.Partition`, `kafka.cluster.Replica`; KIP-497 for AlterPartition).
 
 use std::collections::BTreeMap;
 
 use crate::{id::NodeId, seam::Time};
 
-/// One remote replica, as its fetches describe it.
+/// The state of a remote replica, derived from its fetch requests.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Follower {
     /// `None`: it has not fetched from this leader in this epoch.
     pub log_end_offset: Option<i64>,
     pub log_start_offset: i64,
-    /// Epoch of the broker that fetched (KIP-903); `None` until it did.
+    /// The broker epoch from the follower's fetches (KIP-903); `None` until it has sent one.
     pub broker_epoch: Option<i64>,
-    /// The last moment when it had everything the leader had. `None`: not since this leader took over.
+    /// The last time the follower was caught up with the leader. `None` if it has not been in this leader epoch.
     pub last_caught_up: Option<Time>,
     last_fetch: Option<Time>,
     leader_end_at_last_fetch: i64,
@@ -22,7 +22,8 @@ pub struct Follower {
 }
 
 impl Follower {
-    /// Kafka's `Replica.isCaughtUp`: level with the leader, or level with it not longer ago than the limit.
+    /// Whether the follower is at the leader's log end offset, or was caught up within `lag_max_ms`
+    /// (`Replica.isCaughtUp`).
     pub fn is_caught_up(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
@@ -33,17 +34,17 @@ impl Follower {
     }
 }
 
-/// What a follower's fetch says of it.
+/// The follower state carried by a fetch request.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FollowerFetch {
     pub follower: NodeId,
     pub broker_epoch: i64,
-    /// Its log end: it asks for what comes next.
+    /// The next offset to fetch, which is the follower's log end offset.
     pub fetch_offset: i64,
     pub log_start_offset: i64,
 }
 
-/// A set of in-sync replicas that the controller was asked for and has not confirmed.
+/// An ISR proposed to the controller and not yet confirmed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PendingIsr {
     pub isr: Vec<NodeId>,
@@ -59,20 +60,22 @@ pub enum IsrChange {
 /// The state of a partition's leader in one leader epoch.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leadership {
-    /// Log end when this epoch began. A follower below it may miss records of an earlier epoch, so it cannot join the ISR.
+    /// The log end offset at the start of this epoch. A follower below it may be missing records of an earlier epoch,
+    /// so it cannot join the ISR.
     pub epoch_start_offset: i64,
-    /// As confirmed by the controller.
+    /// The ISR as confirmed by the controller.
     pub isr: Vec<NodeId>,
     pub pending: Option<PendingIsr>,
     followers: BTreeMap<NodeId, Follower>,
 }
 
-/// The broker epoch of a broker that may be in an ISR: registered, not fenced, not shutting down. `None` otherwise.
+/// Looks up the epoch of an ISR-eligible broker: registered, not fenced and not shutting down. Returns `None` for any
+/// other.
 pub type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
 
 impl Leadership {
-    /// `is_new`: this broker did not lead the partition before. A leader that goes on in a new epoch keeps what it
-    /// knows of its followers' positions (`Replica.resetReplicaState`).
+    /// Starts a leader epoch. `before` is the previous state if this broker already led the partition, in which case
+    /// the followers' positions are kept (`Replica.resetReplicaState`).
     pub fn begin(
         before: Option<Self>,
         local: NodeId,
@@ -105,7 +108,7 @@ impl Leadership {
         Self { epoch_start_offset: leader_end, isr, pending: None, followers }
     }
 
-    /// The controller said what the ISR and the replicas are, within this leader epoch.
+    /// Applies the ISR and replica set confirmed by the controller within this leader epoch.
     pub fn confirm(&mut self, local: NodeId, replicas: &[NodeId], isr: Vec<NodeId>) {
         self.isr = isr;
         self.pending = None;
@@ -135,8 +138,8 @@ impl Leadership {
         self.followers.get(&id)
     }
 
-    /// The largest set that may already be in force: with an expansion in flight the new one, with a shrink the old one.
-    /// Whatever the controller decides, a record on all of these is safe (KIP-497).
+    /// The largest ISR that may be in effect: the new one during an expansion, the old one during a shrink. A record on
+    /// all of these replicas is safe whatever the controller decides (KIP-497).
     pub fn maximal_isr(&self) -> &[NodeId] {
         match &self.pending {
             Some(PendingIsr { isr, change: IsrChange::Expand { .. } }) => isr,
@@ -145,15 +148,16 @@ impl Leadership {
         }
     }
 
-    /// Remembers a fetch (`Replica.updateFetchStateOrThrow`). Returns whether the follower's end moved, or `None` when
-    /// the node is no replica or an older incarnation of one.
+    /// Records a follower fetch (`Replica.updateFetchStateOrThrow`). Returns whether the follower's log end offset
+    /// moved, or `None` if the node is not a replica or its broker epoch is stale.
     pub fn fetched(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
         let f = self.followers.get_mut(&fetch.follower)?;
-        // An older incarnation's fetch must not stand for the new one (KIP-903).
+        // A fetch from an older incarnation must not count for the current one (KIP-903).
         if f.broker_epoch.is_some_and(|known| fetch.broker_epoch != -1 && fetch.broker_epoch < known) {
             return None;
         }
-        // Level now; or level with what the leader had when it last asked, which keeps followers of a busy leader in.
+        // Reaching the leader's end as of the previous fetch also counts as caught up, which keeps the followers of a
+        // busy leader in the ISR.
         let caught_up = if fetch.fetch_offset >= leader_end {
             Some(now)
         } else if fetch.fetch_offset >= f.leader_end_at_last_fetch {
@@ -174,7 +178,7 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether this in-sync replica has everything, as far as that incarnation of it has said.
+    /// Whether the replica is in the ISR and has reported the leader's log end offset under this broker epoch.
     pub fn is_level(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -182,7 +186,7 @@ impl Leadership {
             })
     }
 
-    /// It fetched until then and had everything: as if [`Self::fetched`] had been called each time.
+    /// Marks the follower as caught up through `until`, as if each of its fetches up to then had been recorded.
     pub fn was_level(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -190,8 +194,9 @@ impl Leadership {
         }
     }
 
-    /// How far every replica that counts has come: the maximal ISR, and those about to join it. `None` while the ISR is
-    /// smaller than `min_isr`: then the high watermark stands still (`Partition.maybeIncrementLeaderHW`, KIP-966).
+    /// Returns the lowest log end offset among the maximal ISR and the replicas about to join it. Returns `None` while
+    /// the ISR is smaller than `min_isr`, so that the high watermark does not advance
+    /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
     pub fn replicated_to(
         &self,
         leader_end: i64,
@@ -222,13 +227,13 @@ impl Leadership {
         Some(end)
     }
 
-    /// Where the last of those replicas begins that are alive; -1 when one has not fetched yet.
+    /// Returns the lowest log start offset among the live replicas, or -1 if one has not fetched yet.
     pub fn low_watermark(&self, own_log_start: i64, is_alive: impl Fn(NodeId) -> bool) -> i64 {
         let alive = self.followers.iter().filter(|(id, _)| is_alive(**id));
         alive.map(|(_, follower)| follower.log_start_offset).fold(own_log_start, i64::min)
     }
 
-    /// The ISR to ask for now that `id` has fetched, if it should join (`Partition.needsExpandIsr`).
+    /// Returns the ISR to propose if follower `id` should join after its fetch (`Partition.needsExpandIsr`).
     pub fn expansion(&self, id: NodeId, high_watermark: i64, active: ActiveEpoch) -> Option<PendingIsr> {
         if self.pending.is_some() || self.isr.contains(&id) {
             return None;
@@ -244,7 +249,7 @@ impl Leadership {
         Some(PendingIsr { isr, change: IsrChange::Expand { joining: id } })
     }
 
-    /// The ISR to ask for without those that lag (`Partition.needsShrinkIsr`).
+    /// Returns the ISR to propose if any followers are lagging (`Partition.needsShrinkIsr`).
     pub fn shrinkage(&self, local: NodeId, leader_end: i64, now: Time, lag_max_ms: u64) -> Option<PendingIsr> {
         if self.pending.is_some() || bug!(LaggardStays) {
             return None;
@@ -262,7 +267,7 @@ impl Leadership {
         Some(PendingIsr { isr, change: IsrChange::Shrink { out, lag_ms } })
     }
 
-    /// With the broker epochs that AlterPartition v3 wants beside each id (KIP-903): -1 where none is known.
+    /// Pairs each id with its broker epoch, or -1 if unknown, as AlterPartition v3 requires (KIP-903).
     pub fn with_epochs(&self, isr: &[NodeId], local: NodeId, local_epoch: i64) -> Vec<(NodeId, i64)> {
         let epoch = |id| {
             if id == local { local_epoch } else { self.followers.get(&id).and_then(|f| f.broker_epoch).unwrap_or(-1) }
@@ -271,7 +276,8 @@ impl Leadership {
     }
 }
 
-/// A fenced, leaving or reborn broker must not enter the ISR: the controller would refuse it anyway (KIP-841, KIP-903).
+/// Whether the follower may join the ISR. The controller would reject a broker that is fenced, shutting down or has a
+/// stale broker epoch (KIP-841, KIP-903).
 fn is_eligible(id: NodeId, follower: &Follower, active: ActiveEpoch) -> bool {
     active(id).is_some_and(|epoch| follower.broker_epoch.is_none_or(|theirs| theirs == epoch))
 }
@@ -317,7 +323,7 @@ mod tests {
         assert_eq!(l.replicated_to(12, 3, Time::ZERO, LAG_MAX_MS, &all_active), None);
     }
 
-    /// The controller may refuse it: only the ISR in force says whether there are enough (KIP-497).
+    /// The controller may reject the expansion, so only the committed ISR counts towards min ISR (KIP-497).
     #[test]
     fn who_was_only_asked_for_does_not_count_for_min_isr() {
         let mut l = leadership(&[ONE], 10);
@@ -331,7 +337,7 @@ mod tests {
     fn high_watermark_waits_for_a_replica_about_to_join() {
         let mut l = leadership(&[ONE, TWO], 10);
         fetch(&mut l, TWO, 12, 12, 40_000);
-        // Level with the leader's end at its previous fetch: caught up, eligible, not yet a member.
+        // At the leader's end as of its previous fetch: caught up and eligible, but not yet in the ISR.
         fetch(&mut l, THREE, 10, 10, 40_000);
         fetch(&mut l, THREE, 11, 12, 40_001);
         assert_eq!(l.replicated_to(12, 1, Time::from_ms(40_002), LAG_MAX_MS, &all_active), Some(11));
@@ -342,7 +348,7 @@ mod tests {
     #[test]
     fn follower_of_a_busy_leader_stays_in_sync() {
         let mut l = leadership(&[ONE, TWO], 0);
-        // Never level with the leader, but always with what the leader had at the fetch before.
+        // Never at the leader's current end, but always at its end as of the previous fetch.
         for i in 1..100 {
             fetch(&mut l, TWO, (i - 1) * 10, i * 10, i as u64 * 1000);
         }
@@ -354,12 +360,12 @@ mod tests {
         let mut l = leadership(&[ONE, TWO, THREE], 0);
         fetch(&mut l, TWO, 5, 5, 1000);
         fetch(&mut l, THREE, 5, 5, 20_000);
-        // The log has grown since, so being level no longer helps.
+        // The log has grown, so neither follower is at the leader's end any more.
         assert_eq!(l.shrinkage(ONE, 6, Time::from_ms(31_000), LAG_MAX_MS), None);
         let pending = l.shrinkage(ONE, 6, Time::from_ms(31_001), LAG_MAX_MS).unwrap();
         assert_eq!(pending.isr, [ONE, THREE]);
         assert_eq!(pending.change, IsrChange::Shrink { out: vec![TWO], lag_ms: 30_001 });
-        // Until the controller answers, the old set must hold a record for it to be safe.
+        // Until the controller responds, a record is safe only if the whole old ISR has it.
         l.pending = Some(pending);
         assert_eq!(l.maximal_isr(), [ONE, TWO, THREE]);
         assert_eq!(l.shrinkage(ONE, 6, Time::from_ms(90_000), LAG_MAX_MS), None, "one question at a time");

@@ -1,5 +1,5 @@
-//! All replicas of this broker: opened at the start, led or followed as the controller says, looked after by timers
-//! (Kafka: `ReplicaManager`, `LogManager`).
+//! Manages this broker's replicas: opens their logs at startup, makes them leaders or followers as the controller
+//! decides, and runs periodic tasks (Kafka: `ReplicaManager`, `LogManager`).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,7 +35,7 @@ use crate::{
     wire::{delete_records::DeleteRecordsResponse, error::ErrorCode, fetch::FetchResponse, produce::ProduceResponse},
 };
 
-/// `log.flush.offset.checkpoint.interval.ms` and its kin.
+/// `log.flush.offset.checkpoint.interval.ms` and the related checkpoint intervals.
 const LOG_CHECKPOINT_INTERVAL_MS: u64 = 60_000;
 
 #[derive(Clone, Debug)]
@@ -43,19 +43,19 @@ pub struct ReplicaManager {
     pub(super) local: NodeId,
     pub(super) config: Arc<NodeConfig>,
     pub(super) partitions: Partitions,
-    /// What the controller said and nobody has done yet.
+    /// Metadata changes from the controller that have not been applied yet.
     pub(super) told: Told,
-    /// Logs that were there at the start and that the controller has not spoken of yet.
+    /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// By folder.
+    /// The unclaimed logs by directory name.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     /// Partition directories that may not be this broker's own, and that were therefore not opened at startup.
     pub(super) deferred: Deferred,
-    /// Replicas whose log could not be opened, and why. They answer KAFKA_STORAGE_ERROR.
+    /// Replicas whose log could not be opened, with the reason. Requests for them get KAFKA_STORAGE_ERROR.
     pub(super) broken: BTreeMap<PartitionKey, String>,
-    /// Those that the disk failed under later.
+    /// Replicas taken offline by a disk failure after they were opened.
     pub(super) offline: BTreeSet<PartitionKey>,
-    /// What the checkpoints said of logs that nobody has claimed.
+    /// Checkpointed offsets of the logs that are still unclaimed.
     pub(super) checkpointed: Checkpoints,
     pub(super) flushes: Flushes,
     pub(super) full_disk: Option<FullDisk>,
@@ -64,17 +64,17 @@ pub struct ReplicaManager {
     pub(super) sessions: Sessions,
     pub(super) fetchers: BTreeMap<NodeId, Fetcher>,
     pub(super) alter_partition: AlterPartitionManager,
-    /// This broker's registration; fetches and questions carry it.
+    /// This broker's epoch, sent in Fetch and AlterPartition requests.
     pub broker_epoch: i64,
 
-    /// Partitions whose parked requests may be ready, and the event that made them so: looked at once, at the end of
+    /// Partitions whose delayed requests may be able to complete, with the causing event. Checked once, at the end of
     /// each input.
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
     pub(super) answers: Vec<Answer>,
 
-    /// Partitions whose log changed since the last checkpoint of logs.
+    /// Partitions whose log changed since the last log checkpoint.
     pub(super) changed: BTreeSet<PartitionKey>,
-    /// What the checkpoint files hold is not what they would hold now.
+    /// Whether the high watermark checkpoint file is out of date.
     pub(super) high_watermarks_changed: bool,
     pub(super) logs_changed: bool,
 
@@ -99,7 +99,7 @@ pub(super) struct Unclaimed {
     pub log: Log,
 }
 
-/// An answer that is ready to be sent.
+/// A response that is ready to be sent.
 #[derive(Clone, Debug)]
 pub enum Answer {
     Produce(Reply, ProduceResponse),
@@ -108,10 +108,11 @@ pub enum Answer {
 }
 
 impl ReplicaManager {
-    /// Opens every log in the data folder. After an unclean stop each is checked and cut where it is damaged.
+    /// Opens this broker's logs in the data directory. After an unclean shutdown, each log is validated and truncated
+    /// where it is corrupt.
     ///
     /// # Errors
-    /// When the data folder itself cannot be read; a single log that cannot be opened is set aside.
+    /// Fails if the data directory itself cannot be read. A single log that cannot be opened is only marked as broken.
     pub fn open(config: Arc<NodeConfig>, ctx: &mut Ctx, clean_shutdown: bool) -> DiskResult<Self> {
         let now = ctx.now.mono;
         let mut manager = Self {
@@ -178,7 +179,8 @@ impl ReplicaManager {
         topic_id: Uuid,
         clean_shutdown: bool,
     ) -> DiskResult<Log> {
-        // The topic's own configuration is not known before the metadata log is read; it is set when the log is claimed.
+        // The topic's configuration is unknown until the metadata log has been read; it is applied when the log is
+        // claimed.
         let settings = Settings::of_topic(&name.topic, &MetadataImage::default(), &self.config);
         let known = |of: &BTreeMap<TopicPartition, i64>| of.get(name).copied().unwrap_or(0);
         let from = OpenFrom {
@@ -200,13 +202,13 @@ impl ReplicaManager {
         self.broken.insert(key, error.to_string());
     }
 
-    /// The replicas held here of a topic, in order.
+    /// Returns the local replicas of a topic, in partition order.
     pub fn of_topic(&self, topic_id: Uuid) -> impl Iterator<Item = &Partition> {
         let key = |partition| PartitionKey { topic_id, partition };
         self.partitions.range(key(i32::MIN)..=key(i32::MAX)).map(|(_, partition)| partition)
     }
 
-    /// The configuration of that topic, or of every topic, changed.
+    /// Applies a configuration change to one topic, or to all topics if `topic` is `None`.
     pub fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
         let keys: Vec<PartitionKey> = match topic {
             Some(name) => image.topic_id(name).into_iter().flat_map(|id| self.of_topic(id)).map(|p| p.key).collect(),
@@ -226,7 +228,7 @@ impl ReplicaManager {
         }
     }
 
-    /// A replica of this broker, or why there is none (`ReplicaManager.getPartitionOrError`).
+    /// Returns the local replica, or the error code for its absence (`ReplicaManager.getPartitionOrError`).
     pub fn find(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, ErrorCode> {
         match self.partitions.get(&key) {
             Some(partition) if partition.offline.is_some() => Err(ErrorCode::KafkaStorageError),
@@ -237,7 +239,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Leader and leader epoch by the newest this broker knows, be it from the log of metadata or its own role.
+    /// Returns the partition's leader and leader epoch according to the metadata image.
     pub fn current_leader(&self, image: &MetadataImage, key: PartitionKey) -> Option<(i32, i32)> {
         let known = image.partition_by_id(key.topic_id, key.partition)?;
         Some((known.leader, known.leader_epoch))
@@ -252,8 +254,9 @@ impl ReplicaManager {
         }
     }
 
-    /// The disk failed under a partition. It serves nothing more until the broker is started again: what it would
-    /// read or promise can no longer be trusted (`ReplicaManager.handleLogDirFailure`, for one partition instead of all).
+    /// Takes a partition offline after a disk failure. It stays offline until the broker restarts, because its reads
+    /// and acknowledgements can no longer be trusted (`ReplicaManager.handleLogDirFailure`, but for a single
+    /// partition).
     pub(super) fn take_offline(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
         self.unfollow(key);
         self.alter_partition.forget(key);
@@ -266,8 +269,8 @@ impl ReplicaManager {
         self.touch(ctx, key);
     }
 
-    /// An append failed. A disk without room leaves the log as it was: it goes on being read, and takes records again when
-    /// there is some. Anything else takes the partition offline.
+    /// Handles a failed write. A transient error such as a full disk leaves the log intact: it stays readable and
+    /// accepts records again once the error clears. Any other error takes the partition offline.
     pub(super) fn disk_refused(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
         if !error.may_pass() {
             self.take_offline(ctx, key, error);
@@ -276,7 +279,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Answers what need wait no longer: call at the end of each input.
+    /// Completes the delayed requests that are ready. Call at the end of each input.
     pub fn settle(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         while let Some((key, cause)) = self.dirty.pop_first() {
             ctx.out.because(cause);
@@ -291,13 +294,13 @@ impl ReplicaManager {
         }
     }
 
-    /// Requests waiting for this partition may be ready: because of the event just traced.
+    /// Schedules a check of the requests waiting on this partition, with the last traced event as the cause.
     pub(super) fn touch(&mut self, ctx: &Ctx, key: PartitionKey) {
         self.dirty.insert(key, ctx.out.cause());
         self.changed(key);
     }
 
-    /// Its log or its high watermark is another now.
+    /// Records that the partition's log or high watermark changed.
     pub(super) fn changed(&mut self, key: PartitionKey) {
         #[cfg(debug_assertions)]
         super::partitions::unseen(|| self.partitions.get(&key).into_iter().for_each(Partition::invariants));
@@ -308,12 +311,12 @@ impl ReplicaManager {
         self.logs_changed = true;
     }
 
-    /// What is ready to be sent, in order.
+    /// Takes the responses that are ready to be sent, in order.
     pub fn take_answers(&mut self) -> Vec<Answer> {
         std::mem::take(&mut self.answers)
     }
 
-    /// Does what is due.
+    /// Expires delayed requests and runs the periodic tasks that are due.
     pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         while let Some(expired) = self.purgatory.expire(now) {
@@ -336,7 +339,7 @@ impl ReplicaManager {
         if now >= self.next_high_watermark_checkpoint {
             self.next_high_watermark_checkpoint =
                 now.plus_ms(self.config.replica_high_watermark_checkpoint_interval_ms.max(1));
-            // If it fails, it is tried again in a few seconds, and the old one is safe.
+            // On failure the old checkpoint remains safe, and the write is retried at the next interval.
             let _ = self.checkpoint_high_watermarks(ctx.disk, false);
         }
         if now >= self.next_log_checkpoint {
@@ -346,7 +349,7 @@ impl ReplicaManager {
         }
         if now >= self.retention.next {
             let keys = self.next_of(&self.retention);
-            // The cleaner does it for the logs that it cleans.
+            // The cleaner enforces retention for compacted logs.
             let cleans = self.config.log_cleaner_enable;
             let is_ours = |key: &&PartitionKey| !(cleans && self.partitions[key].settings.log.compacted);
             let due: Vec<PartitionKey> = keys.iter().filter(is_ours).copied().collect();
@@ -357,7 +360,7 @@ impl ReplicaManager {
         self.tick_cleaner(ctx, image);
     }
 
-    /// The partitions of the next step of a walk.
+    /// Returns the partitions for the next step of an incremental scan.
     pub(super) fn next_of(&self, walk: &Walk) -> Vec<PartitionKey> {
         let from = walk.after.map_or(Bound::Unbounded, Bound::Excluded);
         self.partitions.range((from, Bound::Unbounded)).take(STEP).map(|(&key, _)| key).collect()
@@ -377,7 +380,7 @@ impl ReplicaManager {
         deadline
     }
 
-    /// A connection of a client is gone.
+    /// Drops the delayed request of a closed client connection.
     pub fn forget_conn(&mut self, conn: ConnId) {
         self.purgatory.forget(conn);
     }
@@ -396,7 +399,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Every log could be opened and written.
+    /// Whether no log is broken or offline.
     pub fn is_healthy(&self) -> bool {
         self.broken.is_empty() && self.offline.is_empty()
     }
@@ -418,24 +421,24 @@ impl ReplicaManager {
     }
 }
 
-/// The epoch of a broker that may be in an ISR.
+/// Returns a lookup of the broker epochs of ISR-eligible brokers.
 pub(super) fn active_epoch(image: &MetadataImage) -> impl Fn(NodeId) -> Option<i64> + '_ {
     |id| image.broker(id).filter(|b| b.is_active()).map(|b| b.epoch)
 }
 
 pub(super) fn refused_by_disk(name: &TopicPartition, error: &DiskError) -> EventKind {
     let why = match error {
-        DiskError::Full => "the disk is full. Free space: it goes on by itself".into(),
+        DiskError::Full => "the disk is full. Free some space and writes resume automatically".into(),
         DiskError::TooManyOpenFiles => {
-            "too many files are open. It goes on by itself; `ulimit -n` sets the limit".into()
+            "too many files are open. Writes resume automatically; `ulimit -n` sets the limit".into()
         }
-        error => format!("offline: {error} (LogDirFailureChannel). Repair the disk and start the broker again"),
+        error => format!("offline: {error} (LogDirFailureChannel). Repair the disk and restart the broker"),
     };
     EventKind::AppendRefused { partition: name.clone(), error: ErrorCode::KafkaStorageError.code(), why }
 }
 
 impl Checkpoints {
-    /// A damaged file is as good as none: everything in it can be found out again.
+    /// Reads the checkpoint files. A corrupt file is treated as empty, since its contents can be recomputed.
     fn read(disk: &dyn Disk) -> DiskResult<Self> {
         let read = |path| match checkpoint::read_offsets(disk, path) {
             Err(DiskError::Broken(_)) => Ok(BTreeMap::new()),
@@ -454,7 +457,7 @@ impl Checkpoints {
         self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
     }
 
-    /// Forgets a partition, whose log speaks for itself from now on, and gives its high watermark.
+    /// Removes a partition's entries, which its open log supersedes, and returns its high watermark.
     pub(super) fn take(&mut self, name: &TopicPartition) -> Option<i64> {
         self.recovery_point.remove(name);
         self.log_start.remove(name);

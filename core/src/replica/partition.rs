@@ -1,4 +1,4 @@
-//! One replica of a partition on this broker: its log, what the controller last said of it, and its high watermark.
+//! A local replica of a partition: its log, its latest registration from the controller, and its high watermark.
 
 use std::collections::VecDeque;
 
@@ -18,7 +18,7 @@ use crate::{
     wire::error::ErrorCode,
 };
 
-/// So much of a compacted log is read to find that many.
+/// The largest compacted log that is read in full to find its last records for the view.
 const TAIL_BYTES: u64 = 64 << 10;
 
 #[derive(Clone, Debug)]
@@ -26,13 +26,14 @@ pub struct Partition {
     pub key: PartitionKey,
     pub name: TopicPartition,
     pub log: Log,
-    /// What the controller last decided, as far as this broker knows.
+    /// The latest partition state received from the controller.
     pub registration: PartitionRegistration,
     pub role: Role,
     pub settings: Settings,
-    /// Why its disk cannot be trusted any more; then it serves nothing (`LogDirFailureChannel`).
+    /// The disk error that took this replica offline, if any. An offline replica serves no requests
+    /// (`LogDirFailureChannel`).
     pub offline: Option<String>,
-    /// Where its files are, relative to the node's data.
+    /// The partition's directory, relative to the node's data directory.
     pub dir: String,
     high_watermark: i64,
     /// On a follower, the high watermark in the current leader's last fetch response; otherwise -1.
@@ -47,19 +48,20 @@ pub enum Role {
     Follower,
 }
 
-/// What another word from the controller changed.
+/// The effect of applying a partition registration from the controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transition {
-    /// Nothing, or old news.
+    /// No change: the registration is already known or stale.
     None,
-    /// Same leader, same leader epoch: the ISR or the assignment is another.
+    /// The ISR or the assignment changed, with the same leader and leader epoch.
     IsrChanged,
     BecameLeader,
     BecameFollower,
 }
 
 impl Partition {
-    /// `high_watermark` as the checkpoint has it; it may be older than the truth, never newer than the log.
+    /// Creates a replica. `high_watermark` comes from the checkpoint and may be stale; it is clamped to the log's
+    /// range.
     pub fn new(
         key: PartitionKey,
         name: TopicPartition,
@@ -70,7 +72,7 @@ impl Partition {
     ) -> Self {
         let high_watermark = if bug!(RestartCommitsAll) { i64::MAX } else { high_watermark };
         let high_watermark = high_watermark.clamp(log.log_start_offset(), log.log_end_offset());
-        // Epoch -1: whatever the controller says is news.
+        // With epoch -1, any registration from the controller is newer.
         let registration = PartitionRegistration {
             replicas: Vec::new(),
             directories: Vec::new(),
@@ -108,7 +110,7 @@ impl Partition {
         self.leader_high_watermark.saturating_sub(self.log.log_end_offset()).max(0)
     }
 
-    /// How far all transactions are decided: so far reads who wants only what is committed.
+    /// The offset below which all transactions are complete. `read_committed` consumers read up to it.
     pub fn last_stable_offset(&self) -> i64 {
         self.log.last_stable_offset(self.high_watermark)
     }
@@ -135,7 +137,8 @@ impl Partition {
         self.settings.effective_min_isr(self.registration.replicas.len())
     }
 
-    /// `Partition.checkCurrentLeaderEpoch`; -1 is from clients that do not know epochs.
+    /// Validates a request's leader epoch (`Partition.checkCurrentLeaderEpoch`). Clients that do not track epochs send
+    /// -1.
     pub fn check_epoch(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         match current_leader_epoch {
             -1 => Ok(()),
@@ -145,13 +148,14 @@ impl Partition {
         }
     }
 
-    /// The leader of the asked epoch, or why not, in the order in which Kafka looks (`Partition.localLogWithEpochOrThrow`).
+    /// Returns the leader state if this replica leads in the requested epoch. Errors are checked in Kafka's order
+    /// (`Partition.localLogWithEpochOrThrow`).
     pub fn check_leader(&self, current_leader_epoch: i32) -> Result<&Leadership, ErrorCode> {
         self.check_local(current_leader_epoch)?;
         self.leadership().ok_or(ErrorCode::NotLeaderOrFollower)
     }
 
-    /// The same for those whom any replica of the asked epoch may answer.
+    /// Checks that this replica is online and in the requested epoch, for requests that followers may also serve.
     pub fn check_local(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         if self.offline.is_some() {
             return Err(ErrorCode::KafkaStorageError);
@@ -159,7 +163,7 @@ impl Partition {
         self.check_epoch(current_leader_epoch)
     }
 
-    /// Takes over what the controller decided (`Partition.makeLeader`, `makeFollower`).
+    /// Applies a partition registration from the controller (`Partition.makeLeader`, `makeFollower`).
     pub fn apply(
         &mut self,
         ctx: &mut Ctx,
@@ -168,7 +172,7 @@ impl Partition {
     ) -> Result<Transition, DiskError> {
         let old = &self.registration;
         let same_epoch = new.leader_epoch == old.leader_epoch;
-        // An AlterPartition answer may have told us already, and another question may be in flight since.
+        // An AlterPartition response may already have delivered this state, and a newer request may be in flight.
         if new.partition_epoch <= old.partition_epoch && same_epoch {
             return Ok(Transition::None);
         }
@@ -191,7 +195,7 @@ impl Partition {
             return Ok(Transition::BecameFollower);
         }
         let start_offset = self.log.log_end_offset();
-        // The epoch begins here even if nothing is ever appended in it (KAFKA-7415): followers may ask where it starts.
+        // Record the epoch even if nothing is ever appended in it (KAFKA-7415): followers may query its start offset.
         self.log.assign_epoch(ctx.disk, new.leader_epoch, start_offset)?;
         let before = match std::mem::replace(&mut self.role, Role::Follower) {
             Role::Leader(leadership) => Some(leadership),
@@ -204,7 +208,8 @@ impl Partition {
         Ok(Transition::BecameLeader)
     }
 
-    /// Moves a leader's high watermark as far as its in-sync replicas have come. Returns whether it moved.
+    /// Advances a leader's high watermark to the offset that its in-sync replicas have reached. Returns whether it
+    /// moved.
     pub fn advance_as_leader(&mut self, ctx: &mut Ctx, lag_max_ms: u64, active: ActiveEpoch) -> bool {
         let (leader_end, min_isr) = (self.log.log_end_offset(), self.effective_min_isr());
         let Role::Leader(leadership) = &self.role else { return false };
@@ -214,7 +219,7 @@ impl Partition {
         }
     }
 
-    /// A follower knows of the high watermark what its leader said, and has no more than its own log
+    /// Advances a follower's high watermark to the leader's, capped at the local log end offset
     /// (`ReplicaFetcherThread.processPartitionData`).
     pub fn advance_as_follower(&mut self, ctx: &mut Ctx, leader_high_watermark: i64) -> bool {
         let told = if bug!(HighWatermarkOfFollower) { i64::MAX } else { leader_high_watermark };
@@ -234,7 +239,8 @@ impl Partition {
         true
     }
 
-    /// Notes a follower's fetch. `None`: the fetcher is no replica of ours. Otherwise whether its end moved.
+    /// Records a follower's fetch. Returns whether its log end offset moved, or `None` if the fetcher is not a current
+    /// follower.
     pub fn note_follower_fetch(&mut self, ctx: &mut Ctx, fetch: FollowerFetch) -> Option<bool> {
         let leader_end = self.log.log_end_offset();
         let leadership = self.leadership_mut()?;
@@ -248,12 +254,13 @@ impl Partition {
         Some(moved)
     }
 
-    /// Cuts the log off at `to`, remembering what was cut. The high watermark never points behind the log's end.
+    /// Truncates the log to `to` and keeps the last removed records for the view. The high watermark is capped at the
+    /// new end.
     pub fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         if to >= from {
-            // Nothing to cut but perhaps the epoch that this replica began as leader and never wrote in. Left there, it
-            // would send the leader the same question for ever.
+            // No records to remove, but this replica may have started an epoch as leader and never written in it. If
+            // that entry stayed, the follower would repeat the same request forever.
             return self.log.truncate_to(ctx.disk, to);
         }
         let lost = self.records(ctx.disk, to, from, RecordView::CUT);
@@ -268,7 +275,7 @@ impl Partition {
         Ok(())
     }
 
-    /// Begins anew at `offset`: the leader no longer has what should come next.
+    /// Empties the log and restarts it at `offset`, when the leader no longer has the next records.
     pub fn start_over_at(&mut self, ctx: &mut Ctx, offset: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         self.log.truncate_fully_and_start_at(ctx.disk, offset)?;
@@ -278,13 +285,14 @@ impl Partition {
         Ok(())
     }
 
-    /// The log's head was deleted (retention, or the leader did): nothing below its start is committed any more.
+    /// Raises the high watermark to the log start offset after the head of the log was deleted, by retention or
+    /// following the leader.
     pub fn log_start_moved(&mut self) {
         self.high_watermark = self.high_watermark.max(self.log.log_start_offset());
     }
 
-    /// What holds after every change. The simulator's checkers find a promise that is broken; this finds the step that broke
-    /// it.
+    /// Asserts the invariants that hold after every change. The simulator's checkers detect a violation; this finds the
+    /// step that caused it.
     #[cfg(debug_assertions)]
     pub(super) fn invariants(&self) {
         if self.offline.is_some() {
@@ -293,10 +301,10 @@ impl Partition {
         let (name, start, end) = (&self.name, self.log.log_start_offset(), self.log.log_end_offset());
         let high_watermark = self.high_watermark;
         assert!((start..=end).contains(&high_watermark), "{name}: {high_watermark} is not within {start}..={end}");
-        assert!(self.log.recovery_point() <= end, "{name}: what is not there is flushed");
+        assert!(self.log.recovery_point() <= end, "{name}: the recovery point is beyond the log end offset");
         if let Some(leadership) = self.leadership() {
-            assert_eq!(self.log.last_epoch(), Some(self.leader_epoch()), "{name}: a leader begins its epoch");
-            assert!(leadership.epoch_start_offset <= end, "{name}: a leader's log ends before its epoch begins");
+            assert_eq!(self.log.last_epoch(), Some(self.leader_epoch()), "{name}: the log's last epoch is not the leader epoch");
+            assert!(leadership.epoch_start_offset <= end, "{name}: the epoch start offset is beyond the log end offset");
         }
     }
 
@@ -309,7 +317,7 @@ impl Partition {
         }
     }
 
-    /// The same without records.
+    /// Returns the replica's view without records.
     pub fn brief_view(&self, now: Time) -> ReplicaView {
         let end = self.log.log_end_offset();
         let leadership = self.leadership();
@@ -350,7 +358,7 @@ impl Partition {
         records.split_off(records.len().saturating_sub(RecordView::KEPT))
     }
 
-    /// The newest records of `from..to`, at most `limit`, as people see them. What cannot be read is left out.
+    /// Returns up to `limit` of the newest records in `from..to`, for display. Unreadable records are omitted.
     fn records(&self, disk: &dyn crate::disk::Disk, from: i64, to: i64, limit: usize) -> Vec<RecordView> {
         let from = from.max(to.saturating_sub(limit as i64)).max(self.log.log_start_offset());
         if from >= to {

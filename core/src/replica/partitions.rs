@@ -1,5 +1,5 @@
-//! The replicas of a broker by topic and partition. Builds with assertions count how many were looked at, so that a test
-//! notices work that grows with their number where it should not.
+//! This broker's replicas, keyed by topic and partition. Debug builds count accesses, so that tests can detect work
+//! that wrongly grows with the number of partitions.
 
 use std::{
     collections::BTreeMap,
@@ -80,12 +80,12 @@ mod counting {
         LOOKS.set(LOOKS.get() + 1);
     }
 
-    /// How often a partition was looked at on this thread.
+    /// Returns the number of partition accesses on this thread.
     pub fn looks() -> u64 {
         LOOKS.get()
     }
 
-    /// What only builds with assertions do does not count.
+    /// Runs a debug-only check without counting its accesses.
     pub fn unseen(check: impl FnOnce()) {
         let before = looks();
         check();

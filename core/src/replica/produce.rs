@@ -1,4 +1,4 @@
-//! Appending what producers send, and answering when enough replicas have it (`ReplicaManager.appendRecords`).
+//! Appends produced records and responds once enough replicas have them (`ReplicaManager.appendRecords`).
 
 use bytes::Bytes;
 
@@ -39,13 +39,13 @@ pub struct ProducePlan {
     pub timeout_ms: u64,
     pub version: i16,
     pub topics: Vec<PlannedTopic>,
-    /// In whose transaction it is to be.
+    /// The transactional id of the request, if any.
     pub transactional_id: Option<String>,
 }
 
 #[derive(Clone, Debug)]
 pub struct PlannedTopic {
-    /// Empty when asked by id.
+    /// Empty when the request identifies the topic by id.
     pub name: String,
     pub topic_id: Uuid,
     pub partitions: Vec<PlannedAppend>,
@@ -56,40 +56,41 @@ pub struct PlannedAppend {
     pub index: i32,
     pub key: Option<PartitionKey>,
     pub batch: Result<PlannedBatch, Refusal>,
-    /// The answer, whatever becomes of the batch.
+    /// An error to return regardless of the outcome of the append.
     pub answer_instead: Option<Refusal>,
 }
 
 #[derive(Clone, Debug)]
 pub struct PlannedBatch {
     pub bytes: Bytes,
-    /// What a job has found. `None`: it is quick to check, and is when it is appended.
+    /// The result of validation by a background job. `None` if the batch is cheap enough to validate during the append.
     pub checked: Option<Result<ValidBatch, Refusal>>,
-    /// A coordinator was asked whether this partition is in the transaction (`Log::verify_transaction`).
+    /// The verification guard, set if the coordinator was queried whether this partition is in the transaction
+    /// (`Log::verify_transaction`).
     pub guard: Option<u64>,
 }
 
 impl PlannedBatch {
-    /// Of this broker's own making, with nothing to check but its producer's state.
+    /// Wraps a batch built by this broker, for which only the producer state needs checking.
     pub fn of_own(bytes: &Bytes, origin: Origin) -> Self {
         let checked = Some(ValidBatch::of_own(bytes, origin).map_err(Refusal::from));
         Self { bytes: bytes.clone(), checked, guard: None }
     }
 }
 
-/// What became of a produce request.
+/// The outcome of a produce request.
 #[derive(Clone, Debug)]
 pub enum Produced {
     Answered(Reply, ProduceResponse),
-    /// acks=all, and not everybody has it: comes out of [`ReplicaManager::take_answers`].
+    /// acks=all, and replication is still pending. The response is later returned by [`ReplicaManager::take_answers`].
     Parked,
-    /// acks=0: nobody waits for an answer; whether something failed.
+    /// acks=0: no response is sent. The flag is set if any partition failed.
     Silent(Reply, bool),
 }
 
 struct Stored {
     base_offset: i64,
-    /// What the high watermark must reach for the records to be safe.
+    /// The offset that the high watermark must reach for the records to be committed.
     required_offset: i64,
     log_append_time_ms: i64,
 }
@@ -149,8 +150,8 @@ impl ReplicaManager {
         Produced::Parked
     }
 
-    /// Appends a batch of this broker's own, for a coordinator, as acks=all does. Returns the log's end after it: when the
-    /// high watermark is there, every in-sync replica has it.
+    /// Appends a coordinator's batch with acks=all semantics. Returns the offset that the high watermark must reach for
+    /// every in-sync replica to have the batch.
     pub fn append_own(
         &mut self,
         ctx: &mut Ctx,
@@ -200,12 +201,12 @@ impl ReplicaManager {
                     as_leader: true,
                 });
                 self.touch(ctx, key);
-                // A leader alone in its ISR need wait for nobody.
+                // A leader that is alone in its ISR can advance immediately.
                 self.advance_high_watermark(ctx, image, key);
                 let log_append_time_ms = appended.log_append_time_ms;
                 Ok(Stored { base_offset, required_offset: last_offset + 1, log_append_time_ms })
             }
-            // The answer got lost and the producer sent it again: the first one counts (KIP-98).
+            // The producer retried after a lost response: return the offsets of the original append (KIP-98).
             Err(AppendError::Duplicate { base_offset, last_offset, timestamp }) => {
                 let header = batch.header();
                 ctx.out.trace(|| EventKind::DuplicateRecognized {
@@ -214,7 +215,8 @@ impl ReplicaManager {
                     base_sequence: header.base_sequence,
                     base_offset,
                 });
-                // As if it were the broker's time, even where it is the producer's (`UnifiedLog.append`).
+                // The timestamp is reported as log append time even if it is the producer's create time
+                // (`UnifiedLog.append`).
                 let required_offset = if bug!(RetryAckedEarly) { 0 } else { last_offset + 1 };
                 Ok(Stored { base_offset, required_offset, log_append_time_ms: timestamp })
             }
@@ -222,7 +224,7 @@ impl ReplicaManager {
                 let refusal = Refusal::from(error.clone());
                 let (code, why) = (refusal.error, &refusal.message);
                 let refused = || EventKind::AppendRefused { partition: name.clone(), error: code, why: why.clone() };
-                // What a producer did wrong is between it and us; what the disk does is for who looks after it.
+                // Producer errors are only traced; disk errors are logged for the operator.
                 match &error {
                     AppendError::Disk(_) => ctx.out.note(refused),
                     _ => ctx.out.trace(refused),
@@ -243,8 +245,8 @@ impl ReplicaManager {
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// A transaction may begin here with a batch of that producer, epoch and sequence: if it does, its coordinator is to be asked.
-    /// Returns what the batch has to show then, and the partition's name.
+    /// Starts transaction verification unless the producer already has an ongoing transaction on this partition.
+    /// Returns the guard that the batch must present and the partition's name; the caller then queries the coordinator.
     pub fn verify_transaction(
         &mut self,
         key: PartitionKey,
@@ -267,7 +269,8 @@ impl ReplicaManager {
         Ok(partition)
     }
 
-    /// Where this broker does not lead, the client is told who does, so that it need not ask for metadata (KIP-951).
+    /// Builds a partition's error response. NOT_LEADER_OR_FOLLOWER includes the current leader, which saves the client
+    /// a Metadata request (KIP-951).
     fn refuse(
         &self,
         image: &MetadataImage,
@@ -290,13 +293,13 @@ impl ReplicaManager {
         part
     }
 
-    /// Answers the produces that wait for this partition, as far as they need wait no longer (`DelayedProduce.tryComplete`).
+    /// Completes the delayed produce requests on this partition that are ready (`DelayedProduce.tryComplete`).
     pub(super) fn settle_produces(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_produces(key) {
             return;
         }
         let (up_to, error) = match self.leading(image, key) {
-            // The records are safe; but were there enough replicas at this moment?
+            // The records are committed, but the ISR may have shrunk below min ISR since the append.
             Ok(partition) => {
                 let in_sync = partition.leadership().map_or(0, |l| l.maximal_isr().len());
                 let enough = in_sync >= partition.effective_min_isr();
@@ -328,7 +331,8 @@ impl ReplicaManager {
         }
     }
 
-    /// The records are in the leader's log and may yet be replicated; nobody waits for that any more.
+    /// Fails an expired produce with REQUEST_TIMED_OUT. Its records stay in the leader's log and may still be
+    /// replicated.
     pub(super) fn time_out(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedProduce) {
         ctx.out.because(parked.reply.cause);
         for waiting in &parked.waiting {
@@ -365,8 +369,8 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
     }
 }
 
-/// A transaction begins here only after its coordinator was asked, and if nothing has ended it since (KIP-890,
-/// `UnifiedLog.batchMissingRequiredVerification`).
+/// Checks that a batch that starts a transaction was verified with the coordinator, and that the transaction has not
+/// ended since (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Refusal> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
@@ -381,7 +385,7 @@ fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) 
     Ok(batch)
 }
 
-/// With `acks=all` nothing is written that too few replicas would have (`Partition.appendRecordsToLeader`).
+/// Rejects an `acks=all` write while the ISR is smaller than min ISR (`Partition.appendRecordsToLeader`).
 fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Refusal> {
     let min_isr = partition.effective_min_isr();
     let in_sync = partition.leadership().map_or(0, |l| l.isr.len());
@@ -395,11 +399,11 @@ fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Refusal> {
     Err(Refusal::new(ErrorCode::NotEnoughReplicas, why).by_log())
 }
 
-/// A message goes with a request that cannot be read, and with bad records; else the error says all
+/// Builds a partition's error response. It has an error message only for an unreadable request or invalid records
 /// (`ReplicaManager.LogAppendResult.hasCustomErrorMessage`).
 fn refused(index: i32, refusal: Refusal) -> PartitionProduceResponse {
     let unreadable = refusal.whole && refusal.error == ErrorCode::CorruptMessage.code();
-    // And of what is not built, the lab says so.
+    // INVALID_TXN_STATE also keeps its message.
     let said = unreadable || !refusal.records.is_empty() || refusal.error == ErrorCode::InvalidTxnState.code();
     let error_message = Some(refusal.message).filter(|message| said && !message.is_empty());
     PartitionProduceResponse {

@@ -1,8 +1,9 @@
-//! Requests that wait: acks=all produces for the high watermark, fetches for data, deletions of records for the other
-//! replicas (`DelayedProduce`, `DelayedFetch`, `DelayedDeleteRecords`).
+//! Delayed requests: acks=all produces wait for the high watermark, fetches for data, and record deletions for the
+//! other replicas (`DelayedProduce`, `DelayedFetch`, `DelayedDeleteRecords`).
 //!
-//! Whatever takes a request out of here answers it, and nothing is in here twice: so each is answered exactly once, or
-//! never when its connection closed first. When one is ready is said where it came from: `fetch`, `produce`, `delete_records`.
+//! Each request is stored once, and the caller that removes it sends the response. It therefore gets exactly one
+//! response, or none if its connection closes first. The completion conditions are in `fetch`, `produce` and
+//! `delete_records`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,12 +24,12 @@ pub struct ParkedProduce {
     pub reply: Reply,
     pub deadline: Time,
     pub version: i16,
-    /// Complete but for the partitions below.
+    /// The response, complete except for the partitions in `waiting`.
     pub response: ProduceResponse,
     pub waiting: Vec<WaitingPartition>,
 }
 
-/// One partition of a parked produce, and where its part of the response is.
+/// A partition that a delayed produce waits for, with its position in the response.
 #[derive(Clone, Debug)]
 pub struct WaitingPartition {
     pub key: PartitionKey,
@@ -39,7 +40,7 @@ pub struct WaitingPartition {
     pub partition_index: usize,
 }
 
-/// A fetch that found less than it asked for.
+/// A fetch that is waiting for more data.
 #[derive(Clone, Debug)]
 pub struct ParkedFetch {
     pub reply: Reply,
@@ -47,27 +48,27 @@ pub struct ParkedFetch {
     pub plan: FetchPlan,
 }
 
-/// A DeleteRecords that not every live replica has followed.
+/// A DeleteRecords request that is waiting for every live replica to advance its log start offset.
 #[derive(Clone, Debug)]
 pub struct ParkedDeletion {
     pub reply: Reply,
     pub deadline: Time,
-    /// Complete but for the partitions below.
+    /// The response, complete except for the partitions in `waiting`.
     pub response: DeleteRecordsResponse,
     pub waiting: Vec<WaitingDeletion>,
 }
 
-/// One partition of a parked deletion, and where its part of the response is.
+/// A partition that a delayed deletion waits for, with its position in the response.
 #[derive(Clone, Debug)]
 pub struct WaitingDeletion {
     pub key: PartitionKey,
-    /// Where every live replica's log has to begin.
+    /// The log start offset that every live replica must reach.
     pub required_offset: i64,
     pub topic_index: usize,
     pub partition_index: usize,
 }
 
-/// A parked request whose time is up.
+/// A delayed request that has timed out.
 #[derive(Clone, Debug)]
 pub enum Expired {
     Produce(ParkedProduce),
@@ -80,15 +81,16 @@ pub struct Purgatory {
     last_id: u64,
     produces: BTreeMap<u64, ParkedProduce>,
     fetches: BTreeMap<u64, ParkedFetch>,
-    /// Few at any time, so all are looked at when one may be ready.
+    /// Not indexed by partition: there are few, so all are scanned.
     deletions: BTreeMap<u64, ParkedDeletion>,
     deadlines: BTreeSet<(Time, u64)>,
     by_conn: BTreeMap<ConnId, u64>,
-    /// Produces by what they wait for, so that a high watermark that moves finds its own in order.
+    /// Delayed produces ordered by partition and required offset, so an advancing high watermark completes them in
+    /// order.
     until_high_watermark: BTreeSet<(PartitionKey, i64, u64)>,
-    /// Fetches by partition, and where it stands in their plan.
+    /// Delayed fetches by partition, with the partition's index in the fetch plan.
     until_data: BTreeMap<(PartitionKey, u64), usize>,
-    /// The fetch that waits in a session.
+    /// The delayed fetch of each incremental fetch session.
     by_session: BTreeMap<i32, u64>,
 }
 
@@ -110,7 +112,7 @@ impl Purgatory {
         self.fetches.insert(id, parked);
     }
 
-    /// The fetch that waits in that session, if one does, waits for this partition too.
+    /// Adds a partition to the session's delayed fetch, if there is one.
     pub fn join(&mut self, session: i32, planned: PlannedPartition) {
         if let Some((id, parked)) = self.by_session.get(&session).and_then(|id| Some((*id, self.fetches.get_mut(id)?)))
             && let Ok(key) = planned.key
@@ -133,7 +135,8 @@ impl Purgatory {
         self.last_id
     }
 
-    /// The parts of produces that waited for `key` to reach `high_watermark` or less. Call `decide` after.
+    /// Returns the ids of the produces that wait for an offset of `key` at or below `high_watermark`. Call `decide` for
+    /// each.
     pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
@@ -151,8 +154,8 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Decides the partition of produce `id` and hands the produce out when that was its last one. `decide` writes the
-    /// partition's part of the response.
+    /// Completes partition `key` of produce `id`, and returns the produce if that was its last partition. `decide`
+    /// fills in the partition's response.
     pub fn decide(
         &mut self,
         id: u64,
@@ -176,8 +179,8 @@ impl Purgatory {
         !self.deletions.is_empty()
     }
 
-    /// Asks of each partition that a deletion waits for whether it is decided; `decide` then writes its part of the
-    /// response. Hands out the deletions that wait for nothing any more.
+    /// Calls `decide` for each partition that a deletion waits for; if the partition is complete, it fills in the
+    /// response and returns true. Removes and returns the completed deletions.
     pub fn decide_deletions(
         &mut self,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
@@ -196,7 +199,7 @@ impl Purgatory {
         Some(parked)
     }
 
-    /// The fetches that want data of this partition, oldest first, and where it stands in their plans.
+    /// Returns the fetches waiting on this partition, oldest first, each with the partition's index in its plan.
     pub fn waiting_for_data(&self, key: PartitionKey) -> Vec<(u64, usize)> {
         self.until_data.range((key, 0)..=(key, u64::MAX)).map(|(&(_, id), &at)| (id, at)).collect()
     }
@@ -228,7 +231,7 @@ impl Purgatory {
         Some(parked)
     }
 
-    /// The connection is gone: nobody is left to answer. What was appended stays appended.
+    /// Drops the delayed request of a closed connection. Appended records stay in the log.
     pub fn forget(&mut self, conn: ConnId) {
         if let Some(&id) = self.by_conn.get(&conn) {
             self.take_fetch(id);
@@ -237,7 +240,7 @@ impl Purgatory {
         }
     }
 
-    /// Takes out one request whose deadline has come.
+    /// Removes and returns one request whose deadline has passed.
     pub fn expire(&mut self, now: Time) -> Option<Expired> {
         let &(deadline, id) = self.deadlines.first()?;
         if deadline > now {

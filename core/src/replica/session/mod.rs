@@ -1,6 +1,7 @@
-//! Fetch sessions (KIP-227): the broker remembers what a fetcher reads, and only changes are told, both ways.
+//! Fetch sessions (KIP-227): the broker caches the partitions that a fetcher reads, so requests and responses carry
+//! only changes.
 //!
-//! With hundreds of partitions this is the difference between a few bytes and kilobytes for each empty fetch.
+//! With hundreds of partitions, this reduces an empty fetch from kilobytes to a few bytes.
 
 mod cache;
 
@@ -26,35 +27,35 @@ use crate::{
 
 /// `max.incremental.fetch.session.cache.slots`.
 const SLOTS: usize = 1000;
-/// `min.incremental.fetch.session.eviction.ms`: a session unused for so long makes room for another.
+/// `min.incremental.fetch.session.eviction.ms`: a session unused for this long may be evicted.
 const EVICTION_MS: u64 = 120_000;
-/// Of a fetch that asks for a session, and of one that wants none (any more).
+/// The session epoch that requests a new session. `FINAL_EPOCH` closes a session or fetches without one.
 const INITIAL_EPOCH: i32 = 0;
 const FINAL_EPOCH: i32 = -1;
-/// First version whose topics are ids.
+/// The first Fetch version that identifies topics by id.
 const BY_ID_SINCE: i16 = 13;
 
-/// Kafka keeps sessions in shards by ranges of their ids, and fails at an id that lies in none of them; the last shard ends a
-/// little below the greatest number (`FetchSessionCache.getCacheShard`).
+/// Whether a session id maps to a cache shard. Kafka shards sessions by id range and fails on an id outside all ranges;
+/// the last shard ends slightly below `i32::MAX` (`FetchSessionCache.getCacheShard`).
 pub fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
     (0..SHARDS).contains(&(session_id / RANGE))
 }
 
-/// How a fetch is to be answered.
+/// The session parameters of a fetch response.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SessionAnswer {
     /// 0: no session.
     pub id: i32,
-    /// Leave out what the fetcher knows.
+    /// Whether to omit unchanged partitions.
     pub incremental: bool,
 }
 
-/// Who fetches, and in which version: both decide what may be read here.
+/// The sender and version of a fetch request, which together determine what it may read.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Asker {
-    /// Set when a follower asks.
+    /// Set if the request comes from a follower.
     pub replica: Option<Replica>,
     pub version: i16,
 }
@@ -63,13 +64,14 @@ pub struct Asker {
 pub struct Sessions {
     rng: fastrand::Rng,
     sessions: BTreeMap<i32, Session>,
-    /// In which sessions a partition rests.
+    /// The idle partitions of each session, as (partition, session id).
     resting: BTreeSet<(PartitionKey, i32)>,
-    /// Of partitions that rest no more: until when their follower is known to have had everything.
+    /// Pending caught-up times for the followers of partitions that are no longer idle.
     level: Vec<Level>,
 }
 
-/// As long as a partition rested, each fetch of its follower's session said that the follower had all of it.
+/// The time until which a follower was caught up. While a partition is idle, each fetch in the follower's session
+/// implies that it is caught up.
 #[derive(Clone, Copy, Debug)]
 pub struct Level {
     pub key: PartitionKey,
@@ -87,8 +89,8 @@ impl Sessions {
         }
     }
 
-    /// The partitions to look at for a request, with its session (Kafka: `FetchManager.newContext`). Those that rest are left
-    /// out: nothing would be said of them.
+    /// Resolves a request's session and returns the partitions to read (Kafka: `FetchManager.newContext`). Idle
+    /// partitions are skipped, because the response would omit them.
     pub fn unfold(
         &mut self,
         request: FetchRequest,
@@ -99,7 +101,7 @@ impl Sessions {
         let by_id = asker.version >= BY_ID_SINCE;
         let by_follower = asker.replica.is_some();
         let FetchRequest { session_id, session_epoch, topics, forgotten_topics_data: forgotten, .. } = request;
-        // Of a partition that is named twice the last word counts (`FetchRequest.fetchData`).
+        // If a partition is listed twice, the last entry wins (`FetchRequest.fetchData`).
         let (mut asked, mut places) = (Vec::<PlannedPartition>::new(), BTreeMap::new());
         for topic in topics {
             let name: Arc<str> = topic.topic.into();
@@ -145,7 +147,7 @@ impl Sessions {
         Ok((SessionAnswer { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
     }
 
-    /// Whether a partition's answer has to be sent, and remembers that it was.
+    /// Returns whether the response must include this partition, and records its state as sent.
     pub fn is_news(
         &mut self,
         answer: &SessionAnswer,
@@ -157,7 +159,7 @@ impl Sessions {
         session.told(planned, data, bytes) || !answer.incremental
     }
 
-    /// The fetcher knows all there is to say of this partition, until [`Self::wake`] is called for it.
+    /// Marks a partition as idle: the fetcher is up to date on it until [`Self::wake`] is called.
     pub fn rest(&mut self, answer: &SessionAnswer, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
             && session.rest(planned, key)
@@ -166,7 +168,7 @@ impl Sessions {
         }
     }
 
-    /// A partition changed. Returns the sessions in which it rested, and what they ask of it.
+    /// Reactivates a partition that changed. Returns the sessions in which it was idle, each with its fetch parameters.
     pub fn wake(&mut self, key: PartitionKey) -> Vec<(i32, PlannedPartition)> {
         let ids: Vec<i32> = self.resting.range((key, i32::MIN)..=(key, i32::MAX)).map(|&(_, id)| id).collect();
         let woken = ids.into_iter().filter_map(|id| {
@@ -184,7 +186,7 @@ impl Sessions {
         self.level.extend(follower.map(|follower| Level { key, follower, until }));
     }
 
-    /// What is known now of the followers of partitions that rest no more.
+    /// Takes the caught-up times for the followers of partitions that are no longer idle.
     pub fn take_level(&mut self) -> Vec<Level> {
         std::mem::take(&mut self.level)
     }
@@ -200,19 +202,19 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::partitions)
     }
 
-    /// Those of them that rest.
+    /// The idle partitions of a session.
     #[cfg(debug_assertions)]
     pub fn resting(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.sessions.get(&id).into_iter().flat_map(Session::resting_partitions)
     }
 
-    /// Whether this was told before.
+    /// Whether the session has already sent this partition state.
     #[cfg(debug_assertions)]
     pub fn knows(&self, answer: &SessionAnswer, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.knows(planned, data))
     }
 
-    /// A session of these partitions, if there is room.
+    /// Creates a session for these partitions and returns its id, or 0 if the cache is full.
     fn create(&mut self, partitions: &[PlannedPartition], asker: Asker, by_id: bool, now: Time) -> i32 {
         if self.sessions.len() >= SLOTS {
             let oldest = self.sessions.iter().min_by_key(|(_, s)| s.last_used).map(|(&id, s)| (id, s.last_used));
@@ -234,7 +236,7 @@ impl Sessions {
     }
 }
 
-/// As Kafka lists them: what is not there last, and for consumers unknown ids before unknown partitions
+/// Sorts partitions in Kafka's order: unknown ones last and, for consumers, unknown topic ids before unknown partitions
 /// (`KafkaApis.handleFetchRequest`).
 fn erroneous_last(mut partitions: Vec<PlannedPartition>, by_follower: bool) -> Vec<PlannedPartition> {
     partitions.sort_by_key(|planned| match planned.key {
@@ -251,7 +253,7 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
         topic_id,
         key: Err(ErrorCode::UnknownTopicOrPartition),
         index: p.partition,
-        // As in Kafka's FetchRequest, anything negative is none.
+        // As in Kafka's FetchRequest, any negative epoch means none.
         current_leader_epoch: p.current_leader_epoch.max(-1),
         fetch_offset: p.fetch_offset,
         last_fetched_epoch: p.last_fetched_epoch.max(-1),
@@ -261,8 +263,9 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
     }
 }
 
-/// Looks the topic up, each time: one that was deleted and created again is another one. A session keeps the name that an
-/// id once had, and says so when the name has another id now (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
+/// Resolves the topic on every fetch, because a deleted and recreated topic is a different one. A session keeps the
+/// name that an id first resolved to, and reports INCONSISTENT_TOPIC_ID if the name now has another id
+/// (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
 fn resolve(planned: &mut PlannedPartition, by_id: bool, image: &MetadataImage) {
     if by_id
         && planned.topic.is_empty()
