@@ -10,15 +10,15 @@ use serde::Deserialize;
 
 use crate::library::{self, Entry, LIST};
 
-/// Lessons that belong together.
+/// A group of related lessons.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Module {
     pub name: String,
-    /// Modules that lead to it; they stand before it.
+    /// Prerequisite modules, which precede this one in the course.
     #[serde(default)]
     pub after: Vec<String>,
-    /// Names of their folders.
+    /// Lesson directory names.
     pub lessons: Vec<String>,
 }
 
@@ -70,16 +70,16 @@ pub fn paths() -> &'static [LearningPath] {
     library::PATHS
 }
 
-/// The course that somebody is writing, instead of the one that is compiled in.
+/// A course loaded from disk, which overrides the compiled-in one.
 static WRITTEN: Mutex<Option<Vec<Module>>> = Mutex::new(None);
 
-/// All modules, in their order.
+/// Returns all modules in teaching order.
 pub fn modules() -> Vec<Module> {
     let written = WRITTEN.lock().unwrap_or_else(PoisonError::into_inner);
     written.clone().unwrap_or_else(|| library::MODULES.iter().map(Module::compiled).collect())
 }
 
-/// Takes the course and its lessons from a folder on disk, as they stand there now.
+/// Loads the course and its lessons from a directory, overriding the compiled-in ones.
 pub fn open(folder: &Path) -> io::Result<()> {
     let modules = read(&std::fs::read_to_string(folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
@@ -89,7 +89,7 @@ pub fn open(folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The number of a lesson, from 1, and its module. None where `course.toml` does not have it.
+/// Returns a lesson's 1-based number and its module, or `None` if `course.toml` does not list it.
 pub(crate) fn place(lesson: &str) -> Option<(u32, String)> {
     let mut number = 0;
     for module in modules() {
@@ -118,7 +118,7 @@ fn read(text: &str) -> Result<Vec<Module>, String> {
 mod tests {
     use super::*;
 
-    /// Whoever builds the lessons reads the course less well than who checks it.
+    /// The build script parses the course less strictly than `read` does.
     #[test]
     fn what_is_compiled_in_is_what_the_file_says() {
         let read = read(include_str!("../course.toml")).expect("it can be read");

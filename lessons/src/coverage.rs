@@ -1,4 +1,4 @@
-//! How much of each model answer in `asked.md` the lessons teach, counted in key points.
+//! Coverage of the model answers in `asked.md` by the lessons, counted in key points.
 
 use serde::Serialize;
 
@@ -24,7 +24,7 @@ impl Asked {
     }
 }
 
-/// How the lessons teach an interview question.
+/// The extent to which the lessons teach an interview question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {

@@ -24,7 +24,7 @@ pub struct Exercise {
     pub steps: Vec<Step>,
 }
 
-/// One shell command and its promised result.
+/// One shell command and its expected result.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Step {
     pub text: String,
@@ -70,7 +70,7 @@ pub fn bring(lesson: &str, text: String) {
     BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
 }
 
-/// The text of a lesson's exercise, if it is compiled in or was brought.
+/// Returns the text of a lesson's exercise, if it is compiled in or was registered.
 pub fn text(lesson: &str) -> Option<&'static str> {
     let brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).get(lesson).copied();
     brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))
@@ -126,7 +126,7 @@ impl Exercise {
             (
                 self.steps.iter().all(|step| step.expect.is_none()),
                 1,
-                ("no step promises an observation", "add expect and contains to the step that shows the point"),
+                ("no step has an expected result", "add expect and contains to the step that shows the point"),
             ),
             (
                 !contains(&first.run, START),
@@ -172,7 +172,7 @@ impl Step {
         rules.into_iter().filter_map(|(is_broken, mistake)| is_broken.then_some(mistake))
     }
 
-    /// How a run of the command breaks the promise, if it does.
+    /// Checks the command's exit status and output against the expected result.
     pub fn verify(&self, status: i32, output: &str) -> Result<(), String> {
         if (status != 0) != self.fails {
             return Err(format!("the command exited with status {status}"));

@@ -1,15 +1,15 @@
-//! Values put into words: `Broker {leader} leads {partition}`.
+//! Fills placeholders in lesson text: `Broker {leader} leads {partition}`.
 
 use std::collections::BTreeMap;
 
 use lab_core::goal::{Evidence, Expr, GoalError, Scope, Value};
 
-/// Names and what they stand for.
+/// Variable values by name.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Variables(pub BTreeMap<String, Value>);
 
 impl Variables {
-    /// Evaluates definitions one after another; a later one may use the earlier.
+    /// Evaluates definitions in order, so a later one may refer to an earlier one.
     pub(crate) fn define(&mut self, definitions: &[(String, Expr)], evidence: &Evidence) -> Result<(), GoalError> {
         for (name, expr) in definitions {
             let value = expr.eval(&self.scope(evidence))?;
@@ -22,7 +22,7 @@ impl Variables {
         self.0.iter().fold(Scope::new(evidence), |scope, (name, value)| scope.with(name, value.clone()))
     }
 
-    /// Whether an expression is true of what was seen, with these values for its names.
+    /// Whether `expr` is true of `evidence` with these variables in scope.
     pub fn holds(&self, expr: &Expr, evidence: &Evidence) -> bool {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
@@ -32,18 +32,19 @@ impl Variables {
         expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
     }
 
-    /// The sentences of a text whose values are known. The others wait: a value is known from when it may be said.
+    /// Fills and returns the sentences of `text` whose values are all known. The other sentences stay hidden until
+    /// their values are set.
     pub fn tell(&self, text: &str) -> String {
         let told = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
         told.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")
     }
 
-    /// Whether every value is known that a text wants.
+    /// Whether every placeholder in `text` has a value.
     pub fn knows(&self, text: &str) -> bool {
         holes(text).iter().all(|name| self.0.get(*name).is_some_and(|value| !value.is_none()))
     }
 
-    /// The text with its values. What is not known yet is shown as `…`.
+    /// Replaces the placeholders in `text` with their values. An unknown value is shown as `…`.
     pub fn fill(&self, text: &str) -> String {
         let mut filled = String::new();
         let mut rest = text;
@@ -65,7 +66,7 @@ impl Variables {
     }
 }
 
-/// The names that a text wants to have filled in.
+/// Returns the placeholder names in `text`.
 pub(crate) fn holes(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let mut rest = text;
@@ -77,7 +78,7 @@ pub(crate) fn holes(text: &str) -> Vec<&str> {
     found
 }
 
-/// A text, taken apart where a sentence ends and another begins.
+/// Splits `text` into sentences.
 pub(crate) fn sentences(text: &str) -> Vec<&str> {
     let (mut found, mut begin, mut code) = (Vec::new(), 0, false);
     for (at, letter) in text.char_indices() {

@@ -1,4 +1,4 @@
-//! Lines done to a simulated world: those of a question in a copy of it, those of a script as a learner would.
+//! Executes script lines against a simulated world. A question's lines run in a fork, which is a copy of the world.
 
 use lab_core::{goal::Evidence, sim::World, view::Action};
 
@@ -7,12 +7,13 @@ use crate::{
     line::{self, Line},
 };
 
-/// What the fork did: [`Action`]s and how many milliseconds to let pass before each, and after all of them.
+/// A recording of a fork: its [`Action`]s, each with the preceding delay in milliseconds, and the delay after the last
+/// one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// Where `mark premise` stood: the number of actions before it, and the milliseconds since the last of them.
+    /// The position of `mark premise`: the number of actions before it, and the milliseconds since the last of them.
     premise: Option<(usize, u64)>,
 }
 
@@ -35,16 +36,16 @@ impl Reveal {
     }
 }
 
-/// How long `until` waits in a fork.
+/// The timeout of an `until` line.
 const UNTIL_MS: u64 = 60_000;
 const LOOK_MS: u64 = 50;
-/// While only time passes, somebody who looks does it as often as this.
+/// The interval between observer calls during a wait.
 const GLANCE_MS: u64 = 250;
 
-/// Somebody who sees the world after each line, and again and again while one waits.
+/// An observer that is called after each line, and periodically during a wait.
 pub(crate) type Look<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
-/// Does it in a copy of the world. What was seen begins with the copy: nothing that happened before can be taken for an answer.
+/// Runs `lines` in a copy of the world. The evidence starts at the fork, so earlier events cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();
@@ -52,17 +53,17 @@ pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Re
     Ok((evidence, reveal))
 }
 
-/// A copy of the world of which nothing has been seen.
+/// Returns a copy of the world with fresh evidence.
 pub(crate) fn copy(world: &World) -> (World, Evidence) {
     let mut world = world.clone();
     world.set_checking(false);
-    // What was asked for at this very instant has still to reach those who do it.
+    // Deliver the actions that were submitted at this instant.
     world.run_for(0);
     let evidence = Evidence::begin(&world.view());
     (world, evidence)
 }
 
-/// Runs the lines of a fork or of a script, except `answer`, which `check` knows.
+/// Runs the lines of a fork or a script. Rejects `answer` lines, which `check` handles itself.
 pub(crate) fn run(
     lines: &[String],
     variables: &Variables,
@@ -110,7 +111,7 @@ pub(crate) fn run(
                     if let Some(look) = &mut look {
                         look(world, evidence);
                     }
-                    // What did not come soon may take its time.
+                    // Poll less often after the first second.
                     let ms = if waited < GLANCE_MS * 4 { LOOK_MS } else { GLANCE_MS };
                     world.run_for(ms);
                     waited += ms;

@@ -1,15 +1,17 @@
-//! The words of Kafka that lessons and stage use, each explained once: `glossary.md`, and `messages.md` for the protocol's.
+//! The glossary of Kafka terms used by the lessons and the cluster diagram: `glossary.md`, and `messages.md` for
+//! protocol messages.
 
 use std::sync::LazyLock;
 
-/// A word and what it means.
+/// A term and its definition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Word {
     pub name: &'static str,
-    /// Its other forms, and how the stage shortens it.
+    /// Its other forms and its abbreviations in the diagram, separated by commas.
     pub also: &'static str,
     pub means: &'static str,
-    /// A message of the protocol: the stage draws it, and sentences mean something else by its name.
+    /// Whether it names a protocol message. The diagram shows such names, but they are not matched in prose, where they
+    /// have other meanings.
     pub is_message: bool,
     /// Whether a lesson must introduce the term before any lesson uses it.
     pub needs_introduction: bool,
@@ -29,12 +31,12 @@ static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
     basic.chain(read(further)).chain(messages).collect()
 });
 
-/// All of them, in the order in which one needs them.
+/// Returns all terms in teaching order.
 pub fn words() -> &'static [Word] {
     &WORDS
 }
 
-/// The word of that name or form.
+/// Looks up a term by its name or one of its forms.
 pub fn word(form: &str) -> Option<&'static Word> {
     WORDS.iter().find(|word| word.name == form || word.forms().any(|also| also == form))
 }
@@ -76,15 +78,16 @@ fn read(text: &'static str) -> impl Iterator<Item = Word> {
     })
 }
 
-/// A piece of a sentence.
+/// A span of text, as returned by [`find`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Piece<'a> {
     Text(&'a str),
-    /// A form of a word that stands here for the first time.
+    /// The first occurrence of a term, in the form used in the text.
     Word(&'a str, &'static Word),
 }
 
-/// Finds the words of a sentence, each where it stands first and not in `known`, the longest form before a shorter one.
+/// Splits `text` at the first occurrence of each term that is not in `known`, and adds those terms to `known`. The
+/// longest form wins.
 pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> {
     let (mut pieces, mut from, mut at) = (Vec::new(), 0, 0);
     while at < text.len() {
@@ -96,14 +99,14 @@ pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> 
             pieces.push(Piece::Word(&text[at..at + form], word));
             from = at + form;
         }
-        // On behind the whole form, also of a word that is known: "group leader" is no leader.
+        // Skip the whole match even for a known term, so that "group leader" does not also match "leader".
         at += found.map_or_else(|| text[at..].chars().next().map_or(1, char::len_utf8), |(form, _)| form);
     }
     pieces.extend((from < text.len()).then(|| Piece::Text(&text[from..])));
     pieces
 }
 
-/// The longest form that the text begins with, by its length.
+/// Returns the length and the term of the longest form that `text` starts with.
 fn longest(text: &str) -> Option<(usize, &'static Word)> {
     let fits = |form: &str| {
         let begins = text.get(..form.len()).is_some_and(|start| start.eq_ignore_ascii_case(form));

@@ -18,7 +18,7 @@ pub const MINUTES: [usize; 3] = [5, 12, 30];
 pub const QUESTIONS: usize = 8;
 /// The letter and name of each level.
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
-/// How long the cluster settles after a lesson's script.
+/// The time that the cluster keeps running after a lesson's script.
 const SETTLE_MS: u64 = 1000;
 
 /// The learner's choices for an interview.
@@ -44,7 +44,7 @@ pub struct Item {
     pub level: String,
     pub scenario: String,
     pub seed: u64,
-    /// What a follow-up changes.
+    /// A description of the setting that a follow-up changes.
     pub says: Option<String>,
 }
 

@@ -1,12 +1,15 @@
-//! Lessons. Each is a folder beside `src`: `lesson.toml` (state, steps, goals, scripts), `en.md` (words), `quiz.toml`
-//! (questions). No Rust belongs to a lesson; `README.md` beside this crate's manifest says how to write one.
+//! The lesson engine. Each lesson is a directory next to `src` with `lesson.toml` (initial state, steps, goals,
+//! scripts), `en.md` (text) and `quiz.toml` (questions). Lessons contain no Rust; this crate's `README.md` explains how
+//! to write one.
 //!
-//! Read `course` (their order), `library` (their files), `raw` (what the files hold), `model` (what it means, or where it is wrong),
-//! `scene` and `what_if` (what the scene view adds), `progress` (a lesson that somebody takes), `quiz` (questions computed from a cluster),
-//! `cause` (which event decided the answer), `reply` (ways to answer them), `output` (what Kafka's tools print), `stand_in` (questions of a cluster that cannot be copied),
-//! `interview` (questions of all lessons), `glossary` (the words they use), `answers` (model answers),
-//! `coverage` (how much of them the lessons teach) and `check` (whether
-//! a lesson keeps what it promises). `exercise` reads `exercise.toml`, the commands for a real cluster.
+//! - Loading: `course` (lesson order), `library` (lesson files), `raw` (file formats), `model` (validated lessons),
+//!   `scene` and `what_if` (additions for the scene view), `exercise` (`exercise.toml`, commands for a real cluster).
+//! - Running: `progress` (a learner's state in a lesson), `glossary` (terms).
+//! - Questions: `quiz` (computed from a cluster), `cause` (the event that decided an answer), `reply` (answer formats),
+//!   `output` (the output of Kafka's tools), `stand_in` (questions about a cluster that cannot be forked).
+//! - Interviews: `interview` (questions across lessons), `answers` (model answers), `coverage` (how much of them the
+//!   lessons teach).
+//! - Validation: `check`.
 #![forbid(unsafe_code)]
 
 pub mod answers;

@@ -1,5 +1,5 @@
-//! The lessons there are. Programs on a machine have all of them compiled in. The page has only the list: a lesson is a file of
-//! its own there, which is brought when somebody opens it.
+//! The lesson library. Native programs have all lessons compiled in. The page has only the list, and fetches a lesson's
+//! files when the learner opens it.
 
 use std::{
     fs, io,
@@ -9,7 +9,7 @@ use std::{
 
 use crate::Lesson;
 
-/// The files of a lesson, as they were written.
+/// The unparsed files of a lesson.
 #[derive(Clone, Copy, Debug)]
 pub struct Folder {
     pub name: &'static str,
@@ -18,7 +18,7 @@ pub struct Folder {
     pub quiz: &'static str,
 }
 
-/// What is known of a lesson without its files.
+/// The lesson metadata that is available without its files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub name: &'static str,
@@ -30,7 +30,7 @@ pub struct Entry {
     pub boss: bool,
     /// The standard terms that it teaches.
     pub terms: &'static [&'static str],
-    /// What its steps set in bold type, where they explain it.
+    /// The terms that its steps introduce, in bold or tied to the scene.
     pub introduces: &'static [&'static str],
 }
 
@@ -44,13 +44,13 @@ impl Entry {
     }
 }
 
-/// Folders that were brought later.
+/// Lessons registered at run time.
 static BROUGHT: Mutex<Vec<Folder>> = Mutex::new(Vec::new());
 
 impl Folder {
-    /// A lesson that somebody is writing, as it stands on disk now. What was read stays in memory.
+    /// Reads a lesson from a directory. The text is leaked, so it stays in memory.
     pub fn open(path: &Path) -> io::Result<Self> {
-        // A missing file is found by the check, with what to do about it.
+        // The lesson check reports a missing file, with a fix hint.
         let read = |file: &str| match fs::read_to_string(path.join(file)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             text => Ok(text.unwrap_or_default()),
@@ -59,14 +59,15 @@ impl Folder {
         Ok(Self::of(name, [read("lesson.toml")?, read("en.md")?, read("quiz.toml")?]))
     }
 
-    /// The texts of `lesson.toml`, `en.md` and `quiz.toml`. They stay in memory: there are few.
+    /// Wraps the texts of `lesson.toml`, `en.md` and `quiz.toml`. Leaking them is acceptable because there are few
+    /// lessons.
     fn of(name: String, texts: [String; 3]) -> Self {
         let [lesson, words, quiz] = texts.map(|text| -> &'static str { text.leak() });
         Self { name: name.leak(), lesson, words, quiz }
     }
 }
 
-/// Takes in a lesson that is not compiled in.
+/// Registers a lesson that is not compiled in.
 pub fn bring(name: &str, texts: [String; 3]) {
     if !is_here(name) {
         BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).push(Folder::of(name.into(), texts));
@@ -77,29 +78,28 @@ pub fn is_here(name: &str) -> bool {
     folders().iter().any(|folder| folder.name == name)
 }
 
-/// Takes a lesson as somebody writes it, instead of the one of that name.
+/// Registers a lesson, replacing any lesson of the same name.
 pub(crate) fn replace(folder: Folder) {
     let mut brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner);
     brought.retain(|known| known.name != folder.name);
     brought.push(folder);
 }
 
-/// All whose files are here, in no order.
+/// Returns the files of all loaded lessons, in no particular order.
 pub fn folders() -> Vec<Folder> {
     let brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner);
     let compiled = FOLDERS.iter().filter(|folder| brought.iter().all(|newer| newer.name != folder.name));
     compiled.chain(brought.iter()).copied().collect()
 }
 
-/// The lessons whose files are here, in the order in which they are taught; those with mistakes are missing (`check` names the
-/// mistakes).
+/// Returns the loaded lessons in teaching order. Invalid lessons are omitted; `check` reports their errors.
 pub fn lessons() -> Vec<Lesson> {
     let mut lessons: Vec<Lesson> = folders().iter().filter_map(|folder| Lesson::read(folder).ok()).collect();
     lessons.sort_by_key(|lesson| lesson.number);
     lessons
 }
 
-/// One lesson by the name of its folder. The error says which there are.
+/// Looks up a lesson by its directory name. For an unknown name, the error lists the available lessons.
 pub fn lesson(name: &str) -> Result<Lesson, String> {
     if let Some(folder) = folders().iter().find(|folder| folder.name == name) {
         return Lesson::read(folder).map_err(|troubles| troubles.first().map_or_else(String::new, ToString::to_string));
@@ -108,7 +108,7 @@ pub fn lesson(name: &str) -> Result<Lesson, String> {
         true => Err(format!("the file of lesson {name:?} was not loaded")),
         false => {
             let names: Vec<&str> = LIST.iter().map(|entry| entry.name).collect();
-            Err(format!("there is no lesson {name:?}; there are {}", names.join(", ")))
+            Err(format!("unknown lesson {name:?}; available lessons: {}", names.join(", ")))
         }
     }
 }
@@ -117,7 +117,7 @@ pub fn lesson(name: &str) -> Result<Lesson, String> {
 mod tests {
     use super::*;
 
-    /// The list is made by a program that reads these files less well.
+    /// The build script, which generates the list, parses the files less strictly.
     #[test]
     fn the_list_says_what_the_lessons_say() {
         let lessons = lessons();

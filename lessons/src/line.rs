@@ -1,30 +1,31 @@
-//! A line of a script, of an offer or of a fork: an action in the console's words, or a wait.
+//! Parses a line of a script, an offer or a fork: an action in console syntax, or a wait.
 
 use lab_core::{goal::Expr, id::NodeId, sim::read_action, view::Action};
 
-/// What can stand on a line, once its values are filled in.
+/// A parsed line, after its placeholders have been filled.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Line {
     Act(Action),
-    /// Does it if it can be done now: a question may be asked when it has been done already.
+    /// Performs the action if it is currently possible. The learner may already have performed it when a question is
+    /// asked.
     Try(Action),
-    /// Lets this many milliseconds pass.
+    /// Advances time by this many milliseconds.
     Wait(u64),
-    /// Lets time pass until this holds, at most a minute.
+    /// Advances time until the condition holds, for at most a minute.
     Until(Expr),
-    /// Steps through this many events, as somebody would with the keyboard.
+    /// Counts this many events as single-stepped, as if by a learner at the keyboard.
     Step(i64),
-    /// Gives the present view a name.
+    /// Saves the current cluster view under a name.
     Mark(String),
-    /// Answers a question, rightly or wrongly.
+    /// Answers a question correctly or incorrectly.
     Answer {
         quiz: String,
         right: bool,
     },
 }
 
-/// Reads `kill 1`, `try add-consumer 1102`, `produce orders key=ana value=1`, `wait 5s`, `until EXPRESSION`, `step 8`, `mark NAME`,
-/// `answer QUIZ right`. The error says what to write.
+/// Parses a line such as `kill 1`, `try add-consumer 1102`, `produce orders key=ana value=1`, `wait 5s`, `until
+/// EXPRESSION`, `step 8`, `mark NAME` or `answer QUIZ right`. An error shows the expected syntax.
 pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
     let (verb, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
     let words: Vec<&str> = rest.split_whitespace().collect();
@@ -48,7 +49,7 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
     }
 }
 
-/// Whether a line of a script does something, and not only waits, looks or answers.
+/// Whether a script line performs an action, as opposed to waiting, observing or answering.
 pub(crate) fn is_act(text: &str) -> bool {
     !["wait", "until", "step", "mark", "answer"].contains(&text.split_whitespace().next().unwrap_or_default())
 }

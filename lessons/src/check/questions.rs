@@ -1,4 +1,4 @@
-//! Whether each question is true whenever it can be asked: that it can be computed, and that Kafka says the same.
+//! Checks that each question has a computable answer whenever it can be asked, and that the answer matches Kafka's.
 
 use lab_core::{
     random,
@@ -17,7 +17,7 @@ use crate::{
 };
 
 impl Check<'_> {
-    /// Asks every question where interviews ask it, and at moments of every path.
+    /// Asks every question at the point where an interview asks it, and at sampled moments of every path.
     pub(super) fn questions(&mut self, begin: &Moment, end: Option<&Moment>, moments: &[Moment], seed: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             let Some(home) = (if template.at_end { end } else { Some(begin) }) else { continue };
@@ -28,7 +28,7 @@ impl Check<'_> {
         }
     }
 
-    /// An interview asks once more with one setting changed, of a cluster in which nothing was done.
+    /// Checks the interview follow-ups, which repeat a question on an idle cluster with one setting changed.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -58,7 +58,7 @@ impl Check<'_> {
         }
     }
 
-    /// Whether a follow-up is another question than the first: by its words, its options, or the right one of them.
+    /// Whether a follow-up differs from the original question in its text, its options or its correct answer.
     fn asks_anew(&self, template: &Template, first: &Moment, second: &Moment, seed: u64) -> bool {
         let [first, second] = [first, second].map(|Moment { world, progress, .. }| {
             let facts = progress.variables(self.lesson);
@@ -70,7 +70,7 @@ impl Check<'_> {
         first != second
     }
 
-    /// Nobody is asked the same thing again.
+    /// Reports follow-ups that were identical to their question on every seed.
     pub(super) fn all_follow_ups_ask_anew(&mut self) {
         let lesson = self.lesson;
         let again = |t: &&Template| t.follow.is_some() && !self.anew.contains(&t.name);
@@ -85,7 +85,7 @@ impl Check<'_> {
         }
     }
 
-    /// Asks the questions whose pinned case has not come up, and nothing else.
+    /// Asks only the questions whose pinned case has not occurred yet.
     pub(super) fn pinned_on(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
@@ -102,7 +102,7 @@ impl Check<'_> {
         }
     }
 
-    /// Where interviews ask it a question can be asked.
+    /// Checks that a question is available at the point where an interview asks it.
     fn at_home(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
@@ -111,7 +111,7 @@ impl Check<'_> {
         }
     }
 
-    /// Asks once. The error is what the question takes for granted and is not so at this moment.
+    /// Asks and checks one question. Fails with the precondition that does not hold at this moment.
     fn question(
         &mut self,
         i: usize,
@@ -142,7 +142,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// The page's judge takes the right answer, and none of those that are nearly right.
+    /// Checks that grading accepts the correct answer and rejects every near miss.
     fn judged(&mut self, template: &Template, question: &Question, when: &str) {
         let key = format!("quiz.{}", template.name);
         if !question.is_right(&question.right()) {
@@ -194,7 +194,7 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether each case that Kafka answered came up.
+    /// Whether every case pinned to Kafka's answer has occurred.
     pub(super) fn pinned_is_met(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))
@@ -211,7 +211,7 @@ impl Check<'_> {
     }
 }
 
-/// So many moments, others for each draw.
+/// Returns up to `most` moments, sampled randomly by `seed`.
 fn some(moments: &[Moment], most: usize, seed: u64) -> impl Iterator<Item = &Moment> {
     let mut order: Vec<usize> = (0..moments.len()).collect();
     random::shuffle(&mut fastrand::Rng::with_seed(seed), &mut order);

@@ -1,4 +1,5 @@
-//! What is done to a cluster on one seed: nothing, each right script, each wrong one. Each must lead where it says.
+//! Runs a lesson on one seed: idle, then with each right and each wrong script. Each script must have its declared
+//! outcome.
 
 use lab_core::{
     goal::Evidence,
@@ -16,9 +17,9 @@ use crate::{
     quiz,
 };
 
-/// How long a lesson lets things settle after a script.
+/// The time that the cluster keeps running after a script, before the goals are evaluated.
 const SETTLE_MS: u64 = 1000;
-/// How long somebody may look at a cluster and do nothing.
+/// The script of a learner who only watches the cluster.
 const IDLE: &str = "wait 30s";
 
 impl Check<'_> {
@@ -58,7 +59,7 @@ impl Check<'_> {
         self.follow_ups(&begin, seed);
     }
 
-    /// Runs a script and returns where it led.
+    /// Runs and checks a script, and returns the resulting state.
     fn script(
         &mut self,
         script: &Script,
@@ -115,14 +116,14 @@ impl Check<'_> {
     }
 }
 
-/// Lets time pass, and nothing else.
+/// Advances a copy of the world without any action, calling `look` periodically.
 pub(super) fn idle(world: &World, progress: &Progress, mut look: impl FnMut(&World, &Evidence)) {
     let (mut world, mut evidence) = (world.clone(), progress.evidence.clone());
     fork::run(&[IDLE.into()], &progress.facts, &mut world, &mut evidence, &mut Reveal::default(), Some(&mut look))
         .expect("time passes");
 }
 
-/// Does what a script says, as a learner would.
+/// Executes a script's lines as a learner would.
 fn perform(
     lesson: &Lesson,
     lines: &[String],

@@ -1,11 +1,11 @@
-//! Sentences that wait for a value. One that waits on every right path to its end is never read by anybody.
+//! Finds sentences that are never shown because their values are never all set on any right path.
 
 use lab_core::goal::Evidence;
 
 use super::Check;
 use crate::{Lesson, Variables, fill::sentences};
 
-/// Sentences that were not said yet, and under which key they stand.
+/// The sentences not shown so far, each with its section key.
 #[derive(Default)]
 pub(super) struct Unsaid(Vec<(String, String)>);
 
@@ -19,7 +19,7 @@ impl Unsaid {
         Self(texts.collect())
     }
 
-    /// What can be said now is said.
+    /// Removes the sentences that can be shown now.
     pub fn see(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
@@ -28,7 +28,7 @@ impl Unsaid {
         }
     }
 
-    /// What was said here or there is said.
+    /// Keeps only the sentences that `other` has not shown either.
     pub fn and(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }

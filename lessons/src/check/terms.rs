@@ -1,4 +1,4 @@
-//! A scene lesson declares its key terms, and its steps use them.
+//! Checks that a scene lesson declares its key terms and that its steps use them.
 
 use super::Check;
 use crate::{Inline, Words, inline};

@@ -112,7 +112,8 @@ fn pool<'a>(lessons: &'a [Lesson], answers: &'a [Answer], wish: &Wish, rng: &mut
 /// Quotas are in thousandths of a question.
 const ONE_QUESTION: i64 = 1000;
 
-/// How many questions each module should get. A random fraction is added, so that small modules get their turn too.
+/// Computes each module's quota of questions. A random fraction is added, so that small modules are sometimes selected
+/// too.
 fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);
