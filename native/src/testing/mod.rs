@@ -110,7 +110,7 @@ impl Builder {
             return fail(format!("a cluster has 1 to {MAX_BROKERS} brokers, not {}", self.brokers));
         }
         if self.port.checked_add(self.brokers - 1).is_none() {
-            return fail(format!("port {} is too high for {} brokers", self.port, self.brokers));
+            return fail(format!("port {} leaves no room for {} brokers", self.port, self.brokers));
         }
         if let Some((key, _)) = self.config.iter().find(|(key, _)| FIXED_KEYS.split(' ').any(|fixed| fixed == key)) {
             return fail(format!("{key} cannot be set on a test cluster; `kafka-lab node` accepts it"));
