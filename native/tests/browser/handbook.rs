@@ -8,7 +8,7 @@ const RESULTS: &str = "[...document.querySelectorAll('[aria-label=\"Search resul
 const SCROLLS_SIDEWAYS: &str = "document.documentElement.scrollWidth > innerWidth";
 const NONE: [&str; 0] = [];
 
-/// A query, and the address that must be among its first two results.
+/// Search queries, each with the URL fragment that must be among its first two results.
 const LOOK_UPS: [(&str, &str); 10] = [
     ("consumer rebalancing", "#lesson=stop-the-world"),
     ("idempotent producer", "#lesson=lost-answer"),

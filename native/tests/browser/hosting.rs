@@ -50,7 +50,7 @@ async fn until_shown(page: &Page, expression: &str, text: &str) -> String {
     shown.as_str().unwrap_or_default().to_owned()
 }
 
-/// What "Save as a file" downloads. Leaves the settings open.
+/// Returns the JSON that "Save as a file" downloads. Leaves the settings open.
 async fn saved_file(page: &Page) -> Value {
     if page.try_find("dialog", "Settings").await.is_none() {
         open_settings(page).await;
@@ -60,7 +60,7 @@ async fn saved_file(page: &Page) -> Value {
     serde_json::from_str(text.as_str().expect("text")).expect("JSON")
 }
 
-/// In a lesson, the button is among the tools.
+/// Opens the settings. In a lesson, the button appears only after "Inspect".
 async fn open_settings(page: &Page) {
     if page.try_find("button", "Settings").await.is_none() {
         page.press_button("Inspect").await;
@@ -97,7 +97,7 @@ async fn works_below_a_path_on_plain_http_with_storage_blocked() {
     page.goto(link).await;
     assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 1).process").await, "down");
 
-    // The keys go to the field, and the worker finds its files.
+    // Key presses go to the field, and the web worker finds its files below the path.
     page.press("c").await;
     for key in "acks=1".chars() {
         page.press(&key.to_string()).await;
@@ -163,7 +163,7 @@ async fn progress_of_releases_opens_whole() {
         page.reload().await;
         has_all_of(&read(name)).await;
     }
-    // The saved place has a broker killed, which the lesson's start does not.
+    // In the saved session a broker is down, unlike at the start of the lesson.
     page.goto(&server.url("/#lesson=isr")).await;
     assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
     page.goto(&server.url("/#interview")).await;
@@ -201,7 +201,8 @@ async fn unreadable_progress_erases_nothing() {
     page.reload().await;
     assert_eq!(page.eval(&format!("{STORED}.unreadable[0].text")).await, "{\"lessons\": {\"isr\"");
 
-    // With a full quota the stored value stays, and a file is added for this visit. Its places do not name their lessons.
+    // With the storage quota full, the stored value is unchanged and an imported file applies to this visit only. The
+    // file's `places` entries do not name their lessons.
     let before = page.eval(STORED).await;
     page.eval("for (let size = 1 << 22, i = 0; size > 0; i++) try { localStorage[i] = 'x'.repeat(size) } catch { size >>= 1 }")
         .await;

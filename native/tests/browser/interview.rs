@@ -1,4 +1,5 @@
-//! Interview practice, by keyboard: open and computed questions, the cluster beside them, the clock and the kept result.
+//! Browser tests of interview practice, by keyboard: open and computed questions, the cluster shown with them, the
+//! clock and the saved result.
 
 use lab_lessons::{AnsweredBy, Kind, answers, lessons};
 
@@ -60,7 +61,7 @@ impl Candidate {
         self.page.rest().await;
     }
 
-    /// Watches the answer on the cluster, or checks that the page says why there is nothing to watch.
+    /// Plays the answer on the cluster, or checks that the page explains why there is nothing to show.
     async fn watch(&self) {
         if self.page.try_find("button", "Show me").await.is_some() {
             self.page.press_button("Show me").await;
@@ -190,7 +191,7 @@ async fn computed_and_quoted_questions_of_each_kind_can_be_answered() {
     for lesson in lessons() {
         for quiz in &lesson.quizzes {
             let sort = (quiz.kind, matches!(quiz.answered_by, AnsweredBy::Source(_)));
-            // A sample takes the first three: `questions.rs` answers every kind.
+            // Unless this is a full run, test only the first three kinds. `questions.rs` covers every kind.
             if !met.contains(&sort) && (met.len() < 3 || crate::is_full_run()) {
                 met.push(sort);
                 page.goto(&server.url(&format!("/#question={}/{}", lesson.name, quiz.name))).await;

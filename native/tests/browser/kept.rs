@@ -1,5 +1,5 @@
-//! The page without a network: what a browser keeps, what it never keeps, and that a newer page replaces it. And a learner's
-//! progress, which leaves the browser as a file and comes back.
+//! Browser tests of offline use: which files the service worker caches, which it never caches, and how a newer build
+//! replaces them. Also covers exporting and importing a learner's progress.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::{page::Page, server::Server};
 
-/// What the browser has kept, by path.
+/// Script that lists the paths in the service worker's cache.
 const KEPT: &str =
     "caches.open('kafka-lab-page').then(c => c.keys()).then(all => all.map(r => new URL(r.url).pathname))";
 
@@ -38,17 +38,17 @@ async fn a_reload_without_a_network_works() {
     assert!(kept.iter().any(|path| path.ends_with(".wasm")), "{kept:?}");
     assert!(!kept.iter().any(|path| path.starts_with("/api") || path == "/metrics"), "{kept:?}");
     let (lesson, live) = (server.url("/#lesson=keys"), server.url("/#live"));
-    // Its server is the network.
+    // Stopping the server simulates going offline.
     drop(server);
     page.reload().await;
     page.find("main", "Cluster").await;
-    // Never opened before, and here all the same.
+    // A lesson that was never opened is also available offline.
     page.goto(&lesson).await;
     page.until("a lesson", "document.querySelector('[aria-label=Lesson] h1')?.innerText ?? ''", |h| {
         h == "Keys and partitioning"
     })
     .await;
-    // Nobody answers for a running cluster.
+    // API requests are not served from the cache.
     let asked = "fetch('/api/session').then(r => 'answered ' + r.status, () => 'nobody')";
     assert_eq!(page.eval(asked).await, "nobody");
     page.goto(&live).await;
@@ -65,7 +65,8 @@ const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
 const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
     WebAssembly.compileStreaming = response => (window.isHeld = true, released.then(() => compile(response))); }";
 
-/// The program comes as two files. A function that fails this test belongs in `FIRST_TOO` of `xtask/src/page/split.rs`.
+/// The WebAssembly module is split into two files. A function that fails this test belongs in `FIRST_TOO` of
+/// `xtask/src/page/split.rs`.
 #[tokio::test]
 async fn the_first_screen_needs_the_first_file_only() {
     let Some(server) = Server::serve() else { return };
@@ -81,7 +82,7 @@ async fn the_first_screen_needs_the_first_file_only() {
         assert_eq!(page.eval(WAITS).await, json!([]), "functions that the home page waits for, {width} pixels wide");
     }
 
-    // A link that is followed early, and an address that is opened directly, wait without blocking the page.
+    // Both an early link click and a directly opened URL wait for the second file without blocking the page.
     page.eval("location.hash = 'course'; steady.drawn()").await;
     page.find("main", "Cluster").await;
     page.eval("release()").await;
@@ -95,13 +96,13 @@ async fn the_first_screen_needs_the_first_file_only() {
     page.close().await;
 }
 
-/// The page as files that any server sends: with `older` and then without, as when a new binary runs.
+/// The server's page replaces a cached page from another build, as after an upgrade of the binary.
 #[tokio::test]
 async fn a_new_page_replaces_the_one_that_is_kept() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/"), 1440, 900).await;
     until_kept(&page).await;
-    // A page of another build is kept in its place.
+    // Put a page from another build in the cache.
     let old = "caches.open('kafka-lab-page').then(async c => { \
         const old = (await (await c.match('/')).text()).replace('<title>Kafka Lab', '<title>Old'); \
         await c.put('/', new Response(old, { headers: { 'content-type': 'text/html' } })); return document.title; })";
@@ -155,12 +156,12 @@ async fn progress_goes_out_and_in_as_a_file() {
             page.until(name, said, |text| text.as_str().is_some_and(|t| t.contains("Added") || t.contains(name)));
         about.await.as_str().unwrap_or_default().to_owned()
     };
-    // What is no progress takes nothing away.
+    // Importing a file that is not a progress file deletes nothing.
     let bad = add("holiday.json", "{\"beach\": true}").await;
     assert!(bad.contains("holiday.json was not imported") && bad.contains("Nothing has changed"), "{bad}");
     assert_eq!(page.eval("JSON.parse(localStorage['kafka-lab.learner']).lessons.keys.passed").await, true);
 
-    // Another browser knows of another lesson, and learns of this one.
+    // Importing into a browser that has progress in another lesson merges the two.
     page.eval("localStorage['kafka-lab.learner'] = JSON.stringify({ lessons: { isr: { step: 1, passed: true } } })")
         .await;
     let good = add("progress.json", file).await;

@@ -1,4 +1,4 @@
-//! A learner who takes any lesson by keyboard, and finds the buttons that its steps call for by role and name.
+//! A scripted learner that takes any lesson by keyboard, finding each step's buttons by role and name.
 
 use lab_core::{
     id::NodeId,
@@ -13,7 +13,7 @@ use crate::page::Page;
 const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
 pub const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
 pub const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
-/// The figures of the what-if table, row by row.
+/// Script that returns the metrics in the what-if table, row by row.
 const FIGURES: &str = "[...document.querySelectorAll('.ls-what-if tbody tr')]\
     .filter(row => row.querySelector('th') && !row.querySelector('[role=img]'))\
     .map(row => [...row.querySelectorAll('td')].map(cell => cell.innerText.trim()))";
@@ -23,9 +23,9 @@ pub struct Learner<'a> {
     page: &'a Page,
     lesson: Lesson,
     width: u32,
-    /// The cluster as the lesson found it.
+    /// The cluster state at the start of the lesson.
     start: ClusterView,
-    /// The box of the primary button in the first step.
+    /// The bounding box of the primary button in the first step.
     primary_box: Value,
 }
 
@@ -47,7 +47,7 @@ impl<'a> Learner<'a> {
         self.page.until(&format!("{}: {place}", self.lesson.name), PLACE, |text| text == &*place).await;
     }
 
-    /// Does what the step asks for, until the primary button offers the next one.
+    /// Performs the step and waits until the primary button reads "Next".
     pub async fn complete(&self, index: usize) {
         let (page, step) = (self.page, &self.lesson.steps[index]);
         match step.kind {
@@ -64,7 +64,7 @@ impl<'a> Learner<'a> {
             StepKind::Act => self.act(step).await,
             StepKind::Observe => {
                 set_speed(page, 16.0).await;
-                // A live cluster gets there by itself.
+                // A live cluster advances without a button press.
                 let waits = format!("{PRIMARY}.ariaDisabled === 'true' || {PRIMARY}.innerText.trim() === 'Next'");
                 if page.eval(&waits).await == false {
                     page.eval(&format!("{PRIMARY}.focus()")).await;
@@ -77,7 +77,7 @@ impl<'a> Learner<'a> {
         page.until(&what, &format!("{PRIMARY}.innerText.trim()"), |label| label == "Next").await;
     }
 
-    /// The lesson's values as of now, evaluated from what the page reports.
+    /// Returns the lesson's current progress, computed from the page's view and events.
     pub async fn progress(&self) -> Progress {
         let mut progress = Progress::begin(&self.lesson, &self.start);
         let both = format!("JSON.stringify([lab.view(), lab.events({})])", progress.evidence.seen());
@@ -148,7 +148,8 @@ impl<'a> Learner<'a> {
         }
     }
 
-    /// What is wrong with the screen: time that plays on, small or overflowing text, a moved primary button, console errors.
+    /// Returns the problems on the current screen: a simulation that is still running, small or overflowing text, a
+    /// moved primary button, console errors.
     async fn problems(&self, index: usize) -> Vec<String> {
         let (page, place) = (self.page, format!("{}-{}-{}", self.lesson.name, self.width, index + 1));
         let mut found = Vec::new();
@@ -208,7 +209,7 @@ async fn view(page: &Page) -> ClusterView {
     serde_json::from_str(text.as_str().unwrap_or_default()).expect("a view")
 }
 
-/// A node as the scenes' buttons name it.
+/// Returns the node's name as it appears on the scene's buttons.
 fn node_name(view: &ClusterView, id: NodeId) -> String {
     let consumer = view.consumers().find(|consumer| consumer.id == id);
     match (view.node(id), consumer) {

@@ -1,4 +1,5 @@
-//! The lesson frame beyond a walk: incidents, links to steps, Java code, a second tab, and a group on a live cluster.
+//! Browser tests of lesson features that a walkthrough does not cover: incidents, links to steps, Java code, a second
+//! tab, and a group on a live cluster.
 
 use crate::{
     learner::{GOALS, Learner, PLACE, set_speed},
@@ -64,7 +65,7 @@ async fn lost_and_repeated_records_are_marked() {
     page.close().await;
 }
 
-/// A second tab continues where the first was, and the first where the second stopped.
+/// A second tab resumes at the first tab's position, and the first tab then picks up the second one's progress.
 #[tokio::test]
 async fn two_tabs_share_their_place() {
     let Some(server) = Server::serve() else { return };
@@ -102,7 +103,7 @@ async fn two_tabs_share_their_place() {
     page.close().await;
 }
 
-/// Members join for real, and the question is asked of a simulated cluster that stands in.
+/// Real consumers join the group, while the quiz question is evaluated on a simulated stand-in cluster.
 #[tokio::test]
 async fn a_live_group_divides_its_partitions() {
     let Some(cluster) = Server::up() else { return };

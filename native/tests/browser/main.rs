@@ -1,7 +1,8 @@
-//! The page in real Chromium: found by role and name, driven by keyboard, and compared with what the engine reports.
+//! Tests of the page in real Chromium. Elements are found by role and name, driven by keyboard, and compared with the
+//! engine's state.
 //!
-//! These tests are one binary, so the harness is compiled once and all cores stay busy. Run one file with its name as the filter,
-//! as in `--test browser scenes::`. Without chromium or chromedriver they print that they are skipped.
+//! These tests are one binary, so the harness is compiled once and all cores stay busy. Run one file with its name as
+//! the filter, as in `--test browser scenes::`. Without chromium or chromedriver they print that they are skipped.
 
 mod learner;
 mod page;

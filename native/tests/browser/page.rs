@@ -1,7 +1,8 @@
-//! A page in headless Chromium whose elements are found as a screen reader finds them: by role and name.
+//! Test harness for a page in headless Chromium. Elements are found by role and name, as a screen reader finds them.
 //!
-//! No test depends on luck or on how fast its machine is. What the page draws comes from a seed (`PAGE_SEED=N` is another one), the
-//! cluster's time is moved by [`Page::act`] to instants that are the same each time, and looks are judged once the page rests.
+//! Tests do not depend on chance or on machine speed. The page's randomness is seeded (`PAGE_SEED=N` selects another
+//! seed), [`Page::act`] advances simulated time to the same instants in every run, and layout is checked only once the
+//! page is idle.
 
 use std::{
     io::{Read, Write},
@@ -18,10 +19,10 @@ mod ports;
 
 pub use ports::free_ports;
 
-/// How long an element or a state may take to appear before a test fails. Only a test that fails waits so long.
+/// Timeout for an element or a state to appear. Only a failing test waits this long.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
-/// [`PATIENCE`], or `PAGE_PATIENCE` seconds to see failures sooner.
+/// Returns the default timeout, or `PAGE_PATIENCE` seconds if that is set to see failures sooner.
 fn patience() -> Duration {
     let seconds = std::env::var("PAGE_PATIENCE").ok();
     seconds.map_or(PATIENCE, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
@@ -41,13 +42,13 @@ pub struct Page {
     _profile: tempfile::TempDir,
 }
 
-/// A chromedriver, which ends with its Chromium however a test ends.
+/// A chromedriver process. Dropping it shuts down the driver and its Chromium, even if the test panics.
 struct Driver {
     process: Child,
     port: u16,
 }
 
-/// An element, by the id that the developer tools give it.
+/// A DOM element, identified by its DevTools object id.
 pub struct Element<'a> {
     page: &'a Page,
     object: String,
@@ -73,7 +74,7 @@ impl Page {
         let capabilities = json!({
             "goog:loggingPrefs": { "browser": "ALL" },
             "goog:chromeOptions": { "prefs": preferences, "args": [
-                // A name for the test's own server that is no secure context, like a host on another machine.
+                // A host name for the test's own server that is not a secure context, like a remote host.
                 "--host-resolver-rules=MAP lab.test 127.0.0.1", "--no-proxy-server",
                 "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
                 "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-lcd-text",
@@ -107,15 +108,15 @@ impl Page {
         self.cdp("Page.addScriptToEvaluateOnNewDocument", json!({ "source": script })).await;
     }
 
-    /// Another address. One that differs only behind the `#` does not load the page again, as when a link is followed.
+    /// Navigates to `url`. As with a link, a URL that differs only in its fragment does not reload the page.
     pub async fn goto(&self, url: &str) {
-        // The cluster that is left must not be taken for the one that comes.
+        // Remove the old cluster's handle so that it is not mistaken for the new one.
         self.eval(&format!("if (new URL({}).hash !== location.hash) delete window.lab", json!(url))).await;
         self.client.goto(url).await.expect("the page loads");
         self.ready().await;
     }
 
-    /// Does something in a new tab, and comes back.
+    /// Runs `there` in a new tab, then returns to the original tab.
     pub async fn in_another_tab<T>(&self, url: &str, there: impl AsyncFnOnce() -> T) -> T {
         let first = self.client.window().await.expect("a tab");
         let second = self.client.new_window(true).await.expect("another tab");
@@ -133,29 +134,29 @@ impl Page {
         self.ready().await;
     }
 
-    /// Does not wait for its program.
+    /// Reloads the document without waiting for the application to start.
     pub async fn reload_document(&self) {
         self.client.refresh().await.expect("the page loads again");
     }
 
-    /// The document is there before the program that draws it.
+    /// Waits for the application to start and render, which happens after the document has loaded.
     async fn ready(&self) {
         self.until("the page's program", "typeof window.lab", |kind| kind == "object").await;
         self.drawn().await;
     }
 
-    /// Waits until what was just done is on the page, or has made it load again.
+    /// Waits until the last action has been rendered or has caused a reload.
     async fn drawn(&self) {
         let params = json!({ "expression": "steady.drawn()", "awaitPromise": true });
         let _ = self.client.issue_cmd(Cdp::new("Runtime.evaluate", &params)).await;
     }
 
-    /// Waits until time stands and nothing moves.
+    /// Waits until the simulation is paused and all animations have finished.
     pub async fn rest(&self) {
         self.until("the page to rest", "steady.rests()", |rests| rests == true).await;
     }
 
-    /// Does lines of the console, `kill 1; wait 5s`, each to its end.
+    /// Runs console commands such as `kill 1; wait 5s`, each to completion.
     pub async fn act(&self, lines: &str) {
         for line in lines.split("; ") {
             assert_eq!(self.eval(&format!("lab.act({})", json!(line))).await, Value::Null, "{line}");
@@ -163,7 +164,7 @@ impl Page {
         }
     }
 
-    /// Lets the cluster's time pass, a minute at most, until `ready` holds of what the expression gives.
+    /// Advances simulated time, by at most a minute, until `ready` accepts the value of `expression`.
     pub async fn run_until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
         for _ in 0..120 {
             let value = self.eval(expression).await;
@@ -175,7 +176,7 @@ impl Page {
         panic!("time ran in vain for {what}; last: {}", self.eval(expression).await);
     }
 
-    /// Whether the first element of a selector is seen whole, without scrolling.
+    /// Whether the first element that matches `selector` is fully visible without scrolling.
     pub async fn sees(&self, selector: &str) -> bool {
         self.rest().await;
         let observer =
@@ -185,14 +186,14 @@ impl Page {
             == true
     }
 
-    /// What the elements of a selector say, a line each.
+    /// Returns the text of the elements that match `selector`, one per line.
     pub async fn text(&self, selector: &str) -> String {
         let all = format!("[...document.querySelectorAll({})]", json!(selector));
         let text = self.eval(&format!("{all}.map(e => e.innerText ?? e.textContent).join('\\n')")).await;
         text.as_str().unwrap_or_default().to_owned()
     }
 
-    /// The one element of that role whose accessible name is exactly `name`.
+    /// Waits for the unique element with this role whose accessible name is exactly `name`.
     pub async fn find(&self, role: &str, name: &str) -> Element<'_> {
         let begun = Instant::now();
         loop {
@@ -217,7 +218,8 @@ impl Page {
         self.element(nodes.first()?).await
     }
 
-    /// The first element of that role whose name begins so: a broker's goes on with its state.
+    /// Returns the first element with this role whose name starts with `begin`. A broker's name, for example, is
+    /// followed by its state.
     pub async fn try_find_begins(&self, role: &str, begin: &str) -> Option<Element<'_>> {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array()?;
@@ -234,7 +236,7 @@ impl Page {
         Some(Element { page: self, object, description })
     }
 
-    /// Waits until `ready` holds of what the expression gives.
+    /// Polls until `ready` accepts the value of `expression`.
     pub async fn until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
         let begun = Instant::now();
         loop {
@@ -247,14 +249,14 @@ impl Page {
         }
     }
 
-    /// What the system prefers: a dark page or a light one.
+    /// Emulates the system's `prefers-color-scheme` setting and reloads the page.
     pub async fn prefer(&self, scheme: &str) {
         let features = json!([{ "name": "prefers-color-scheme", "value": scheme }]);
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
         self.reload().await;
     }
 
-    /// The value of a JavaScript expression.
+    /// Evaluates a JavaScript expression.
     pub async fn eval(&self, expression: &str) -> Value {
         let answer = self
             .cdp("Runtime.evaluate", json!({ "expression": expression, "returnByValue": true, "awaitPromise": true }))
@@ -263,7 +265,7 @@ impl Page {
         answer["result"]["value"].clone()
     }
 
-    /// A key as a person presses it: "Enter", " ", "k", "ArrowRight", "Tab".
+    /// Presses and releases a key, such as "Enter", " ", "k", "ArrowRight" or "Tab".
     pub async fn press(&self, key: &str) {
         let text = match key {
             "Enter" => "\r",
@@ -281,7 +283,7 @@ impl Page {
             "ArrowDown" => 40,
             "Home" => 36,
             "End" => 35,
-            // Of other signs the number is another key's: that of "." is Delete.
+            // A punctuation character's code belongs to another key: that of "." is Delete.
             key => key
                 .chars()
                 .next()
@@ -310,7 +312,8 @@ impl Page {
         self.press(" ").await;
     }
 
-    /// What axe-core finds serious or critical on the page as it is; nothing where `AXE` names no axe.min.js.
+    /// Returns the serious and critical axe-core violations on the current page. Empty unless `AXE` is the path of
+    /// axe.min.js.
     pub async fn serious(&self) -> Vec<String> {
         let Some(axe) = std::env::var_os("AXE").and_then(|path| std::fs::read_to_string(path).ok()) else {
             return Vec::new();
@@ -325,7 +328,8 @@ impl Page {
         found.as_array().into_iter().flatten().map(ToString::to_string).collect()
     }
 
-    /// [`Self::serious`] in the dark and the light theme, without a reload. Leaves the light theme on.
+    /// Returns the serious axe-core violations in the dark and the light theme, without a reload. Leaves the light
+    /// theme on.
     pub async fn serious_in_both_themes(&self) -> Vec<String> {
         let mut found = Vec::new();
         for theme in ["dark", "light"] {
@@ -335,7 +339,7 @@ impl Page {
         found
     }
 
-    /// What does not fit on the page as it is: `fit.js` says what that means.
+    /// Returns the layout problems on the current page, as defined in `fit.js`.
     pub async fn misfits(&self) -> Vec<String> {
         self.rest().await;
         let found = self.eval(include_str!("fit.js")).await;
@@ -348,7 +352,7 @@ impl Page {
         self.eval(ACTIVITY).await
     }
 
-    /// How somebody looks at pages: values of media features, such as `forced-colors`.
+    /// Emulates a viewport size and media features, such as `forced-colors`.
     pub async fn look(&self, width: u32, height: u32, features: &[(&str, &str)]) {
         let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         self.cdp("Emulation.setDeviceMetricsOverride", size).await;
@@ -357,13 +361,13 @@ impl Page {
         self.cdp("Emulation.setEmulatedMedia", json!({ "features": features })).await;
     }
 
-    /// Why a browser would not install the page.
+    /// Returns the reasons why the browser would not install the page as an app.
     pub async fn install_errors(&self) -> Vec<String> {
         let answer = self.cdp("Page.getInstallabilityErrors", json!({})).await;
         answer["installabilityErrors"].as_array().into_iter().flatten().map(ToString::to_string).collect()
     }
 
-    /// As somebody who picks a file in the browser's dialog.
+    /// Selects a file in a file input, as the browser's file dialog would.
     pub async fn choose_file(&self, selector: &str, file: &std::path::Path) {
         let input = json!({ "expression": format!("document.querySelector({})", json!(selector)) });
         let object = self.cdp("Runtime.evaluate", input).await["result"]["objectId"].clone();
@@ -384,7 +388,7 @@ impl Page {
         }
     }
 
-    /// The window as a PNG.
+    /// Captures the window as a PNG.
     pub async fn png(&self) -> Vec<u8> {
         self.client.screenshot().await.expect("a screenshot")
     }
@@ -402,7 +406,7 @@ impl Page {
         let _ = self.client.clone().close().await;
     }
 
-    /// Roles and names of all that has one: what a failed search should show.
+    /// Lists the roles and names of all named elements, for the message of a failed search.
     async fn names(&self) -> String {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array().cloned().unwrap_or_default();
@@ -418,7 +422,7 @@ impl Page {
 
 impl Drop for Driver {
     fn drop(&mut self) {
-        // Killed, it would leave its Chromium running. It answers when that has ended.
+        // Killing the driver would leave its Chromium running. `/shutdown` responds once Chromium has exited.
         if let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)) {
             let _ = stream.set_read_timeout(Some(PATIENCE));
             let _ = stream.write_all(b"GET /shutdown HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
@@ -443,7 +447,7 @@ impl Element<'_> {
     }
 }
 
-/// Chromium's developer tools through chromedriver.
+/// A Chrome DevTools Protocol command, sent through chromedriver.
 #[derive(Debug)]
 struct Cdp {
     body: String,
@@ -465,7 +469,7 @@ impl WebDriverCompatibleCommand for Cdp {
     }
 }
 
-/// What the page wrote to the console.
+/// The WebDriver command that reads the browser's console log.
 #[derive(Debug)]
 struct Log;
 

@@ -13,7 +13,7 @@ struct Candidate<'a> {
 }
 
 impl<'a> Candidate<'a> {
-    /// Opens a question at its address, and computes it here as well.
+    /// Opens a question by its URL and also computes it natively.
     async fn ask(page: &'a Page, server: &Server, path: &str) -> Self {
         page.goto(&server.url("/#course")).await;
         page.goto(&server.url(&format!("/#question={path}"))).await;
@@ -44,7 +44,7 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// The texts of the options that are right, or wrong.
+    /// Returns the texts of the correct options, or of the incorrect ones.
     fn texts(&self, right: bool) -> Vec<String> {
         self.question
             .options
@@ -77,7 +77,7 @@ async fn every_way_to_answer_works_by_keyboard() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#course"), 1440, 900).await;
 
-    // Several of many: all that are right, and one that is not.
+    // Multiple selection: all correct options, first with and then without the incorrect ones.
     for (too_many, wanted) in [(true, "Not quite."), (false, "Correct.")] {
         let candidate = Candidate::ask(&page, &server, "kill-the-leader/changes").await;
         let wrong = if too_many { candidate.texts(false) } else { Vec::new() };
@@ -95,7 +95,7 @@ async fn every_way_to_answer_works_by_keyboard() {
         candidate.lock_in(wanted, "number").await;
     }
 
-    // An order: each event is brought to its place from the top on.
+    // Ordering: move each event into position, starting from the top.
     let candidate = Candidate::ask(&page, &server, "followers-pull/steps").await;
     let order: Vec<String> =
         candidate.question.in_order().into_iter().map(|i| candidate.question.options[i].text.clone()).collect();
@@ -125,7 +125,7 @@ async fn every_way_to_answer_works_by_keyboard() {
     page.until("the card is the answer", chosen, |text| text.as_str() == Some(broker.as_str())).await;
     candidate.lock_in("Correct.", "stage").await;
 
-    // One's own words, and the points that were in them.
+    // Free text, then ticking the key points that it covered.
     let candidate = Candidate::ask(&page, &server, "kill-the-leader/why-kept").await;
     candidate.write("In your own words", "all of them had it").await;
     candidate.page.press_button("Compare with the key points").await;
@@ -134,7 +134,7 @@ async fn every_way_to_answer_works_by_keyboard() {
     }
     candidate.lock_in("Correct.", "words").await;
 
-    // What a tool of Kafka prints.
+    // A question about the output of a Kafka tool.
     let candidate = Candidate::ask(&page, &server, "min-insync/printed").await;
     let printed = page.eval("document.querySelector('.printed pre').innerText").await;
     assert!(printed.as_str().is_some_and(|text| text.contains("Topic: orders\tPartition: 0\tLeader: ")), "{printed}");

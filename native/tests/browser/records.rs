@@ -1,5 +1,5 @@
-//! What one points at on the stage: records tell what they are and where they have been, and nothing that one looks for is
-//! folded away for good.
+//! Browser tests of pointing at items on the stage: a record shows its contents and lifecycle, and collapsed items can
+//! always be expanded.
 
 use crate::{page::Page, server::Server};
 
@@ -24,7 +24,7 @@ async fn a_record_tells_what_it_is_and_its_journey() {
     let count = told.to_string().split(',').count();
     assert_eq!(page.serious().await, Vec::<String>::new());
 
-    // Going back to one of them leaves the record selected, and what comes later is told as such.
+    // Rewinding to a lifecycle event keeps the record selected, and later events are marked as still ahead.
     page.eval("document.querySelector('[aria-label=\"Lifecycle, oldest first\"] li:nth-child(2) button').click()")
         .await;
     page.until("what lies ahead", "document.querySelectorAll('.chain .ahead').length", |n| n == count - 2).await;
@@ -46,7 +46,7 @@ async fn nothing_that_is_looked_for_stays_folded() {
     page.press_button("Show fewer partitions of broker 1").await;
     page.until("as before", DRAWN, |drawn| drawn == "orders-1").await;
 
-    // What was just made is drawn large.
+    // A newly created topic is shown enlarged.
     page.act("topics create shop 5 3").await;
     let large = "document.querySelector('.replica.big')?.dataset.partition";
     page.run_until("the new topic", large, |large| large == "shop-0").await;
@@ -67,7 +67,7 @@ async fn time_stops_where_nothing_happens_and_each_step_is_seen() {
     assert!((10.0..12.0).contains(&idle), "{idle} s went by");
 
     page.act("produce orders ana 1").await;
-    // Whatever is drawn, but for the caption and the clock.
+    // Compare the whole diagram, which excludes the caption and the clock.
     let picture = "document.querySelector('.world').innerHTML";
     let mut last = page.eval(picture).await;
     for step in 1..=6 {

@@ -7,7 +7,7 @@ use crate::{page::Page, server::Server};
 
 const TIME: &str = "window.lab?.view().at";
 const BROKERS: &str = "window.lab?.view().nodes.filter(n => n.kind === 'broker').length";
-/// The replicas of orders-1, as the active controller has them.
+/// Script that returns the replicas of orders-1 according to the active controller.
 const REPLICAS: &str = "lab.view().nodes.find(n => n.controller?.active).controller.active.partitions\
     .find(p => p.topic === 'orders' && p.partition === 1).replicas";
 /// Drags the replica of orders-1 from broker 2 onto broker 1.
@@ -131,7 +131,7 @@ async fn a_shared_moment_survives_a_visit_to_a_lesson() {
     assert_eq!(page.eval(every).await, edited);
     page.press("Escape").await;
 
-    // Another address starts another cluster, with an empty console.
+    // Another URL starts another cluster, with an empty console.
     page.goto(&server.url("/#scenario=one-broker")).await;
     page.press("/").await;
     assert!(!text_of(&page, "log", "Output").await.contains("add-broker"));
