@@ -204,7 +204,7 @@ fn consume_commits_only_what_it_wrote() {
     assert!(next < 3000 && written == numbered(3..next), "{} bytes, offset {next}", written.len());
     assert!(cli.ok("consume t --group g --exit", b"") == numbered(next..3000));
 
-    // The reader goes away, while the consumer is writing and while it is idle.
+    // The reader closes the pipe, once while the consumer is writing and once while it is idle.
     for command in ["consume t --group head", "consume t --from 2999"] {
         let mut consumer = cli.start(command);
         consumer.0.stdout.take().unwrap().read_exact(&mut [0; 100]).unwrap();

@@ -1,4 +1,4 @@
-//! Clients that other people wrote, against a running cluster.
+//! Tests of third-party clients against a running cluster.
 
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
@@ -11,10 +11,11 @@ use std::{
 
 use lab::Cluster;
 
-/// Pinned, so that a failure is ours.
+/// Pinned so that a client release cannot cause a failure.
 const CONFLUENT_KAFKA: &str = "confluent-kafka==2.16.1";
 
-/// A Python that has the client: made once in the target folder, or why there is none.
+/// Returns a Python interpreter with the client installed, creating a virtual environment in the target directory on
+/// first use.
 fn python() -> Result<PathBuf, String> {
     let venv = Path::new(env!("CARGO_TARGET_TMPDIR")).join("venv");
     let python = venv.join("bin/python3");

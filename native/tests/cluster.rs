@@ -1,4 +1,5 @@
-//! The real cluster: processes, sockets, files, signals. Own ports, own processes, no waiting for luck.
+//! Tests of a real cluster: processes, sockets, files and signals. Each test has its own ports and processes, and waits
+//! for conditions instead of relying on timing.
 
 #[path = "cluster/lab.rs"]
 mod lab;
@@ -28,7 +29,7 @@ use lab::{Cluster, alive, free_ports, run, signal, stderr, until};
 
 const TEN_SECONDS: Duration = Duration::from_secs(10);
 
-/// The whole topic is what was acknowledged, neither more nor less.
+/// Asserts that the topic contains exactly the `expected` records.
 #[track_caller]
 fn holds(cluster: &Cluster, topic: &str, expected: &[String]) {
     let found = cluster.consume_all(topic, expected.len());
@@ -36,7 +37,7 @@ fn holds(cluster: &Cluster, topic: &str, expected: &[String]) {
     assert!(found == expected, "{} records instead of {}, {missing} of them missing", found.len(), expected.len());
 }
 
-/// Asks as a client does, over a connection of its own.
+/// Sends one request over a new connection and returns the response.
 fn ask<R: Request>(port: u16, version: i16, request: &R) -> R::Response {
     let bytes = Records::Parts(frame::request_parts(version, 1, "test", request)).bytes();
     let mut stream = TcpStream::connect(("127.0.0.1", port)).expect("it listens");
@@ -70,7 +71,7 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
     until("all in sync", || cluster.partition("orders").filter(|(leader, isr)| *leader > 0 && *isr == 3));
     cluster.produce("orders", &lines(0, 500));
 
-    // kill -9 of the leader: another one leads, and writes go on.
+    // After kill -9 of the leader, a new leader is elected and writes continue.
     let (leader, _) = cluster.partition("orders").unwrap();
     let told: Value = serde_json::from_str(&cluster.ask(&["kill", &leader.to_string(), "--json"])).expect("json");
     assert_eq!((&told["asked"]["action"], &told["now"]["state"]), (&"kill".into(), &"down".into()), "{told}");
@@ -92,7 +93,7 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
     cluster.produce("orders", &lines(1000, 1100));
     holds(&cluster, "orders", &lines(0, 1100));
 
-    // SIGTERM ends all within ten seconds.
+    // SIGTERM stops all processes within ten seconds.
     let (pids, began) = (cluster.pids(), Instant::now());
     signal(cluster.supervisor_pid(), "TERM");
     assert!(cluster.wait().success());
@@ -100,7 +101,7 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
     assert!(began.elapsed() < TEN_SECONDS, "it took {:?}", began.elapsed());
 }
 
-/// What the page's console and lessons ask of an administrator, and what they are told when the cluster refuses.
+/// Covers the admin operations that the page's console and lessons use, and the errors when the cluster rejects them.
 #[test]
 fn an_administrator_is_obeyed_or_told_why_not() {
     let cluster = Cluster::up(&["--brokers", "3", "--controllers", "1"]);
@@ -118,7 +119,7 @@ fn an_administrator_is_obeyed_or_told_why_not() {
     refused("admin:grow:orders:2", "INVALID_PARTITIONS");
     act("admin:config:orders:retention.ms:60000").expect("a setting");
     refused("admin:config:orders:retention.m:60000", "INVALID_CONFIG");
-    // They are led by different brokers, and only its leader deletes a partition's records.
+    // The partitions have different leaders, and DeleteRecords must go to each partition's leader.
     until("each partition has a leader", || {
         (0..4).all(|partition| act(&format!("admin:delete-records:orders-{partition}:0")).is_ok()).then_some(())
     });
@@ -163,7 +164,8 @@ fn kcat_lists_produces_and_consumes() {
     assert_eq!(read, expected);
 }
 
-/// A node may open fewer files than it has logs, and its clients take what is left.
+/// The node's file descriptor limit is below its number of logs, and client connections use up the remaining
+/// descriptors.
 #[test]
 fn the_limit_of_open_files_loses_nothing() {
     let cluster = Cluster::up(&["--brokers", "1", "--combined"]);
@@ -174,7 +176,7 @@ fn the_limit_of_open_files_loses_nothing() {
     rustix::process::prlimit(node, rustix::process::Resource::Nofile, limit).expect("it is our own process");
     let open = || std::fs::read_dir(format!("/proc/{pid}/fd")).expect("it runs").count();
 
-    // By their keys they go to nearly all partitions, each with three files.
+    // The keys spread the records over nearly all partitions, each of which has three files.
     let keyed = |from, to| lines(from, to).iter().map(|line| format!("{line}:{line}\n")).collect::<String>();
     let write = |from, to| {
         let mut child = lab::lab(&["produce", "many", "--key-separator", ":", "--bootstrap", &cluster.bootstrap()])
@@ -188,7 +190,7 @@ fn the_limit_of_open_files_loses_nothing() {
     assert!(open() <= 100, "{} files are open", open());
     holds(&cluster, "many", &lines(0, 1000));
 
-    // One fetch of all of them, as consumers with many partitions send it.
+    // Fetch all partitions in one request, as a consumer with many partitions does.
     let partitions =
         (0..200).map(|partition| FetchPartition { partition, partition_max_bytes: 1 << 20, ..Default::default() });
     let topics = vec![FetchTopic { topic: "many".into(), partitions: partitions.collect(), ..Default::default() }];
@@ -288,14 +290,14 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
     fails(1, &["up", "--brokers", "5", "--port", &port_text, "--dir", &path("c")], &["another shape", "--fresh"]);
 }
 
-/// What real processes were told replays to the same outcome, also of one that was killed in the middle of it.
+/// The recorded inputs of real processes replay to the same outcome, even if the process was killed while recording.
 #[test]
 fn recorded_nodes_replay() {
     let mut cluster = Cluster::up(&["--brokers", "1", "--controllers", "1", "--record"]);
     cluster.produce("orders", &lines(0, 300));
     cluster.ask(&["kill", "1"]);
     cluster.ask(&["start", "1"]);
-    // The controller takes it back when the session of its former life is over.
+    // The controller accepts the broker once the session of its previous incarnation has expired.
     until("the broker to serve again", || cluster.try_produce("again", &lines(0, 1)).status.success().then_some(()));
     cluster.produce("orders", &lines(300, 400));
     holds(&cluster, "orders", &lines(0, 400));
@@ -323,7 +325,7 @@ fn recorded_nodes_replay() {
     }
 }
 
-/// One target for all nodes, one of each node that was asked for, and one of a node that runs by itself.
+/// Covers the cluster-wide metrics endpoint, the per-node endpoints of `--metrics-port`, and that of a standalone node.
 #[test]
 fn figures_for_prometheus() {
     let get = |port: u16, path: &str| {
@@ -360,7 +362,7 @@ fn figures_for_prometheus() {
         assert!(text.contains(own) && !text.contains(other), "{text}");
     }
 
-    // A third broker by hand, with a port of its own for its figures.
+    // Start a third broker manually, with its own metrics port.
     let (dir, port) = (tempfile::tempdir().unwrap(), free_ports());
     let path = |name: &str| dir.path().join(name).to_string_lossy().into_owned();
     let text = format!(
@@ -386,7 +388,7 @@ fn figures_for_prometheus() {
     assert!(node.wait().unwrap().success());
 }
 
-/// The latencies of a run that does one thing at a time add up to its time.
+/// With one request in flight at a time, the latencies add up to the run's duration.
 #[test]
 fn load_is_measured() {
     let cluster = Cluster::up(&["--brokers", "1", "--controllers", "1"]);

@@ -22,7 +22,7 @@ fn dev(tmp: &Path, args: &[&str]) -> Command {
     command
 }
 
-/// Starts `dev`, and returns it with its address once it has printed this many lines.
+/// Starts `dev`, waits for `lines` lines of output, and returns the process and its bootstrap address.
 fn ready(tmp: &Path, args: &[&str], lines: usize) -> (Child, String) {
     let mut child = dev(tmp, args).stdout(Stdio::piped()).spawn().unwrap();
     let printed: Vec<_> = BufReader::new(child.stdout.as_mut().unwrap()).lines().take(lines).collect();

@@ -18,7 +18,8 @@ const LEADER: &str = "+document.querySelector('[role=group][aria-label=\"Partiti
 const LESSONS: [&str; 6] =
     ["keys", "kill-the-leader", "stop-the-world", "kill-the-controller", "last-value", "paid-twice"];
 
-/// The lessons for the first or the second width. The sample adds one that changes whenever the text of any lesson does.
+/// Returns the lessons for the first or the second width. The sample adds one lesson chosen by a hash of all lesson
+/// texts.
 fn lessons(parity: usize) -> Vec<String> {
     let mut all: Vec<&str> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name).collect();
     match std::env::var("LESSON") {
@@ -58,7 +59,8 @@ async fn lessons_are_walked_on_a_phone() {
     walk_lessons(390, 844, 1).await;
 }
 
-/// Notes each drawing of a record in flight until the log has one: its key, its value and its position.
+/// Script that logs the key, value and position of an in-flight record each time it is rendered, until the record
+/// reaches the log.
 const WATCH_FLIGHTS: &str = "window.flights = []; new MutationObserver(() => { \
         const chip = document.querySelector('.sc-flying .sc-record'), box = chip?.getBoundingClientRect(); \
         if (chip && !document.querySelector('[title^=\"Offset 0:\"]')) \

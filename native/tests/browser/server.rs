@@ -1,4 +1,4 @@
-//! The server behind a page under test: the page alone, or a cluster with its page.
+//! The server for a page under test: either the page alone, or a cluster with its page.
 
 use std::{
     net::TcpStream,
@@ -11,12 +11,12 @@ use serde_json::Value;
 
 use super::page::{PATIENCE, free_ports};
 
-/// A `kafka-lab` of this test's own, ended by pid when the test ends.
+/// A `kafka-lab` process owned by one test, terminated by pid when the test ends.
 pub struct Server {
     child: Child,
     http: String,
     pub dir: Option<tempfile::TempDir>,
-    /// Where a cluster's first broker listens.
+    /// The address of the cluster's first broker.
     pub bootstrap: Option<String>,
 }
 
@@ -40,7 +40,7 @@ impl Server {
         Some(Self { child, http, dir: Some(dir), bootstrap: Some(format!("127.0.0.1:{port}")) }.listening())
     }
 
-    /// A browser may be up sooner than its server.
+    /// Waits until the server accepts connections, because the browser may start first.
     fn listening(self) -> Self {
         let begun = Instant::now();
         while TcpStream::connect(&self.http).is_err() {
@@ -76,13 +76,13 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // SIGTERM, so that a cluster ends its own nodes; its folder goes with the test.
+        // SIGTERM lets a cluster stop its own nodes. The temporary directory is removed afterwards.
         let _ = Command::new("kill").arg(self.child.id().to_string()).status();
         let _ = self.child.wait();
     }
 }
 
-/// The binary that people run, when `cargo xtask test` has built it; cargo's own otherwise.
+/// Returns the release binary if `cargo xtask test` has built it, and Cargo's own build otherwise.
 pub fn binary() -> PathBuf {
     std::env::var_os("KAFKA_LAB").map_or_else(|| PathBuf::from(env!("CARGO_BIN_EXE_kafka-lab")), PathBuf::from)
 }

@@ -1,11 +1,12 @@
-//! The same seed with another setting: both runs are seen, a wrong setting changes nothing, and the first run stays.
+//! Browser tests of rerunning a seed with another setting: both runs are shown, an invalid setting changes nothing, and
+//! the first run is kept.
 
 use lab_core::{id::NodeId, seam::Time, sim::Session, view::Action};
 
 use crate::{page::Page, server::Server};
 
 const BRANCHES: &str = "[...document.querySelectorAll('[aria-label=Branches] [role=radio]')].map(e => e.innerText)";
-/// The branch that is shown, or why there is none.
+/// Script that returns the name of the selected branch, or the page text if there is none.
 const SHOWN: &str = "document.querySelector('[aria-label=Branches] [aria-checked=true]')?.innerText \
                      ?? document.querySelector('.vary')?.innerText ?? document.body.innerText";
 const DIFFERS: &str = "document.querySelector('.versus')?.innerText ?? ''";
@@ -26,7 +27,7 @@ async fn run_again_with(page: &Page, setting: &str) {
 #[tokio::test]
 async fn the_same_seed_runs_with_another_setting() {
     let Some(server) = Server::serve() else { return };
-    // Six seconds ago a leader was killed.
+    // The leader was killed six seconds before the cursor.
     let killed = (Time::from_ms(16_000), Action::Kill { node: NodeId(1) });
     let session = Session { actions: vec![killed], cursor: Time::from_ms(22_000), ..Session::new("sandbox", 7) };
     let page = Page::open(&server.url(&format!("/#s={}", session.to_link())), 1440, 900).await;
@@ -41,7 +42,7 @@ async fn the_same_seed_runs_with_another_setting() {
     run_again_with(&page, "broker.session.timeout.ms=3000").await;
     page.until("the new run", SHOWN, |name| name == "with broker.session.timeout.ms=3000").await;
     page.rest().await;
-    // The short session has ended, the other has not.
+    // The shorter broker session has expired, but the default one has not.
     page.until("what differs", DIFFERS, |text| text.as_str().is_some_and(|text| text.contains("leader"))).await;
     page.screenshot("vary-compare").await;
     page.press("m").await;
@@ -57,7 +58,7 @@ async fn the_same_seed_runs_with_another_setting() {
     page.close().await;
 }
 
-/// Nobody leads, since no unclean election is allowed: somebody said so.
+/// The partition has no leader because unclean election is disabled. The Why tab names the command that disabled it.
 #[tokio::test]
 async fn why_names_who_changed_the_setting() {
     let Some(server) = Server::serve() else { return };
@@ -87,7 +88,7 @@ async fn a_setting_is_tried_on_many_seeds_while_the_page_plays() {
     page.press("c").await;
     write_setting(&page, "broker.session.timeout.ms=3000").await;
     page.press_button("Try 50 seeds").await;
-    // The page is not held up by what its worker does.
+    // The web worker does not block the page.
     let before = page.eval("lab.view().at").await;
     page.press(" ").await;
     let plays = format!("lab.view().at > {before}");
@@ -102,7 +103,7 @@ async fn a_setting_is_tried_on_many_seeds_while_the_page_plays() {
     page.screenshot("vary-seeds").await;
     assert_eq!(page.serious().await, Vec::<String>::new());
 
-    // Each dot opens its run, the other one behind it.
+    // Each dot opens its run, with the other run as the baseline.
     let dot = "document.querySelector('.dots[aria-label$=\"timeout.ms=3000\"] a')";
     page.eval(&format!("{dot}.focus()")).await;
     page.press("Enter").await;

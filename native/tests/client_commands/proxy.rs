@@ -20,7 +20,8 @@ use lab_core::wire::{
 /// Changes a response frame.
 pub type Rewrite = fn(&RequestHead, Bytes) -> Bytes;
 
-/// The newest version of the APIs that the client commands use, as Kafka 2.8.2 (ZooKeeper) and 3.9.1 (KRaft) report it.
+/// The highest version of each API that the client commands use, as reported by Kafka 2.8.2 (ZooKeeper) and 3.9.1
+/// (KRaft).
 const NEWEST: [Row; 21] = [
     (ApiKey::Produce, Some(9), Some(11)),
     (ApiKey::Fetch, Some(12), Some(17)),

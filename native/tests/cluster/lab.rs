@@ -1,4 +1,4 @@
-//! A cluster of the binary under test, in a folder and on ports of its own, ended when dropped.
+//! Test support: a cluster of the binary under test, with its own directory and ports, stopped on drop.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -14,21 +14,21 @@ mod ports;
 
 pub use ports::free_ports;
 
-/// The page of a cluster under test, behind its brokers.
+/// Offset of the cluster's HTTP port from its first broker port.
 const HTTP_AFTER: u16 = 4;
 
 pub const DEADLINE: Duration = Duration::from_secs(90);
 
-/// The program under test with arguments.
+/// Returns a command that runs the binary under test with `args`.
 pub fn lab(args: &[&str]) -> Command {
-    // `cargo xtask test` names the optimized binary.
+    // `cargo xtask test` sets `KAFKA_LAB` to the optimized binary.
     let built = env!("CARGO_BIN_EXE_kafka-lab").into();
     let mut command = Command::new(std::env::var_os("KAFKA_LAB").unwrap_or(built));
     command.args(args).stdin(Stdio::null());
     command
 }
 
-/// Runs to the end.
+/// Runs the binary to completion.
 pub fn run(args: &[&str]) -> Output {
     lab(args).output().expect("the binary runs")
 }
@@ -37,7 +37,7 @@ pub fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-/// Asks until `ready` gives something.
+/// Polls until `ready` returns a value. Panics after `DEADLINE`.
 pub fn until<T>(what: &str, mut ready: impl FnMut() -> Option<T>) -> T {
     let began = Instant::now();
     loop {
@@ -57,12 +57,12 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `up` with these arguments, until it says that it is ready.
+    /// Runs `up` with these arguments and waits until the cluster is ready.
     pub fn up(args: &[&str]) -> Self {
         Self::prepared(args, |_, _| {})
     }
 
-    /// As [`Self::up`], in a folder that `prepare` has changed; it is told the port, too.
+    /// Like [`Self::up`], but first calls `prepare` with the cluster's directory and port.
     pub fn prepared(args: &[&str], prepare: impl FnOnce(&Path, u16)) -> Self {
         let dir = tempfile::tempdir().expect("a temporary folder");
         let port = free_ports();
@@ -76,12 +76,12 @@ impl Cluster {
         format!("127.0.0.1:{0},127.0.0.1:{1},127.0.0.1:{2}", self.port, self.port + 1, self.port + 2)
     }
 
-    /// Where its page is served.
+    /// The port that serves the cluster's page.
     pub fn http_port(&self) -> u16 {
         self.port + HTTP_AFTER
     }
 
-    /// Ends the supervisor with this signal and starts the cluster again.
+    /// Waits for the old processes to exit, then starts the cluster again.
     pub fn again(&mut self) {
         until("the old nodes to end", || self.pids().iter().all(|pid| !alive(*pid)).then_some(()));
         let _ = self.supervisor.wait();
@@ -96,7 +96,7 @@ impl Cluster {
         self.supervisor.wait().expect("waited once")
     }
 
-    /// `kafka-lab VERB ... --dir DIR`, which must succeed.
+    /// Runs `kafka-lab VERB ... --dir DIR` and asserts that it succeeds.
     pub fn ask(&self, args: &[&str]) -> String {
         let output = self.try_ask(args);
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
@@ -108,7 +108,7 @@ impl Cluster {
         run(&[args, &["--dir", &dir]].concat())
     }
 
-    /// A command for any Kafka cluster, which must succeed.
+    /// Runs a client command with `--bootstrap` and asserts that it succeeds.
     pub fn client(&self, args: &[&str]) -> String {
         let output = self.try_client(args);
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
@@ -119,25 +119,26 @@ impl Cluster {
         run(&[args, &["--bootstrap", &self.bootstrap()]].concat())
     }
 
-    /// Writes `lines` with core's own producer: all are acknowledged when it returns.
+    /// Produces `lines` with core's producer. All records are acknowledged when this returns.
     pub fn produce(&self, topic: &str, lines: &[String]) {
         let output = self.try_produce(topic, lines);
         assert!(output.status.success(), "produce: {}", stderr(&output));
     }
 
-    /// As [`Self::produce`], given up after five seconds. If it fails, some of the lines may have been stored.
+    /// Like [`Self::produce`], but returns the output instead of asserting success. Times out after five seconds. On
+    /// failure, some of the lines may have been stored.
     pub fn try_produce(&self, topic: &str, lines: &[String]) -> Output {
         let mut child = lab(&["produce", topic, "--timeout", "5s", "--bootstrap", &self.bootstrap()])
             .stdin(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
             .expect("the binary runs");
-        // It ends early when something cannot be stored.
+        // The command exits early if a record cannot be stored.
         let _ = child.stdin.take().expect("piped").write_all((lines.join("\n") + "\n").as_bytes());
         child.wait_with_output().expect("it ends")
     }
 
-    /// All values of a topic, sorted.
+    /// Returns all values in a topic, sorted.
     pub fn consume(&self, topic: &str) -> Vec<String> {
         let text = self.client(&["consume", topic, "--exit"]);
         let mut lines: Vec<String> = text.lines().map(ToOwned::to_owned).collect();
@@ -145,8 +146,9 @@ impl Cluster {
         lines
     }
 
-    /// The records of a topic once there are so many: the high watermark of a new leader waits for the next fetch of its
-    /// followers, and one that asked before the leader knew of its office asks again after `replica.fetch.backoff.ms`.
+    /// Polls until the topic has at least `records` records and returns them. A new leader's high watermark advances
+    /// only with its followers' next fetch, and a follower that fetched before the broker became leader retries after
+    /// `replica.fetch.backoff.ms`.
     pub fn consume_all(&self, topic: &str, records: usize) -> Vec<String> {
         until("all records", || Some(self.consume(topic)).filter(|found| found.len() >= records))
     }
@@ -155,7 +157,7 @@ impl Cluster {
         serde_json::from_str(&self.ask(&["status", "--json"])).expect("json")
     }
 
-    /// Leader and in-sync replicas of partition 0, as a broker says.
+    /// Returns the leader and ISR size of partition 0, as reported by a broker.
     pub fn partition(&self, topic: &str) -> Option<(i64, usize)> {
         let output = self.try_client(&["topics", "describe", topic, "--json"]);
         let value: Value = serde_json::from_slice(&output.stdout).ok()?;
@@ -199,7 +201,7 @@ fn start(dir: &Path, port: u16, args: &Vec<String>) -> Child {
         .expect("the binary runs");
     let out = child.stdout.take().expect("piped");
     let (tell, told) = std::sync::mpsc::channel();
-    // Reads on after the line, so that the supervisor never writes into a closed pipe.
+    // Keep reading after the ready line, so that the supervisor never writes to a closed pipe.
     std::thread::spawn(move || {
         for line in BufReader::new(out).lines().map_while(Result::ok) {
             if line.starts_with("ready bootstrap=") {
@@ -214,7 +216,8 @@ fn start(dir: &Path, port: u16, args: &Vec<String>) -> Child {
     child
 }
 
-/// Whether a process of ours runs (a zombie does not). While any of its threads does, its ports are in use.
+/// Whether the `kafka-lab` process `pid` is running and not a zombie. Its ports are in use as long as any of its
+/// threads runs.
 pub fn alive(pid: u32) -> bool {
     let runs = |thread: std::fs::DirEntry| {
         let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
@@ -226,7 +229,7 @@ pub fn alive(pid: u32) -> bool {
     process.contains("kafka-lab") && threads.is_ok_and(|threads| threads.flatten().any(runs))
 }
 
-/// Sends a signal to one process of ours, by its id.
+/// Sends a signal to one of the test's processes, by pid.
 pub fn signal(pid: u32, name: &str) {
     let _ = Command::new("kill").args([format!("-{name}"), pid.to_string()]).stderr(Stdio::null()).status();
 }

@@ -1,20 +1,20 @@
-//! Ports for processes under test: below those that the system gives to outgoing connections, and never twice to the
-//! tests of one process.
+//! Port allocation for processes under test. Ports are below the ephemeral range and are never given out twice within
+//! one test process.
 
 use std::{
     net::TcpListener,
     sync::atomic::{AtomicU16, Ordering},
 };
 
-/// The controllers of a cluster listen this far above its brokers.
+/// Offset of a cluster's controller ports from its broker ports.
 const CONTROLLERS_AFTER: u16 = 100;
-/// Ports of one cluster side by side: brokers, its page, and room to add a node.
+/// Consecutive ports per cluster: the brokers, the page, and a spare for an added node.
 const CLUSTER: u16 = 5;
 
-/// A port such that all that a cluster uses are free: this one and the four that follow it, and those 100 above them.
+/// Returns a base port for a cluster. It is free, as are the next four ports and the five ports 100 higher.
 pub fn free_ports() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
-    // Two test programs at the same time begin at different places of 20,000 to 32,000.
+    // Concurrent test binaries start at different points in the range 20,000 to 32,000.
     let begin = (std::process::id() % 60) as u16 * 2 * CONTROLLERS_AFTER;
     loop {
         let next = NEXT.fetch_add(1, Ordering::Relaxed);
