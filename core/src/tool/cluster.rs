@@ -1,8 +1,8 @@
-//! The cluster as a tool asks it: in plain lines, one question after the other.
+//! A blocking-style request API for admin tools.
 //!
-//! A machine may not wait. So a tool is run from its beginning whenever an answer has come: what was answered before is
-//! answered from memory, and the first question that was not ends the run with [`Stop::Waits`]. For that a tool must ask
-//! and print the same each time; it knows nothing but its flags and these answers.
+//! A state machine cannot block, so the tool is rerun from the start whenever a response arrives. Earlier requests are
+//! served from a cache, and the first request without a cached response ends the run with [`Stop::Waits`]. A tool must
+//! therefore be deterministic: its requests and output depend only on its flags and these responses.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -26,17 +26,17 @@ use crate::{
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;
 
-/// Why a run ends before the tool is done.
+/// The reason why a run ends early.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Stop {
-    /// For an answer.
+    /// A response is pending.
     Waits,
-    /// The line makes no sense.
+    /// The command line is invalid.
     Misused(String),
     Failed(Refusal),
 }
 
-/// What a broker refused, or what never came.
+/// An error from a broker or from the tool itself, such as a timeout.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Refusal {
     pub code: ErrorCode,
@@ -44,7 +44,7 @@ pub(super) struct Refusal {
 }
 
 impl Refusal {
-    /// What Kafka's client makes of an error: the server's sentence, or the one that goes with the code.
+    /// Creates an error as Kafka's client does: with the server's message, or else the error code's default message.
     pub fn new(code: i16, text: Option<&str>) -> Self {
         let code = ErrorCode::from_code(code);
         let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| super::words::sentence(code));
@@ -54,11 +54,11 @@ impl Refusal {
 
 impl From<fmt::Error> for Stop {
     fn from(_: fmt::Error) -> Self {
-        unreachable!("text in memory takes all that is written")
+        unreachable!("writing to a String cannot fail")
     }
 }
 
-/// Ends the run if the server said so.
+/// Fails the run if the server returned an error code.
 pub(super) fn check(code: i16, text: Option<&str>) -> Result<(), Stop> {
     if code == 0 { Ok(()) } else { Err(Stop::Failed(Refusal::new(code, text))) }
 }
@@ -87,10 +87,10 @@ impl AdminSettings {
     }
 }
 
-/// Who is asked.
+/// The destination of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum To {
-    /// Any broker knows, or passes it on to the controller.
+    /// Any broker, which handles the request or forwards it to the controller.
     Any,
     /// With KRaft any broker forwards the request. With ZooKeeper only the broker that is the controller accepts it.
     Controller,
@@ -103,18 +103,18 @@ enum Answer {
         version: i16,
         frame: Bytes,
     },
-    /// It was given up.
+    /// The request failed without a response.
     Nothing(Refusal),
 }
 
-/// Connections of a tool, and what it was answered.
+/// A tool's connections and the responses received so far.
 #[derive(Clone, Debug)]
 pub(super) struct Answers {
     links: Links<()>,
     began_ms: u64,
     answers: Vec<Answer>,
     under_way: bool,
-    /// The first responses, which a restart keeps: see [`Cluster::checkpoint`].
+    /// The number of leading responses that survive a restart. See [`Cluster::checkpoint`].
     kept: usize,
     /// When the first of the current series of restarts happened.
     restarted_ms: Option<u64>,
@@ -147,7 +147,7 @@ impl Answers {
         }
     }
 
-    /// Takes what came. Whether the tool is to be run again.
+    /// Handles an input and returns whether the tool should be rerun.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
@@ -165,7 +165,7 @@ impl Answers {
         !self.under_way
     }
 
-    /// The open question is asked once more, after a rest.
+    /// Retries the pending request after the backoff.
     fn again(&mut self, now_ms: u64) {
         self.under_way = false;
         self.not_before_ms = now_ms + self.retry_backoff_ms;
@@ -183,7 +183,7 @@ impl Answers {
         self.wake_ms
     }
 
-    /// When there is something to do without an input.
+    /// Computes the next wake-up time.
     pub fn plan(&mut self, now_ms: u64) {
         let rest = (!self.under_way).then_some(self.not_before_ms.max(now_ms + 50));
         self.wake_ms = self.links.deadline_ms(now_ms).into_iter().chain(rest).min();
@@ -202,8 +202,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Self { ctx, memory, next: 0 }
     }
 
-    /// Asks, or remembers the answer. `call` is what Kafka's admin client calls this; `error` finds the code that decides
-    /// whether it is asked again: while leaders and coordinators move.
+    /// Sends a request, or returns its cached response. `call` is the operation's name in Kafka's admin client. `error`
+    /// extracts the error code that decides on a retry, as when a leader or coordinator has moved.
     pub fn ask<R: Request + Clone>(
         &mut self,
         call: &str,
@@ -247,18 +247,18 @@ impl<'a, 'b> Cluster<'a, 'b> {
                 return Err(Stop::Failed(refusal.clone()));
             }
         };
-        let Ok(response) = response else { return failed("The answer cannot be read") };
+        let Ok(response) = response else { return failed("Cannot parse the broker's response") };
         self.accept(error(&response))?;
         Ok(response)
     }
 
-    /// Metadata of all topics or of these, from which it also learns where the brokers are.
+    /// Fetches the metadata of `topics`, or of all topics, and updates the broker addresses.
     pub fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Stop> {
         let topic = |name: &&str| MetadataRequestTopic { name: Some((*name).into()), ..Default::default() };
         let topics = topics.map(|names| names.iter().map(topic).collect());
         let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
         let metadata = self.ask(call, To::Any, &request, |_| 0)?;
-        // What was told earlier may be wrong by now.
+        // Only the newest response updates the addresses, because cached ones may be stale.
         if self.next == self.memory.answers.len() {
             let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
             let brokers: BTreeMap<i32, Endpoint> =
@@ -275,7 +275,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Learns the address of a broker that the last metadata may not have listed.
+    /// Registers the address of a broker that the last metadata may not have listed.
     pub fn add_broker(&mut self, id: i32, host: &str, port: i32) {
         self.memory.links.add_broker(id, Endpoint { host: host.into(), port: port as u16 });
     }
@@ -291,7 +291,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Somebody to whom the open question can be sent now.
+    /// Returns a node to which the pending request can be sent now.
     fn ready(&mut self, call: &str, to: To) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -314,8 +314,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Whether the newest answer stands. Where somebody else leads by now, or a transaction is still ending, all is asked again
-    /// from the last checkpoint.
+    /// Accepts the newest response, or restarts from the last checkpoint if a leader or coordinator has moved or a
+    /// transaction is still completing.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,
@@ -340,7 +340,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         if now_ms >= *self.memory.restarted_ms.get_or_insert(now_ms) + self.memory.api_timeout_ms {
             return Ok(());
         }
-        // It changes the sequence of requests, which the kept responses must still match.
+        // Looking up the controller changes the sequence of requests, which the kept responses must still match.
         self.memory.seeks_controller |= code == NotController.code() && self.memory.kept == 0;
         self.memory.answers.truncate(self.memory.kept);
         self.memory.again(self.ctx.ms());

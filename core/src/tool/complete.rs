@@ -1,4 +1,4 @@
-//! What the word that is being typed may become.
+//! Tab completion for tool command lines.
 
 use super::{
     Run, TOOLS, find,
@@ -6,7 +6,8 @@ use super::{
     input::split,
 };
 
-/// Words that begin as the last one of `line` does. `names` knows what there is of a kind: "topic", "group".
+/// Returns the completions of the last word of `line`. `names` lists the existing names of a kind, such as "topic" or
+/// "group".
 pub fn complete(line: &str, names: impl Fn(&str) -> Vec<String>) -> Vec<String> {
     let mut words = split(line);
     let begun = if line.ends_with(' ') { String::new() } else { words.pop().unwrap_or_default() };

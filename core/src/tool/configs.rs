@@ -36,7 +36,7 @@ pub(super) const CONFIGS: Spec = Spec {
     },
 };
 
-/// Whose settings: the word of `--entity-type`, the one in sentences, and the number in requests.
+/// An entity type: its `--entity-type` value, its name in messages, and its resource type in requests.
 type Kind = (&'static str, &'static str, i8);
 const KINDS: [Kind; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
 const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];
@@ -48,7 +48,7 @@ pub(super) const BROKER: i8 = 4;
 const SET: i8 = 0;
 pub(super) const DELETE: i8 = 1;
 
-/// Where a value comes from, as DescribeConfigs counts (`ConfigEntry.ConfigSource`).
+/// The sources of a value, indexed by their DescribeConfigs code (`ConfigEntry.ConfigSource`).
 const SOURCES: [&str; 10] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",
@@ -64,7 +64,7 @@ const SOURCES: [&str; 10] = [
 
 struct Entity {
     kind: Kind,
-    /// `None`: all of them. Empty: the defaults of all brokers.
+    /// `None` selects all entities; an empty name selects the cluster-wide broker defaults.
     name: Option<String>,
 }
 
@@ -108,7 +108,7 @@ fn entity(flags: &Flags) -> Result<Entity, Stop> {
     let Some(kind) = flags.value("entity-type") else { return failed("At least one entity type must be specified") };
     if UNSUPPORTED_KINDS.contains(&kind) {
         return failed(format!(
-            "This lab's tool does not have the entity type {kind}, only topics, brokers and groups"
+            "The entity type {kind} is not supported by the lab's tool. Use topics, brokers or groups"
         ));
     }
     let Some(kind) = KINDS.into_iter().find(|known| known.0 == kind) else {
@@ -180,7 +180,7 @@ fn recipient(resource_type: i8, name: &str) -> To {
     name.parse().ok().filter(|_| resource_type == BROKER).map_or(To::Any, To::Broker)
 }
 
-/// At commas, but for those within `[a,b]`.
+/// Splits at commas, except those within brackets such as `[a,b]`.
 fn pairs(text: &str) -> impl Iterator<Item = &str> {
     let mut depth = 0;
     text.split(move |c| {

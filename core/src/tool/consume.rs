@@ -42,9 +42,9 @@ pub(super) struct ConsoleConsumer {
     topic: String,
     format: Format,
     skips_errors: bool,
-    /// Records that are still wanted.
+    /// The number of records left until `--max-messages` is reached.
     left: Option<u64>,
-    /// It ends when for so long nothing came.
+    /// The tool exits after this long without a record.
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
@@ -52,13 +52,13 @@ pub(super) struct ConsoleConsumer {
     is_piped: bool,
     /// Records whose write is not confirmed yet.
     unwritten: Option<u64>,
-    /// It closes as soon as everything is written.
+    /// Whether to close the consumer as soon as all records are written.
     stopping: bool,
     close_by_ms: Option<u64>,
 }
 
 impl ConsoleConsumer {
-    /// `client`: how it speaks to the cluster, and where that is.
+    /// Starts the consumer. `client` supplies its ID, seed and bootstrap servers.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -102,7 +102,7 @@ impl ConsoleConsumer {
         })
     }
 
-    /// Whether it is done. It has asked to end then.
+    /// Handles an input. Returns `true` once the tool has finished and requested its exit.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         match input {
             Input::Shutdown => self.stopping = true,
@@ -139,7 +139,7 @@ impl ConsoleConsumer {
         true
     }
 
-    /// Reports that it ends without a response from the coordinator.
+    /// Reports that the tool exits without a response from the coordinator.
     pub fn abandon(&self, out: &mut Out) {
         out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
     }

@@ -1,4 +1,4 @@
-//! Who looks after a group or a transactional id.
+//! Finds the coordinator of a group or a transactional ID.
 
 use super::cluster::{Cluster, Stop, To, check};
 use crate::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP, TRANSACTION};

@@ -1,4 +1,4 @@
-//! `kafka-leader-election`: has preferred replicas lead again, or anybody who is alive
+//! `kafka-leader-election`: triggers preferred or unclean leader elections
 //! (`org.apache.kafka.tools.LeaderElectionCommand`).
 
 use std::fmt::Write;

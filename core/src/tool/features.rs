@@ -42,7 +42,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
             ("feature dry-run unsafe", if flags.has("unsafe") { UNSAFE_DOWNGRADE } else { SAFE_DOWNGRADE })
         }
         "version-mapping" | "feature-dependencies" => {
-            return failed(format!("{command} is a command of Kafka's that this lab's tool does not have"));
+            return failed(format!("Kafka's {command} command is not supported by the lab's tool"));
         }
         _ => return usage(),
     };

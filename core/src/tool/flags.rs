@@ -83,7 +83,7 @@ impl Flags {
             let (flag, kind) = find(list, name).ok_or_else(|| format!("{name} is not a recognized option"))?;
             let value = match (kind, value) {
                 (Kind::Unsupported, _) => {
-                    return Err(format!("--{flag} is an option of Kafka's that this lab's tool does not have"));
+                    return Err(format!("Kafka's --{flag} option is not supported by the lab's tool"));
                 }
                 (Kind::Switch, None) => "",
                 (Kind::Switch, Some(_)) => return Err(format!("Option {flag} does not take an argument")),
@@ -131,13 +131,14 @@ impl Flags {
         }
     }
 
-    /// The one of these that stands there, where exactly one has to. `last` stands before the last in Kafka's sentence.
+    /// Returns the one action that was given, and fails unless there is exactly one. `last` is the separator before the
+    /// last action in Kafka's error message.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {
             (Some(action), None) => Ok(action),
             _ => {
-                let (end, others) = actions.split_last().expect("there is one at least");
+                let (end, others) = actions.split_last().expect("a tool has at least one action");
                 let others = others.join(", --");
                 misused(format!("Command must include exactly one action: --{others}{last}--{end}"))
             }

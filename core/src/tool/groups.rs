@@ -1,4 +1,4 @@
-//! `kafka-consumer-groups`: who reads what, how far behind, and from where on
+//! `kafka-consumer-groups`: shows group assignments and lag, and resets offsets
 //! (`org.apache.kafka.tools.consumer.group.ConsumerGroupCommand`).
 
 mod date;
@@ -58,7 +58,7 @@ type Committed = (i64, i32);
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action =
         flags.one_action(&["list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"], ", ")?;
-    // `--all-groups`, `--all-topics` and `--execute` also pass where they describe what happens anyway.
+    // `--all-groups`, `--all-topics` and `--execute` are also accepted where they are redundant.
     let used = match action {
         "list" => "state type all-groups",
         "describe" => "group all-groups all-topics members offsets state verbose",
@@ -95,7 +95,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     }
 }
 
-/// Each broker knows those that it coordinates.
+/// Lists all groups by querying every broker, because each knows only the groups that it coordinates.
 pub(super) fn all(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
     let mut groups = Vec::new();
     for broker in cluster.metadata("listGroups", Some(&[]))?.brokers {
@@ -152,7 +152,7 @@ fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'s
     }
 }
 
-/// `Classic`, as people read it.
+/// Capitalizes the first letter, as in `Classic`.
 pub(super) fn capital(word: &str) -> String {
     let mut letters = word.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
@@ -168,7 +168,7 @@ fn described(group: &str, coordinator: i32, cluster: &mut Cluster<'_, '_>) -> Re
     Ok(group)
 }
 
-/// What a member was given.
+/// Decodes a member's assignment.
 fn assignment(bytes: &Bytes) -> Vec<TopicPartition> {
     let assignment: ConsumerProtocolAssignment = consumer_protocol::decode(bytes).unwrap_or_default();
     let topics = assignment.assigned_partitions.into_iter();
@@ -181,7 +181,7 @@ fn committed(
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<(TopicPartition, Committed)>, Stop> {
     let request = |version| OffsetFetchRequest::for_group(version, group);
-    // Version 10 says ids of topics, where people want names.
+    // Version 10 identifies topics by ID, but the output needs their names.
     let answer = cluster.ask_with(9, "listConsumerGroupOffsets", To::Broker(coordinator), request, |answer| {
         answer.groups.first().map_or(answer.error_code, |group| group.error_code)
     })?;
@@ -198,7 +198,7 @@ fn committed(
     Ok(offsets)
 }
 
-/// Where these partitions end; `None` where nobody leads.
+/// Returns the end offset of each partition, or `None` for a partition without a leader.
 fn ends(partitions: &[&TopicPartition], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Option<i64>>, Stop> {
     let metadata = cluster.metadata("listOffsets", None)?;
     let leader = |partition: &TopicPartition| {

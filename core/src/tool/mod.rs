@@ -1,7 +1,7 @@
-//! Kafka's command-line tools: each reads its flags, asks the cluster, and prints what Kafka's own prints.
+//! Kafka's command-line tools. Each parses its flags, queries the cluster, and prints the same output as the original.
 //!
-//! A tool is a client like the others and runs wherever they do: in a simulated world for as long as its command takes, or
-//! over sockets. `cluster` is how its questions are asked, `topics` and its neighbours are one tool each.
+//! A tool is an ordinary client and runs wherever clients do: in a simulated world for the duration of its command, or
+//! over sockets. `cluster` sends its requests; `topics` and its sibling modules implement one tool each.
 //!
 //! In the page's console ([`Tool::start`]) a tool takes typed lines and prints to a screen. As a program
 //! ([`Tool::start_program`]) it has files, byte streams with back-pressure, and an exit status.
@@ -60,7 +60,7 @@ use crate::{
     seam::{Ctx, Input, Machine, Output, Time},
 };
 
-/// All there are.
+/// All available tools.
 const TOOLS: [&Spec; 16] = [
     &topics::TOPICS,
     &produce::CONSOLE_PRODUCER,
@@ -80,7 +80,7 @@ const TOOLS: [&Spec; 16] = [
     &storage::STORAGE,
 ];
 
-/// The tools that take a word besides their flags, and those words, separated by spaces.
+/// The tools that take a subcommand, each with its subcommands separated by spaces.
 const SUBCOMMANDS: [(&str, &str); 4] = [
     (quorum::METADATA_QUORUM.name, "describe"),
     (transactions::TRANSACTIONS.name, "list describe describe-producers abort find-hanging forceTerminateTransaction"),
@@ -88,9 +88,9 @@ const SUBCOMMANDS: [(&str, &str); 4] = [
     (registrations::CLUSTER.name, "cluster-id list-endpoints unregister"),
 ];
 
-/// What Ctrl+C types, which ends a tool.
+/// The Ctrl+C character, which interrupts a tool.
 pub const INTERRUPT: &str = "\u{3}";
-/// What Ctrl+D types: nothing more comes.
+/// The Ctrl+D character, which signals the end of input.
 pub const END_OF_INPUT: &str = "\u{4}";
 
 /// The console's screen keeps at most this much, dropping the oldest lines.
@@ -104,7 +104,7 @@ struct Spec {
     /// See [`flags::Kind`].
     flags: &'static str,
     run: Run,
-    /// How it tells that something was refused; it is given all that stood behind its name.
+    /// Formats an error as this tool prints it, given the tool's arguments.
     refused: fn(&Refusal, &str) -> String,
 }
 
@@ -115,7 +115,7 @@ impl Spec {
 }
 
 enum Run {
-    /// Asks, prints and ends.
+    /// An admin tool, which sends requests, prints the result and exits.
     Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut Out) -> Result<(), Stop>),
     Produces,
     Consumes,
@@ -125,22 +125,22 @@ enum Run {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ToolConfig {
-    /// How it speaks to the cluster, and where that is unless its line says so.
+    /// The client configuration, including the default bootstrap servers.
     pub client: AdminConfig,
-    /// All that was typed.
+    /// The full command line.
     pub line: String,
 }
 
-/// A tool that runs, or did.
+/// A running or finished tool.
 #[derive(Clone)]
 pub struct Tool {
     spec: &'static Spec,
-    /// All that stands behind its name.
+    /// The arguments after the tool's name.
     args: String,
     flags: Flags,
     work: Work,
     out: Out,
-    /// The console's screen, which shows both streams. `None`: a driver takes the output.
+    /// The console's screen, which shows both streams, or `None` if a driver takes the output.
     screen: Option<String>,
 }
 
@@ -164,7 +164,7 @@ fn find(word: &str) -> Option<&'static Spec> {
     TOOLS.into_iter().find(|tool| tool.name == name)
 }
 
-/// Whether a line asks and changes nothing.
+/// Whether a command line is read-only.
 pub fn only_looks(line: &str) -> bool {
     const WORK: [&str; 3] = ["kafka-console-producer", "kafka-leader-election", "kafka-delete-records"];
     const FLAGS: [&str; 6] = ["alter", "create", "delete", "delete-offsets", "execute", "cancel"];
@@ -188,15 +188,16 @@ pub fn is_storage_tool(name: &str) -> bool {
 }
 
 impl Tool {
-    /// Starts a line of the page's console.
+    /// Starts a command line in the page's console.
     ///
     /// # Panics
-    /// When the line does not begin with a tool: see [`is_tool`].
+    /// Panics if the line does not start with a tool's name. See [`is_tool`].
     pub fn start(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// As [`Self::start`], on a real cluster. Another local port may belong to another cluster, so it is rejected.
+    /// Like [`Self::start`], but for a real cluster. Other local ports are rejected, because they may belong to another
+    /// cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
@@ -212,7 +213,7 @@ impl Tool {
         Self::launch(words, client, host, None, ctx)
     }
 
-    /// What it has printed in the console.
+    /// Returns the tool's console output so far.
     pub fn said(&self) -> &str {
         self.screen.as_deref().unwrap_or_default()
     }
@@ -221,7 +222,7 @@ impl Tool {
         !matches!(self.work, Work::Done)
     }
 
-    /// The exit status once it has ended: 1 after any error, as with Kafka's tools.
+    /// The exit status of a finished tool: 1 after any error, as with Kafka's tools.
     pub fn status(&self) -> u8 {
         self.out.failed.into()
     }
@@ -245,12 +246,12 @@ impl Tool {
         }
     }
 
-    /// Whether it can take more of standard input now.
+    /// Whether the tool can accept more standard input now.
     pub fn wants_input(&self) -> bool {
         matches!(&self.work, Work::Produces(producer) if producer.wants_input()) && self.out.is_empty()
     }
 
-    /// Takes bytes of standard input. Empty: the input has ended.
+    /// Accepts bytes from standard input. An empty slice signals the end of input.
     pub fn input(&mut self, ctx: &mut Ctx<'_>, bytes: &[u8]) {
         if let Work::Produces(producer) = &mut self.work {
             producer.input(bytes);
@@ -258,7 +259,7 @@ impl Tool {
         }
     }
 
-    /// The error because of which it is retrying, if any.
+    /// Returns the error that the tool is retrying after, if any.
     pub fn trouble(&self) -> Option<String> {
         match &self.work {
             Work::Done => None,
@@ -268,12 +269,12 @@ impl Tool {
         }
     }
 
-    /// Whether it has records to flush when it is asked to end.
+    /// Whether the tool has records to flush on shutdown.
     pub fn is_producer(&self) -> bool {
         matches!(self.spec.run, Run::Produces)
     }
 
-    /// Ends it without waiting for the cluster, and reports what may be lost.
+    /// Terminates the tool without waiting for the cluster, and reports what may be lost.
     pub fn abandon(&mut self) {
         match std::mem::replace(&mut self.work, Work::Done) {
             Work::Done | Work::Asks(_) => {}
@@ -314,7 +315,7 @@ impl Tool {
         tool
     }
 
-    /// Sets the work, unless the arguments alone end the tool.
+    /// Parses the arguments and sets up the work, unless the arguments alone finish the tool, as `--help` does.
     fn begin(
         &mut self,
         words: &[String],
@@ -327,7 +328,7 @@ impl Tool {
         }
         self.flags = match Flags::read(self.spec.flags, words) {
             Ok(flags) => flags,
-            // Only those two of Kafka's tools explain their options then.
+            // In Kafka, only the console producer and consumer list their options after a parse error.
             Err(why) if !matches!(self.spec.run, Run::Asks(_)) => return misused(why),
             Err(why) => {
                 self.out.error(&printable(&why));
@@ -358,7 +359,7 @@ impl Tool {
         Ok(())
     }
 
-    /// Runs it from its beginning, with what is answered by now.
+    /// Reruns an admin tool from the start, with the responses received so far.
     fn ask(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();
@@ -386,7 +387,7 @@ impl Tool {
         while let Some((_, chunk)) = self.out.take() {
             screen.push_str(&String::from_utf8_lossy(&chunk));
         }
-        // The answer of an admin tool is finite, and is shown whole.
+        // An admin tool's output is finite, so it is never truncated.
         if screen.len() > KEPT_BYTES && !matches!(self.spec.run, Run::Asks(_)) {
             let half = screen.len() / 2;
             let line = screen.bytes().skip(half).position(|byte| byte == b'\n').map_or(0, |at| half + at + 1);

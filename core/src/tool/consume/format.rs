@@ -83,7 +83,7 @@ impl Format {
         Ok(format)
     }
 
-    /// The error is that of a deserializer.
+    /// Formats one record. Fails if a deserializer does.
     pub fn line(&self, record: &FetchedRecord, is_log_append_time: bool) -> Result<Vec<u8>, String> {
         let timestamp_type = if is_log_append_time { "LogAppendTime" } else { "CreateTime" };
         let labels = [
