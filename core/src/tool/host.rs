@@ -1,4 +1,4 @@
-//! The surroundings of a tool: its files, and the cluster that an address stands for.
+//! A tool's environment: file access and the resolution of bootstrap addresses.
 
 use crate::id::Endpoint;
 
@@ -10,7 +10,8 @@ pub trait Host {
     /// The entries of a file in the format of `java.util.Properties`, in order.
     fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String>;
 
-    /// The bootstrap servers, given the `HOST:PORT` addresses that the command names. Empty: it names none.
+    /// Resolves the bootstrap servers from the `HOST:PORT` addresses in `named`, which is empty if the command gives
+    /// none.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String>;
 }
 

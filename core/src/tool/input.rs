@@ -1,8 +1,9 @@
-//! A line as a shell reads it: words, quotes, and what is typed for the command: `echo alice:paid | ...`, `... <<< alice:paid`.
+//! Shell-like parsing of a command line: words, quotes, and piped input such as `echo alice:paid | ...` or `... <<<
+//! alice:paid`.
 
 use super::END_OF_INPUT;
 
-/// The command, and what it is given to read. `\n` begins another line.
+/// Splits a line into the command and its input lines. A literal `\` followed by `n` separates input lines.
 pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     let (command, text) = match (line.split_once(" <<< "), line.split_once(" | ")) {
         (Some((command, text)), _) => (command, text),
@@ -15,7 +16,7 @@ pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     (command.trim(), text.split("\\n").chain([END_OF_INPUT]).map(str::to_owned).collect())
 }
 
-/// Splits at blanks; quotes hold a word together.
+/// Splits at whitespace, except within quotes.
 pub(super) fn split(line: &str) -> Vec<String> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     for c in line.chars() {

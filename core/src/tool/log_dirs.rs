@@ -1,4 +1,5 @@
-//! `kafka-log-dirs`: what brokers have on their disks (`org.apache.kafka.tools.LogDirsCommand`).
+//! `kafka-log-dirs`: shows the log directories of brokers and their partition sizes
+//! (`org.apache.kafka.tools.LogDirsCommand`).
 
 use std::fmt::Write;
 

@@ -1,4 +1,5 @@
-//! `kafka-get-offsets`: where partitions begin and end (`org.apache.kafka.tools.GetOffsetShell`).
+//! `kafka-get-offsets`: prints the earliest or latest offsets of partitions, or those at a timestamp
+//! (`org.apache.kafka.tools.GetOffsetShell`).
 
 use std::{fmt::Write, ops::Range};
 
@@ -78,7 +79,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     Ok(())
 }
 
-/// Those that the flags mean, each with its leader.
+/// Returns the partitions that the flags select, each with its leader.
 fn partitions(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, i32)>, Stop> {
     let rules = rules(flags)?;
     let metadata = cluster.metadata("listTopics", None)?;
@@ -128,14 +129,14 @@ fn range(text: &str) -> Option<Range<i64>> {
     }
 }
 
-/// The offset that goes with a timestamp, or with one of the numbers that stand for an end of the log.
+/// Returns the offset for a timestamp, or for a special value such as `LATEST` or `EARLIEST`.
 pub(super) fn offset(
     cluster: &mut Cluster<'_, '_>,
     partition: &TopicPartition,
     leader: i32,
     timestamp: i64,
 ) -> Result<i64, Stop> {
-    // An older broker would take the special value for a time.
+    // An older broker would treat the special value as a timestamp.
     if let Some((_, name, since)) = TIMES[2..].iter().find(|(time, ..)| *time == timestamp)
         && newest_version(cluster, leader)? < *since
     {

@@ -89,7 +89,7 @@ enum Phase {
 }
 
 impl ConsoleProducer {
-    /// `client`: how it speaks to the cluster, and where that is.
+    /// Starts the producer. `client` supplies its ID, seed and bootstrap servers.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -129,7 +129,7 @@ impl ConsoleProducer {
         self.phase == Phase::Reading && self.held.is_none()
     }
 
-    /// Takes bytes of standard input, for the next [`Self::handle`]. Empty: the input has ended.
+    /// Buffers bytes of standard input for the next [`Self::handle`]. An empty slice signals the end of input.
     pub fn input(&mut self, bytes: &[u8]) {
         if self.phase == Phase::Reading {
             self.lines.push(bytes);
@@ -140,7 +140,7 @@ impl ConsoleProducer {
         }
     }
 
-    /// Whether it is done. It has asked to end then.
+    /// Handles an input. Returns `true` once the tool has finished and requested its exit.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         match input {
             // A second interrupt does not wait for acknowledgements.
@@ -183,7 +183,7 @@ impl ConsoleProducer {
         true
     }
 
-    /// Reports that it ends before every record is acknowledged.
+    /// Reports that the tool exits before every record is acknowledged.
     pub fn abandon(&self, out: &mut Out) {
         out.error(&format!("ERROR Interrupted with {} of {} records acknowledged.", self.stored, self.lines.number));
     }
@@ -203,7 +203,7 @@ impl ConsoleProducer {
         }
     }
 
-    /// Hands lines to the producer until it has no capacity. Whether it took any.
+    /// Hands lines to the producer until it has no capacity. Returns whether it accepted any.
     fn send_lines(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> bool {
         let before = self.producer.records();
         while let Some(record) = self.held.take().or_else(|| self.next_record(ctx, out)) {
@@ -284,7 +284,7 @@ fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Result<Producer
         name: "console-producer".into(),
         bootstrap: client.bootstrap.clone(),
         seed: client.seed,
-        // Kafka's tool waits so long for more lines, unless `--timeout` says otherwise.
+        // Kafka's tool lingers this long unless `--timeout` is given.
         linger_ms: 1000,
         // `--message-send-max-retries`
         retries: 3,

@@ -59,7 +59,7 @@ pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
 
 /// Applies the command's client properties.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
-    // First, because it explains every `ssl.` and `sasl.` key beside it.
+    // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
     if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {
         return failed(format!("security.protocol={protocol} is not supported: the lab's tools use only PLAINTEXT"));
     }

@@ -1,4 +1,5 @@
-//! `kafka-metadata-quorum`: who votes on the metadata, and who follows it (`org.apache.kafka.tools.MetadataQuorumCommand`).
+//! `kafka-metadata-quorum`: describes the voters and observers of the metadata quorum
+//! (`org.apache.kafka.tools.MetadataQuorumCommand`).
 
 use std::fmt::Write;
 
@@ -36,7 +37,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     match flags.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["describe"] => {}
         ["add-controller" | "remove-controller"] => {
-            return failed("add-controller and remove-controller are of Kafka's tool; this lab's can only describe");
+            return failed("add-controller and remove-controller are not supported: the lab's tool has only describe");
         }
         _ => return misused("usage: kafka-metadata-quorum describe (--status | --replication [--human-readable])"),
     }
@@ -73,7 +74,7 @@ fn status(
     quorum: &ResponsePartitionData,
     out: &mut Out,
 ) -> Result<(), Stop> {
-    // Kafka's tool looks at the voter that is furthest behind, and not at observers.
+    // Kafka's tool reports the voter that is furthest behind, and ignores observers.
     let last = quorum.current_voters.iter().min_by_key(|voter| voter.log_end_offset);
     let (lag, lag_ms) = match (leader(quorum), last) {
         (Some(leader), Some(last)) if leader.replica_id != last.replica_id => {

@@ -242,7 +242,7 @@ fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_
     all.try_for_each(|p| check(p.error_code, p.error_message.as_deref()))
 }
 
-/// Whether no reassignment of any partition is in progress.
+/// Prints the status of each move, and returns whether the cluster has no reassignment in progress.
 fn verify(
     moves: &[Move],
     metadata: &MetadataResponse,

@@ -1,4 +1,4 @@
-//! `kafka-delete-records`: lets partitions begin later (`org.apache.kafka.tools.DeleteRecordsCommand`).
+//! `kafka-delete-records`: advances the log start offset of partitions (`org.apache.kafka.tools.DeleteRecordsCommand`).
 
 use std::fmt::Write;
 

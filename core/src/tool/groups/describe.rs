@@ -94,7 +94,7 @@ pub(super) fn describe(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>
     table(out, &shown.iter().map(|&column| widths[column]).collect::<Vec<_>>(), &rows)
 }
 
-/// Rows whose first is the head, each column at least so wide.
+/// Prints a table whose first row is the header. `widths` holds each column's minimum width.
 pub(super) fn table(out: &mut Out, widths: &[usize], rows: &[Vec<String>]) -> Result<(), Stop> {
     let width = |(column, least): (usize, &usize)| {
         rows.iter()
@@ -143,7 +143,8 @@ fn members(group: &DescribedGroup) -> Vec<Vec<String>> {
     rows
 }
 
-/// First what members read, those with most partitions first; then what nobody reads.
+/// Builds the offset rows: assigned partitions first, starting with the member that has the most, then unassigned
+/// partitions.
 fn offsets(
     group: &str,
     coordinator: i32,

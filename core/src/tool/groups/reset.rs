@@ -1,4 +1,4 @@
-//! `--reset-offsets`: has a group without members begin elsewhere.
+//! `--reset-offsets`: changes the committed offsets of a group without active members.
 
 use super::{Committed, committed, date::unix_ms, describe::table, described};
 use crate::{
@@ -89,7 +89,7 @@ pub(super) fn reset(
     for group in groups {
         let at = coordinator_of_group(group, cluster)?.node_id;
         let state = match described(group, at, cluster) {
-            // Offsets may be there before the group is.
+            // Offsets can be committed for a group that does not exist yet.
             Err(Stop::Failed(refusal)) if refusal.code == ErrorCode::GroupIdNotFound => "Dead".into(),
             about => about?.group_state,
         };
@@ -121,7 +121,7 @@ pub(super) fn reset(
     table(out, &[15, 15, 10, 0], &rows)
 }
 
-/// `--topic orders`, `--topic orders:0,1`, or all that have an offset.
+/// Returns the selected partitions: `--topic orders`, `--topic orders:0,1`, or all that have a committed offset.
 pub(super) fn wanted(
     flags: &Flags,
     committed: &[(TopicPartition, Committed)],
@@ -181,7 +181,7 @@ fn new_offset(
         (Target::Time(time), _) => Some(offset(cluster, partition, leader, time)?).filter(|at| *at >= 0).unwrap_or(end),
         (Target::Current, _) => committed.unwrap_or(end),
     };
-    // Kafka's tool warns of these in its log, and takes the end that is nearer.
+    // Kafka's tool also clamps an out-of-range offset, and logs a warning.
     Ok(wanted.min(end).max(begin))
 }
 
@@ -203,7 +203,7 @@ fn commit(
     };
     let topics = offsets.iter().map(topic).collect();
     let request = OffsetCommitRequest { group_id: group.into(), topics, ..Default::default() };
-    // From version 10 on topics have ids and no names.
+    // From version 10, topics are identified by ID instead of by name.
     let answer = cluster.ask_with(
         9,
         "alterConsumerGroupOffsets",
