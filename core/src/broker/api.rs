@@ -1,7 +1,8 @@
-//! What an API of the broker is: a type that can be handled, and a row of the table by which requests are dispatched.
+//! The broker's request handler traits and its dispatch table.
 //!
-//! A handler names the resource that it is about to touch and asks [`Broker::may`]; which operation that is stands in
-//! `authorize`. What stands or falls as a whole is [`Guarded`], and is not handled before it is allowed.
+//! A handler names the resource it is about to access and calls [`Broker::may`]; `authorize` maps the API to the
+//! required operation. A request that is authorized as a whole implements [`Guarded`], and reaches its handler only if
+//! it is allowed.
 
 use bytes::Bytes;
 
@@ -58,33 +59,33 @@ use crate::{
     },
 };
 
-/// A request that a broker answers itself.
+/// A request that the broker handles itself.
 pub(super) trait Api: Request {
-    /// Answers, or parks the right to answer.
+    /// Sends the response, or stores `reply` to respond later.
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply);
 }
 
-/// One that is refused as a whole to who may not.
+/// A request that is rejected as a whole if the principal is not authorized.
 pub(super) trait Guarded: Api {
-    /// `None`: it will be refused for another reason, or needs nothing this time.
+    /// The resource to authorize. `None` if no check is needed, or the request will be rejected for another reason.
     fn needs(&self, version: i16) -> Option<Resource<'_>>;
 
-    /// The answer with that error for all that was asked (Kafka: `AbstractRequest.getErrorResponse`).
+    /// Builds a response with `error` for every item in the request (Kafka: `AbstractRequest.getErrorResponse`).
     fn refuse(&self, version: i16, error: ErrorCode) -> Self::Response;
 }
 
-/// A request whose header has been read.
+/// A request whose header has been parsed.
 pub(super) struct Asked {
     pub reply: Reply,
-    /// All of it, for whom it is passed on to.
+    /// The whole frame, for forwarding.
     pub frame: Bytes,
     pub body: Bytes,
 }
 
-/// `Err`: the request cannot be read, and its connection is closed.
+/// A request handler. `Err` means the request is malformed, and the connection is closed.
 pub(super) type Handler = fn(&mut Broker, &mut Ctx, Asked) -> Result<(), FrameError>;
 
-/// Who handles an API; `None`: brokers do not serve it.
+/// Returns the handler for an API, or `None` if brokers do not serve it.
 pub(super) fn handler(key: ApiKey) -> Option<Handler> {
     Some(match key {
         // Records.
@@ -120,7 +121,7 @@ pub(super) fn handler(key: ApiKey) -> Option<Handler> {
         ApiKey::ListGroups => served::<ListGroupsRequest>,
         ApiKey::DeleteGroups => served::<DeleteGroupsRequest>,
 
-        // The cluster, as this broker knows it.
+        // Cluster state, served from this broker's metadata.
         ApiKey::ApiVersions => served::<ApiVersionsRequest>,
         ApiKey::Metadata => served::<MetadataRequest>,
         ApiKey::DescribeCluster => served::<DescribeClusterRequest>,
@@ -136,7 +137,7 @@ pub(super) fn handler(key: ApiKey) -> Option<Handler> {
 
         api if security::APIS.contains(&api) => about_security,
 
-        // What only the controller may decide, and asks itself who may.
+        // Requests forwarded to the controller, which also authorizes them.
         ApiKey::AlterConfigs => altered::<AlterConfigsRequest>,
         ApiKey::IncrementalAlterConfigs => altered::<IncrementalAlterConfigsRequest>,
         ApiKey::CreateTopics
@@ -199,17 +200,17 @@ fn about_security(broker: &mut Broker, ctx: &mut Ctx, Asked { reply, body, frame
 }
 
 impl Broker {
-    /// Whether whoever asks may have that done to `resource`.
+    /// Whether the request's principal is authorized to call this API on `resource`.
     pub(super) fn may(&self, reply: &Reply, resource: Resource<'_>) -> bool {
         self.may_have(reply, reply.api_key, resource)
     }
 
-    /// The same of what another API does.
+    /// Whether the request's principal is authorized to call another API, `api`, on `resource`.
     pub(super) fn may_have(&self, reply: &Reply, api: ApiKey, resource: Resource<'_>) -> bool {
         authorize::may(self.config.acls.as_deref(), &reply.principal, api, resource)
     }
 
-    /// What whoever asks may do to `resource`, a bit for each operation.
+    /// Returns the operations that the request's principal may perform on `resource`, as a bit field.
     pub(super) fn authorized_operations(&self, reply: &Reply, resource: Resource<'_>) -> i32 {
         authorize::authorized_operations(self.config.acls.as_deref(), &reply.principal, resource)
     }

@@ -1,4 +1,4 @@
-//! ApiVersions: what this broker serves (KIP-35, KIP-511).
+//! ApiVersions: lists the API versions that this broker supports (KIP-35, KIP-511).
 
 use super::{Broker, api::Api};
 use crate::{

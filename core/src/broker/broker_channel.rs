@@ -1,5 +1,5 @@
-//! What a broker asks of other brokers, itself included: all that waits for one goes out in a request as soon as the one before it
-//! was answered (Kafka: `InterBrokerSendThread`).
+//! A channel for requests to brokers, including this one. All items queued for a broker are sent in one request as soon
+//! as the previous response arrives (Kafka: `InterBrokerSendThread`).
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::{
     wire::{api::Request, frame::parse_response},
 };
 
-/// Before a connection that was lost is opened again.
+/// The delay before reconnecting after a connection is lost.
 const RECONNECT_BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
@@ -26,17 +26,17 @@ pub struct BrokerChannel<T> {
     answers: Vec<Answer<T>>,
 }
 
-/// What became of a request.
+/// The outcome of a request.
 #[derive(Clone, Debug)]
 pub struct Answer<T> {
-    /// What it was about.
+    /// The items that the request carried.
     pub items: Vec<T>,
-    /// `None`: there was no answer, and perhaps no broker.
+    /// The response's version and frame. `None` if the request failed or the broker is unavailable.
     frame: Option<(i16, Bytes)>,
 }
 
 impl<T> Answer<T> {
-    /// `None`: there was none, or it cannot be read.
+    /// Decodes the response. Returns `None` if it is missing or malformed.
     pub fn read<R: Request>(&self) -> Option<R::Response> {
         let (version, frame) = self.frame.as_ref()?;
         parse_response::<R>(*version, frame).ok().map(|(_, response)| response)
@@ -62,7 +62,7 @@ impl<T> BrokerChannel<T> {
         self.waiting.entry(node).or_default().push(item);
     }
 
-    /// Takes what happens to its connections. Returns whether it was about one.
+    /// Handles a connection event. Returns whether the connection belongs to this channel.
     pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
         let (Input::Opened { conn, .. } | Input::Frame { conn, .. } | Input::Closed { conn }) = input else {
             return false;
@@ -86,7 +86,7 @@ impl<T> BrokerChannel<T> {
                     self.answers.push(Answer { items, frame: Some((version, frame)) });
                 }
                 NetworkEvent::Lost { tag: items, .. } => self.answers.push(Answer { items, frame: None }),
-                // Somebody else may lead by now: whoever asks looks again.
+                // Leadership may have moved, so the caller must look up the destination again.
                 NetworkEvent::Disconnected { node, .. } => self.give_back(node),
             }
         }
@@ -98,7 +98,7 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Connects and sends; `write` makes one request of all that waits for a broker.
+    /// Connects and sends. `write` builds one request from all the items queued for a broker.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

@@ -1,5 +1,4 @@
-//! Clients as this broker sees them: what each connection said of itself, and what it last asked for. Nothing here decides
-//! anything; it is for people to see.
+//! Per-connection client information: the client's identity and its last request. It is used only for display.
 
 use std::collections::BTreeMap;
 
@@ -15,19 +14,19 @@ use crate::{
 
 const SOFTWARE_CHARS: usize = 80;
 
-/// What a connection told.
+/// Information collected from a connection's requests.
 #[derive(Clone, Debug, Default)]
 pub struct Client {
     id: String,
     /// Name and version, since ApiVersions v3 (KIP-511).
     software: String,
-    /// The version last spoken of each API.
+    /// The version last used for each API.
     versions: BTreeMap<i16, i16>,
     requests: u64,
     last: Option<(i16, Time)>,
-    /// The session of a consumer's last fetch, which knows where it is in each partition; 0: none.
+    /// The fetch session of the consumer's last fetch, which holds its position in each partition. 0 if there is none.
     session: i32,
-    /// Where its last fetch without a session began.
+    /// The fetch offsets of the last sessionless fetch.
     positions: Vec<PlannedPartition>,
 }
 
@@ -45,7 +44,7 @@ impl Client {
     pub(super) fn introduced(&mut self, request: &ApiVersionsRequest) {
         let ApiVersionsRequest { client_software_name: name, client_software_version: version } = request;
         let text = format!("{name} {version}");
-        // Kept as long as the connection is: not more than people read.
+        // Truncated, because it is stored for the lifetime of the connection and only displayed.
         self.software = text.trim().chars().take(SOFTWARE_CHARS).collect();
     }
 
@@ -59,7 +58,7 @@ impl Client {
 }
 
 impl Broker {
-    /// The connections of clients, without those of other brokers.
+    /// Returns views of the client connections, excluding those from other brokers.
     pub(super) fn client_views(&self) -> Vec<ConnectionView> {
         let clients = self.conns.iter().filter(|c| c.node.is_none());
         let views = clients.filter_map(|c| {

@@ -1,7 +1,7 @@
-//! A connection to the active controller: questions wait their turn, are asked one at a time, and again wherever the
-//! controller moves to, until their time is up (Kafka: `NodeToControllerChannelManager`).
+//! A channel to the active controller (Kafka: `NodeToControllerChannelManager`). Requests are queued, sent one at a
+//! time, and retried across controller changes until their deadline.
 //!
-//! A broker has three: a heartbeat must not wait behind a topic that is being created.
+//! A broker has three channels, so that a heartbeat never waits behind a request such as CreateTopics.
 
 use std::collections::VecDeque;
 
@@ -15,24 +15,24 @@ use crate::{
     wire::{api::Request, frame::parse_response},
 };
 
-/// Wait after a connection was lost or refused, or the controller turned out to be another.
+/// The backoff after a connection is lost or refused, or the node is no longer the active controller.
 const BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
 pub struct ControllerChannel<P> {
     network: NetworkClient<Question<P>>,
-    /// Whom the last connection was opened to.
+    /// The node that the last connection was opened to.
     node: NodeId,
     not_before: Time,
     waiting: VecDeque<Question<P>>,
 }
 
-/// What is asked, and `purpose`: what its owner needs to know when the answer comes.
+/// A request to the controller. `purpose` is the context that the caller needs to handle the response.
 #[derive(Clone, Debug)]
 pub struct Question<P> {
     pub purpose: P,
     request: ClientRequest,
-    /// Given up then. `None`: asked until it is answered.
+    /// The time at which the request expires. `None` retries until a response arrives.
     deadline: Option<Time>,
     cause: Option<EventId>,
 }
@@ -44,15 +44,15 @@ pub struct Answer<P> {
 }
 
 impl<P> Answer<P> {
-    /// `None`: it cannot be read.
+    /// Decodes the response. Returns `None` if it is malformed.
     pub fn read<R: Request>(&self) -> Option<R::Response> {
         parse_response::<R>(self.version, &self.frame).ok().map(|(_, response)| response)
     }
 }
 
 impl<P: Clone> ControllerChannel<P> {
-    /// Without an answer for `retry_timeout_ms`, and at most `controller.socket.timeout.ms`, the connection is given up and the
-    /// question asked again.
+    /// Creates a channel that reconnects and retries when no response arrives within `retry_timeout_ms`, capped at
+    /// `controller.socket.timeout.ms`.
     pub fn new(config: &NodeConfig, name: &str, retry_timeout_ms: u64) -> Self {
         let settings = NetworkSettings {
             client_id: format!("broker-{}-{name}", config.node_id),
@@ -75,7 +75,7 @@ impl<P: Clone> ControllerChannel<P> {
         self.enqueue(ctx, request, purpose, deadline);
     }
 
-    /// Asks with a frame that `write` writes for the given correlation id.
+    /// Queues a request whose frame `write` builds for the given correlation ID.
     pub fn ask_raw(
         &mut self,
         ctx: &Ctx,
@@ -93,7 +93,7 @@ impl<P: Clone> ControllerChannel<P> {
         self.waiting.push_back(Question { purpose, request, deadline, cause });
     }
 
-    /// Nothing is asked or waiting to be.
+    /// Whether no request is queued or in flight.
     pub fn is_idle(&self) -> bool {
         self.waiting.is_empty() && self.in_flight().is_none()
     }
@@ -106,7 +106,7 @@ impl<P: Clone> ControllerChannel<P> {
         self.network.in_flight(self.node).next()
     }
 
-    /// Takes what happens to its connection. Returns what was answered.
+    /// Handles a connection event. Returns the response, if one arrived.
     pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> Option<Answer<P>> {
         self.network.handle(ctx, input);
         self.take_events(ctx.now.mono)
@@ -119,7 +119,7 @@ impl<P: Clone> ControllerChannel<P> {
                 NetworkEvent::Answer { tag: question, version, frame, .. } => {
                     answered = Some(Answer { question, version, frame });
                 }
-                // It is asked again before all others.
+                // Retry it before any other request.
                 NetworkEvent::Lost { tag, .. } => self.waiting.push_front(tag),
                 NetworkEvent::Disconnected { .. } => self.not_before = now.plus_ms(BACKOFF_MS),
             }
@@ -132,19 +132,19 @@ impl<P: Clone> ControllerChannel<P> {
         self.take_events(ctx.now.mono);
     }
 
-    /// The answer was that somebody else is the controller, or could not be read: ask again, over a new connection.
+    /// Retries a request on a new connection, after a NOT_CONTROLLER error or a malformed response.
     pub fn again(&mut self, ctx: &mut Ctx, question: Question<P>) {
         self.waiting.push_front(question);
         self.hang_up(ctx);
     }
 
-    /// Connects, asks, and gives up. Returns what was given up.
+    /// Connects, sends and expires requests. Returns the purposes of the expired ones.
     pub fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
         let now = ctx.now.mono;
         let is_over = |q: &Question<P>| q.deadline.is_some_and(|deadline| deadline <= now);
         self.network.expire(ctx);
         self.take_events(now);
-        // The answer to a question that is given up would be taken for the next one's.
+        // Disconnect, or the response to an expired request would be mistaken for the next one's.
         if controller.is_some_and(|(id, _)| *id != self.node) || self.in_flight().is_some_and(is_over) {
             self.hang_up(ctx);
         }
@@ -161,11 +161,11 @@ impl<P: Clone> ControllerChannel<P> {
             return given_up;
         }
         if self.network.is_ready(self.node) {
-            let question = self.waiting.pop_front().expect("there is one");
+            let question = self.waiting.pop_front().expect("the queue is not empty");
             ctx.out.because(question.cause);
             self.network.send_request(ctx, self.node, question.request.clone(), question);
         } else {
-            // Without a controller there is nothing to wait for but news of one.
+            // If no controller is known, wait for one to be elected rather than for a timer.
             self.not_before = Time::ZERO;
             if let Some((id, endpoint)) = controller {
                 self.node = *id;

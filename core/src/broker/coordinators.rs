@@ -1,4 +1,4 @@
-//! Coordinators in their broker: it reads and writes the logs that they live by, and says which of them it leads
+//! Connects the coordinators to the broker, which reads and writes their logs and reports which partitions it leads
 //! (`CoordinatorLoaderImpl`, `CoordinatorPartitionWriter`, `BrokerMetadataPublisher.updateCoordinator`).
 
 use std::collections::BTreeSet;
@@ -13,20 +13,20 @@ use crate::{
     wire::error::ErrorCode,
 };
 
-/// At most so much of a log is replayed in one step, so that the broker goes on answering meanwhile.
+/// The maximum number of log bytes replayed in one step, so that the broker keeps serving requests during a load.
 const REPLAY_BYTES: usize = 1 << 20;
 
-/// A coordinator that brokers have.
+/// A coordinator hosted by a broker.
 pub(super) trait Coordinator: CoordinatorShard {
-    /// Where it is, and the metadata beside it.
+    /// Returns the coordinator's runtime and the broker's metadata image.
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage);
 
-    /// Does what only this coordinator wants done.
+    /// Performs an effect specific to this coordinator.
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Self::Effect);
 }
 
 impl Broker {
-    /// The metadata log may have said something about the coordinator's topic: which of its partitions are led here now?
+    /// Updates which partitions of the coordinator's topic this broker leads, after a metadata change.
     pub(super) fn coordinate<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         let topic_id = self.image.topic_id(S::TOPIC);
         let led: Vec<(i32, i32, i64)> = topic_id
@@ -46,7 +46,7 @@ impl Broker {
         }
     }
 
-    /// Does what the coordinator wants done, until it wants nothing more.
+    /// Performs the coordinator's effects until none remain.
     pub(super) fn drive_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         self.replay_coordinator::<S>(ctx);
         loop {
@@ -92,13 +92,13 @@ impl Broker {
         runtime.appended(ctx, image, append, end);
     }
 
-    /// Hands the next stretch of each log that is being replayed to the coordinator.
+    /// Passes the next batches of each loading partition to the coordinator.
     fn replay_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         for (partition, next_offset) in S::runtime(self).0.loading() {
             let key = self.key_of::<S>(partition);
             let Some(leader) = key.and_then(|k| self.replicas.leading(&self.image, k).ok()) else { continue };
             let end_offset = leader.log.log_end_offset();
-            // What the disk does not give is lost to the coordinator; the replicas find the same fault on their own.
+            // Unreadable batches are lost to the coordinator. The replica manager detects the disk error separately.
             let batches = if next_offset < end_offset {
                 leader.log.read_batches(ctx.disk, next_offset, REPLAY_BYTES).unwrap_or_default()
             } else {
@@ -112,7 +112,7 @@ impl Broker {
         }
     }
 
-    /// A partition of the coordinator's topic as replicas know it.
+    /// Returns the replica key for a partition of the coordinator's topic.
     fn key_of<S: Coordinator>(&self, partition: i32) -> Option<PartitionKey> {
         self.image.topic_id(S::TOPIC).map(|topic_id| PartitionKey { topic_id, partition })
     }

@@ -1,4 +1,4 @@
-//! DeleteRecords: the head of a partition's log goes (`KafkaApis.handleDeleteRecordsRequest`).
+//! DeleteRecords: advances a partition's log start offset (`KafkaApis.handleDeleteRecordsRequest`).
 
 use super::{Broker, api::Api, metadata::is_internal, once::Once};
 use crate::{
@@ -18,7 +18,7 @@ impl Api for DeleteRecordsRequest {
             let topic_id = if !broker.may(&reply, Resource::Topic(&topic.name)) {
                 Err(ErrorCode::TopicAuthorizationFailed)
             } else if is_internal(&topic.name) && broker.image.topic(&topic.name).is_some() {
-                // The state of coordinators is theirs.
+                // Only the coordinators may modify their internal topics.
                 Err(ErrorCode::InvalidTopicException)
             } else {
                 broker.image.topic_id(&topic.name).ok_or(ErrorCode::UnknownTopicOrPartition)
@@ -31,7 +31,7 @@ impl Api for DeleteRecordsRequest {
     }
 }
 
-/// Each partition once, with the offset that was said last.
+/// Deduplicates the partitions, keeping the last offset given for each.
 fn merged(asked: Vec<DeleteRecordsTopic>) -> Vec<DeleteRecordsTopic> {
     let (mut topics, mut once) = (Vec::<DeleteRecordsTopic>::new(), Once::default());
     for DeleteRecordsTopic { name, partitions } in asked {

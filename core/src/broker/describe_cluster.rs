@@ -1,4 +1,4 @@
-//! DescribeCluster: the brokers, fenced ones too when asked for (KIP-700, KIP-1073).
+//! DescribeCluster: lists the brokers, including fenced ones on request (KIP-700, KIP-1073).
 
 use super::{Broker, api::Api};
 use crate::{
@@ -40,7 +40,7 @@ impl Api for DescribeClusterRequest {
             response.error_code = ErrorCode::UnsupportedEndpointType.code();
             response.error_message = Some(format!("Unsupported endpoint type {}", self.endpoint_type));
         } else {
-            // Controllers answer for controllers, on their own listener.
+            // Only controllers describe the controllers, on their own listener.
             response.error_code = ErrorCode::MismatchedEndpointType.code();
             response.error_message =
                 Some("The request was sent to an endpoint of the wrong type: this is a broker".into());

@@ -1,4 +1,4 @@
-//! DescribeConfigs and ListConfigResources: what this broker knows is shown as `metadata::describe_configs` does it.
+//! DescribeConfigs and ListConfigResources, served from this broker's state by `metadata::describe_configs`.
 
 use super::{
     Broker,

@@ -1,5 +1,5 @@
-//! DescribeProducers: what a partition remembers of its idempotent producers
-//! (KIP-664; Kafka: `KafkaApis.handleDescribeProducersRequest`, `Partition.activeProducerState`).
+//! DescribeProducers: returns a partition's producer state (KIP-664; Kafka: `KafkaApis.handleDescribeProducersRequest`,
+//! `Partition.activeProducerState`).
 
 use super::{Broker, api::Api};
 use crate::{
@@ -52,7 +52,7 @@ impl Broker {
         TopicResponse { partitions, name: topic.name }
     }
 
-    /// Followers remember their leader's producers, and say so.
+    /// Describes one partition's producers. Followers also track producer state, and report it.
     fn producers_in(&self, key: PartitionKey) -> PartitionResponse {
         let partition_index = key.partition;
         match self.replicas.find(&self.image, key) {

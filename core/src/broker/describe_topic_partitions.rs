@@ -1,4 +1,4 @@
-//! DescribeTopicPartitions: topics page by page, with eligible leader replicas (KIP-966).
+//! DescribeTopicPartitions: describes topics with pagination, including eligible leader replicas (KIP-966).
 
 use std::collections::BTreeSet;
 
@@ -35,8 +35,8 @@ impl Api for DescribeTopicPartitionsRequest {
     }
 }
 
-/// The topic that the cursor is at must be among those asked for, its partition must be one, and a topic without a name is
-/// what Kafka itself stumbles over (`DescribeTopicPartitionsRequestHandler`).
+/// Validates the request: the cursor's topic must be one of those requested, and its partition must not be negative. An
+/// empty topic name fails with UNKNOWN_SERVER_ERROR, as in Kafka (`DescribeTopicPartitionsRequestHandler`).
 fn check(request: &DescribeTopicPartitionsRequest) -> Result<(), ErrorCode> {
     let named = |name: &str| request.topics.iter().any(|t| t.name == name);
     match &request.cursor {
@@ -90,7 +90,7 @@ impl Broker {
                 continue;
             };
             let first = if name == from_topic { from_partition } else { 0 };
-            // In 32 bits, so that a cursor far behind the last partition is sent back to before the first
+            // As in Kafka, the 32-bit sum overflows, so a cursor far past the last partition wraps to a negative index
             // (`KRaftMetadataCache.getPartitionMetadataForDescribeTopicResponse`).
             let count = topic.partitions.len() as i32;
             let next = first.wrapping_add(left as i32).min(count);
@@ -104,7 +104,7 @@ impl Broker {
                 break;
             }
         }
-        // Behind the others, whatever page this is.
+        // Unauthorized topics are listed last, on every page.
         let denied = request.topics.iter().filter(|t| !may(&t.name));
         response.topics.extend(denied.map(|t| DescribeTopicPartitionsResponseTopic {
             error_code: ErrorCode::TopicAuthorizationFailed.code(),

@@ -1,4 +1,4 @@
-//! Fetch: from consumers, and from the replicas that follow this broker.
+//! Fetch: serves consumers and follower replicas.
 
 use bytes::Bytes;
 
@@ -20,7 +20,7 @@ use crate::{
 };
 
 const BY_ID_SINCE: i16 = 13;
-/// The replica's identity moved into a struct of its own (KIP-903).
+/// The first version that carries the replica's identity in `ReplicaState` (KIP-903).
 const REPLICA_STATE_SINCE: i16 = 15;
 
 impl Api for FetchRequest {
@@ -49,7 +49,8 @@ impl Api for FetchRequest {
         let unknown_isolation = !(0..=1).contains(&self.isolation_level);
         let asked = if unknown_isolation { self.topics.clone() } else { Vec::new() };
         match broker.replicas.unfold(self, Asker { replica, version }, &broker.image, now) {
-            // `IsolationLevel.forId` knows no other, which comes out when there is something to read.
+            // `IsolationLevel.forId` throws on an unknown level, but Kafka calls it only if there is a partition to
+            // read.
             Ok((session, partitions))
                 if unknown_isolation
                     && partitions
@@ -87,8 +88,8 @@ impl Api for FetchRequest {
 }
 
 impl Broker {
-    /// Followers need to be allowed what nodes do among themselves, consumers to read each topic
-    /// (`KafkaApis.handleFetchRequest`).
+    /// Marks unauthorized partitions as failed. Followers need ClusterAction on the cluster, and consumers need Read on
+    /// each topic (`KafkaApis.handleFetchRequest`).
     fn deny_topics(&self, reply: &Reply, by_follower: bool, partitions: &mut [PlannedPartition]) {
         let may_follow = by_follower && self.may(reply, Resource::Cluster);
         for planned in partitions.iter_mut().filter(|_| !may_follow) {
@@ -99,8 +100,8 @@ impl Broker {
         }
     }
 
-    /// `asked`: each of them fails, which an answer says only while topics have names, and the session is called as it was
-    /// asked for (`FetchRequest.getErrorResponse`).
+    /// Sends an error response that echoes `session_id`. The partitions in `asked` are listed with the error only in
+    /// versions that use topic names (`FetchRequest.getErrorResponse`).
     fn fetch_failed(
         &mut self,
         ctx: &mut Ctx,

@@ -1,5 +1,5 @@
-//! FindCoordinator: the leader of the group's partition of `__consumer_offsets`, or of the transactional id's of
-//! `__transaction_state`; either topic is created when somebody first asks (`KafkaApis.getCoordinator`,
+//! FindCoordinator: returns the leader of the group's `__consumer_offsets` partition, or of the transactional ID's
+//! `__transaction_state` partition. Each topic is created on first use (`KafkaApis.getCoordinator`,
 //! `AutoTopicCreationManager`).
 
 use super::{Broker, api::Api};
@@ -19,7 +19,7 @@ use crate::{
 };
 
 const BATCHED_SINCE: i16 = 4;
-/// First version that may ask for a share coordinator (KIP-932).
+/// The first version that can request a share coordinator (KIP-932).
 const SHARE_SINCE: i16 = 6;
 
 impl Api for FindCoordinatorRequest {
@@ -51,7 +51,7 @@ impl Broker {
             error_message: Some(why.to_owned()),
             ..Default::default()
         };
-        // With several keys in an answer the error of one says all.
+        // Batched responses carry only the error code, without a message.
         let said = |error: ErrorCode| if reply.version < BATCHED_SINCE { error.message() } else { "" };
         let resource = match key_type {
             GROUP => Some(Resource::Group(&key)),
@@ -92,7 +92,8 @@ impl Broker {
                 host: endpoint.host.clone(),
                 port: i32::from(endpoint.port),
                 error_code: 0,
-                // So Kafka calls it where there is but one (`FindCoordinatorResponse.prepareOldResponse`).
+                // Kafka sends the error's name as the message in unbatched responses
+                // (`FindCoordinatorResponse.prepareOldResponse`).
                 error_message: Some(if reply.version < BATCHED_SINCE {
                     ErrorCode::None.name().into()
                 } else {
@@ -103,7 +104,8 @@ impl Broker {
         }
     }
 
-    /// Compacted, since only the newest word on each key counts (`GroupCoordinator.groupMetadataTopicConfigs`).
+    /// The definition of `__consumer_offsets`. It is compacted, because only the latest record for each key matters
+    /// (`GroupCoordinator.groupMetadataTopicConfigs`).
     fn offsets_topic(&self) -> CreatableTopic {
         let config = &self.config;
         CreatableTopic {
@@ -119,8 +121,8 @@ impl Broker {
         }
     }
 
-    /// What it says of transactions must not be lost, so that it needs more than one replica
-    /// (`TransactionStateManager.transactionTopicConfigs`).
+    /// The definition of `__transaction_state`. Transaction state must not be lost, so it sets a minimum ISR and
+    /// disables unclean elections (`TransactionStateManager.transactionTopicConfigs`).
     fn transaction_state_topic(&self) -> CreatableTopic {
         let config = &self.config;
         CreatableTopic {
@@ -143,7 +145,7 @@ fn set(name: &str, value: impl ToString) -> CreatableTopicConfig {
     CreatableTopicConfig { name: name.into(), value: Some(value.to_string()) }
 }
 
-/// `group:topic-id:partition` (`SharePartitionKey.validate`).
+/// Whether `key` has the form `group:topic-id:partition` (`SharePartitionKey.validate`).
 fn is_share_key(key: &str) -> bool {
     let mut parts = key.rsplitn(3, ':');
     let (partition, topic_id, group) = (parts.next(), parts.next(), parts.next());

@@ -1,5 +1,5 @@
-//! What only the active controller may decide is asked of it for the client, in an envelope with the client's own
-//! request inside (KIP-590; Kafka: `ForwardingManager`). Clients need not know who the controller is.
+//! Forwards admin requests to the active controller, wrapping the client's request in an Envelope (KIP-590; Kafka:
+//! `ForwardingManager`). Clients therefore need not know which node is the controller.
 
 use bytes::{Bytes, BytesMut};
 
@@ -27,13 +27,13 @@ use crate::{
     },
 };
 
-/// A client's request on its way to the controller.
+/// A client request that is being forwarded to the controller.
 #[derive(Clone, Debug)]
 pub struct Forwarded {
     reply: Reply,
-    /// For an answer of our own, if the controller gives none.
+    /// The request body, kept to build an error response if forwarding fails.
     body: Bytes,
-    /// Of a change of configuration: what this broker has said itself; empty when it is all forwarded.
+    /// For a config change, the results decided locally. Empty if the whole request is forwarded.
     answered: Answered,
 }
 
@@ -42,12 +42,13 @@ impl Broker {
         self.forward_some(ctx, asked, Answered::new());
     }
 
-    /// The body is of the client's whole request, the frame of what is left of it.
+    /// Forwards part of a request. `body` is the client's whole request, and `frame` holds only the part to forward.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: Asked, answered: Answered) {
         let Asked { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
         if reply.api_key == ApiKey::DescribeQuorum {
-            // The quorum itself answers this one, without an envelope: it hears of this broker, not of who asks.
+            // The Raft layer handles this without an envelope and sees only this broker's principal, so authorize the
+            // client here.
             let resource = Resource::Cluster;
             if !self.may(&reply, resource) {
                 return self.refuse_forwarded(ctx, Forwarded { reply, body, answered }, resource.denied());
@@ -68,7 +69,7 @@ impl Broker {
         self.forwarding.ask(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
-    /// The controller answered an envelope.
+    /// Handles the controller's response to an Envelope request.
     pub(super) fn envelope_answered(
         &mut self,
         ctx: &mut Ctx,
@@ -78,7 +79,7 @@ impl Broker {
     ) {
         let Some(envelope) = envelope else { return self.forwarding.again(ctx, question) };
         match (ErrorCode::from_code(envelope.error_code), envelope.response_data) {
-            // Inside is the whole answer, with the client's correlation id.
+            // The envelope holds the complete response, with the client's correlation ID.
             (ErrorCode::None, Some(data)) if !forwarded.answered.is_empty() => {
                 let merged = match forwarded.reply.api_key {
                     ApiKey::AlterConfigs => self.answer_merged::<AlterConfigsRequest>(ctx, &forwarded, &data),
@@ -94,7 +95,7 @@ impl Broker {
         }
     }
 
-    /// `None`: the controller's answer cannot be read.
+    /// Responds with the local and controller results merged. Returns `None` if the controller's response is malformed.
     fn answer_merged<R: AlterRequest>(&mut self, ctx: &mut Ctx, forwarded: &Forwarded, data: &Bytes) -> Option<()> {
         let Forwarded { reply, body, answered } = forwarded;
         let (_, response) = frame::parse_response::<R>(reply.version, data).ok()?;
@@ -104,7 +105,7 @@ impl Broker {
         Some(())
     }
 
-    /// What this broker said itself, and the error to the rest.
+    /// Responds with the local results, and `error` for all other resources.
     fn refuse_merged<R: AlterRequest>(
         &mut self,
         ctx: &mut Ctx,
@@ -119,7 +120,7 @@ impl Broker {
         Ok(())
     }
 
-    /// The controller answered a request that went without an envelope: only the correlation id is another.
+    /// Handles the response to a request relayed without an envelope. Only the correlation ID changes.
     pub(super) fn relay_answered(
         &mut self,
         ctx: &mut Ctx,
@@ -139,7 +140,7 @@ impl Broker {
         self.conns.answer::<DescribeQuorumRequest>(ctx, &forwarded.reply, &response);
     }
 
-    /// Answers in the controller's place that it could not be done: the same error for everything that was asked.
+    /// Fails a forwarded request, responding with `error` for every item in it.
     pub(super) fn refuse_forwarded(&mut self, ctx: &mut Ctx, forwarded: Forwarded, error: ErrorCode) {
         let mine = match forwarded.reply.api_key {
             _ if forwarded.answered.is_empty() => None,
@@ -160,13 +161,13 @@ impl Broker {
         }
         match controller::refusal(reply.api_key, reply.version, reply.correlation_id, &body, error) {
             Some(parts) => self.conns.answer_frame(ctx, &reply, parts),
-            // It cannot be read, so nobody could answer it.
+            // The request is malformed, so no response can be built.
             None => self.close(ctx, reply.conn),
         }
     }
 }
 
-/// The same body under a header of ours.
+/// Builds a DescribeQuorum frame from the client's body and a new header.
 fn relayed(version: i16, correlation_id: i32, body: Bytes) -> Vec<Part> {
     let mut head = BytesMut::new();
     head.extend_from_slice(&ApiKey::DescribeQuorum.code().to_be_bytes());
@@ -191,7 +192,7 @@ fn principal_bytes(principal: &str) -> Bytes {
     writer.into_bytes()
 }
 
-/// The client's address as 4 or 16 bytes; that of no host at all for a peer that has none (in the simulator).
+/// Encodes the client's address as 4 or 16 bytes. A peer without an IP address (in the simulator) gets 0.0.0.0.
 fn host_bytes(peer: &str) -> Bytes {
     use std::net::{IpAddr, Ipv4Addr};
     let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host).trim_matches(['[', ']']);

@@ -35,7 +35,7 @@ impl Api for DescribeGroupsRequest {
 impl Api for ListGroupsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let mut response: ListGroupsResponse = broker.groups.list(&self);
-        // Who may see the cluster may see its groups, others those that they may see.
+        // Describe on the cluster permits listing all groups. Otherwise each group is authorized separately.
         if !broker.may(&reply, Resource::Cluster) {
             response.groups.retain(|group| broker.may(&reply, Resource::Group(&group.group_id)));
         }

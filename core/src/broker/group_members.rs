@@ -1,5 +1,5 @@
-//! JoinGroup, SyncGroup, Heartbeat and LeaveGroup: what a member asks of its coordinator (`KafkaApis.handleJoinGroupRequest`
-//! and its siblings). The rules are in `group`.
+//! JoinGroup, SyncGroup, Heartbeat and LeaveGroup: the group membership requests (`KafkaApis.handleJoinGroupRequest`
+//! and its siblings). The protocol logic is in `group`.
 
 use super::{
     Broker,
@@ -18,10 +18,10 @@ use crate::{
     },
 };
 
-/// From this version on a member says by which protocol it means to be in the group (KIP-559).
+/// The first SyncGroup version in which a member must state its protocol type and name (KIP-559).
 const PROTOCOL_IN_SYNC_SINCE: i16 = 5;
 
-/// Before this version the name of a protocol could not be null, and since it is never empty.
+/// The first version in which a missing protocol name is null rather than empty.
 const NULL_PROTOCOL_SINCE: i16 = 7;
 
 impl Api for JoinGroupRequest {
@@ -54,7 +54,7 @@ impl Api for SyncGroupRequest {
 }
 
 impl Guarded for SyncGroupRequest {
-    /// Kafka looks at the protocol before it asks who may.
+    /// Kafka validates the protocol before authorizing the request.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
         self.names_its_protocol(version).then_some(Resource::Group(&self.group_id))
     }
@@ -109,7 +109,7 @@ impl Broker {
     }
 }
 
-/// No protocol is said in two ways (`JoinGroupResponse`).
+/// Encodes a missing protocol name as empty or null, depending on the version (`JoinGroupResponse`).
 fn protocol_name(version: i16, name: Option<String>) -> Option<String> {
     if version < NULL_PROTOCOL_SINCE { Some(name.unwrap_or_default()) } else { name.filter(|name| !name.is_empty()) }
 }

@@ -1,5 +1,5 @@
-//! OffsetCommit, OffsetFetch and OffsetDelete: topics are looked up here, by name or id, the rest is the coordinator's
-//! (`KafkaApis.handleOffsetCommitRequest`, `handleOffsetFetchRequest`, `handleOffsetDeleteRequest`).
+//! OffsetCommit, OffsetFetch and OffsetDelete. The broker resolves topics by name or ID, and the group coordinator does
+//! the rest (`KafkaApis.handleOffsetCommitRequest`, `handleOffsetFetchRequest`, `handleOffsetDeleteRequest`).
 
 use std::sync::Arc;
 
@@ -29,11 +29,11 @@ use crate::{
     },
 };
 
-/// Topics by id from here on (KIP-848).
+/// The first version that identifies topics by ID (KIP-848).
 const BY_ID_SINCE: i16 = 10;
-/// Several groups in one request from here on (KIP-709).
+/// The first version with several groups in one request (KIP-709).
 const BATCHED_SINCE: i16 = 8;
-/// Before this version there was no error for a whole answer.
+/// The first version with a top-level error code.
 const ERROR_OF_ALL_SINCE: i16 = 2;
 
 impl Api for OffsetCommitRequest {
@@ -156,7 +156,7 @@ impl Broker {
         self.conns.answer::<OffsetCommitRequest>(ctx, reply, &response);
     }
 
-    /// In the shape of the version.
+    /// Sends an OffsetFetch response in the layout of the request's version.
     pub(super) fn answer_offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -175,7 +175,7 @@ impl Broker {
                     topic.partitions.iter_mut().for_each(|p| p.error_code = unknown);
                 }
             }
-            // Kafka lists them behind those that there are.
+            // Kafka lists unknown topics last.
             groups.iter_mut().for_each(|g| g.topics.sort_by_key(|topic| self.image.topic_id(&topic.name).is_none()));
         }
         let response = if reply.version >= BATCHED_SINCE {
@@ -211,7 +211,7 @@ impl Broker {
         self.conns.answer::<OffsetDeleteRequest>(ctx, reply, &response);
     }
 
-    /// Finds the other half of a topic's identity. `None`: there is no such topic.
+    /// Fills in the topic's name from its ID, or its ID from its name. Returns `None` if the topic is unknown.
     fn resolve(&self, by_id: bool, name: &mut String, id: &mut Uuid) -> Option<()> {
         if by_id {
             name.clone_from(&self.image.topic_by_id(*id)?.name);
@@ -222,10 +222,10 @@ impl Broker {
     }
 }
 
-/// Topics that whoever asks may not use, and what the metadata does not have, are refused before the coordinator is asked.
-/// Where there are any, Kafka lists them first, then what the coordinator said, and each topic once; otherwise the answer is
-/// the coordinator's (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`). A topic that is here
-/// without partitions is one that the metadata does not have.
+/// Orders a response as Kafka does (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`).
+/// Unauthorized and unknown partitions are rejected before they reach the coordinator. If there are any, they come
+/// first, followed by the coordinator's results, with each topic listed once. Otherwise the order is unchanged. A topic
+/// without partitions in `topics` is an unknown topic.
 fn refused_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

@@ -1,4 +1,4 @@
-//! The group coordinator in its broker: its answers go out, each by its API.
+//! Connects the group coordinator to the broker, and sends its responses.
 
 use super::{Broker, coordinators::Coordinator};
 use crate::{
@@ -51,7 +51,7 @@ impl Broker {
         }
     }
 
-    /// The client with its address as Kafka prints it.
+    /// Pairs `reply` with the client's host, formatted as in Kafka.
     pub(super) fn caller(&self, reply: Reply) -> Caller {
         let peer = self.conns.get(reply.conn).map_or("", |c| c.peer.as_str());
         let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host).trim_matches(['[', ']']);

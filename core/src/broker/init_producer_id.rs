@@ -1,5 +1,6 @@
-//! InitProducerId: an id for an idempotent producer, from the block the controller gave this broker (KIP-98, KIP-730;
-//! Kafka: `RPCProducerIdManager`). Under a transactional id the transaction coordinator answers.
+//! InitProducerId: assigns an idempotent producer an ID from the block that the controller allocated to this broker
+//! (KIP-98, KIP-730; Kafka: `RPCProducerIdManager`). The transaction coordinator handles requests that have a
+//! transactional ID.
 
 use std::collections::VecDeque;
 
@@ -19,20 +20,21 @@ use crate::{
 
 const RETRY_MS: u64 = 100;
 
-/// Ids that may be given out, and who waits for one.
+/// The current block of producer IDs, and the requests waiting for one.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerIds {
     next: i64,
     left: i32,
     waiting: VecDeque<(Reply, Time)>,
     asked: bool,
-    /// A transaction coordinator found none.
+    /// Whether the transaction coordinator needed an ID and found the block empty.
     wanted: bool,
     retry_at: Option<Time>,
 }
 
 impl ProducerIds {
-    /// One for a transactional id. `None`: there are none, and more are asked for (`RPCProducerIdManager.generateProducerId`).
+    /// Takes a producer ID for a transactional ID. If the block is empty, returns `None` and schedules a request for
+    /// the next one (`RPCProducerIdManager.generateProducerId`).
     pub fn take(&mut self) -> Option<i64> {
         self.wanted = self.left == 0;
         if self.wanted {
@@ -81,7 +83,7 @@ impl Api for InitProducerIdRequest {
 }
 
 impl Broker {
-    /// Gives out ids while there are some, and asks for more when they run out.
+    /// Assigns IDs to waiting requests, and requests a new block when the current one runs out.
     pub(super) fn drive_producer_ids(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         while self.producer_ids.left > 0
@@ -96,7 +98,7 @@ impl Broker {
             && *deadline <= now
             && let Some((reply, _)) = self.producer_ids.waiting.pop_front()
         {
-            // Retriable: the client comes again.
+            // The error is retriable.
             self.answer_producer_id(ctx, &reply, Err(ErrorCode::CoordinatorLoadInProgress));
         }
         let ids = &mut self.producer_ids;

@@ -1,5 +1,5 @@
-//! A broker's life in the cluster: it registers, catches up with the metadata, is unfenced, sends heartbeats, and hands
-//! over before it goes (KIP-631; Kafka: `BrokerLifecycleManager`).
+//! The broker lifecycle: register, catch up with the metadata log, get unfenced, send heartbeats, and hand over
+//! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
 use super::{Broker, Purpose, controller_channel::Question};
 use crate::{
@@ -13,32 +13,33 @@ use crate::{
     },
 };
 
-/// First and longest wait before a registration that was refused is tried again.
+/// The initial and maximum backoff before a rejected registration is retried.
 const RETRY_MS: std::ops::RangeInclusive<u64> = 100..=1000;
-/// While it hands over its partitions, a broker asks this often whether it may go.
+/// The heartbeat interval during controlled shutdown.
 const SHUTDOWN_POLL_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
 pub struct Lifecycle {
-    /// What the marker of a clean stop said; -1 when the last stop was not clean.
+    /// The broker epoch from the clean shutdown marker, or -1 after an unclean shutdown.
     previous_broker_epoch: i64,
-    /// -1: not registered.
+    /// The broker epoch, or -1 until the broker is registered.
     pub broker_epoch: i64,
-    /// As the controller last said.
+    /// Whether the broker is fenced, according to the last heartbeat response.
     pub fenced: bool,
-    /// It has replayed the metadata log beyond its own registration.
+    /// Whether the broker has replayed the metadata log past its own registration.
     ready: bool,
-    /// Connections are accepted: since it was unfenced for the first time, and for good. A broker that is fenced again
-    /// goes on answering (Kafka: `BrokerServer.startup` opens its sockets after `initialUnfenceFuture`).
+    /// Whether the broker accepts connections. Set when it is first unfenced and never cleared, so a broker that is
+    /// fenced again keeps serving requests (Kafka: `BrokerServer.startup` opens its sockets after
+    /// `initialUnfenceFuture`).
     listening: bool,
     /// Whether heartbeats report the log directory as offline.
     reports_full_disk: bool,
     next_at: Time,
     retry_ms: u64,
-    /// Set while it asks to be let go.
+    /// Whether the broker is requesting a controlled shutdown.
     pub wants_shutdown: bool,
     pub may_shut_down: bool,
-    /// When the controller last answered anything.
+    /// The time of the controller's last response.
     pub last_answer: Time,
 }
 
@@ -63,7 +64,7 @@ impl Lifecycle {
         self.broker_epoch >= 0
     }
 
-    /// Speaks with the controller as soon as possible.
+    /// Schedules the next registration or heartbeat immediately.
     pub fn hurry(&mut self, now: Time) {
         self.next_at = now;
     }
@@ -74,7 +75,7 @@ impl Lifecycle {
 }
 
 impl Broker {
-    /// Registers or sends a heartbeat when it is time.
+    /// Sends a registration or a heartbeat if one is due.
     pub(super) fn drive_lifecycle(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         let caught_up =
@@ -95,7 +96,7 @@ impl Broker {
         if now < self.lifecycle.next_at || !self.heartbeats.is_idle() {
             return;
         }
-        // Time alone led here.
+        // A timer triggered this, so no event is its cause.
         ctx.out.because(None);
         self.lifecycle.next_at = now.plus_ms(self.config.broker_heartbeat_interval_ms);
         if self.lifecycle.is_registered() {
@@ -144,8 +145,8 @@ impl Broker {
             broker_id: self.config.node_id.0,
             broker_epoch: self.lifecycle.broker_epoch,
             current_metadata_offset: self.image.offset(),
-            // With its only log directory failed, Kafka's broker halts. This one stays up and asks to be fenced, which
-            // has the same effect for everybody else: what it led is led by others.
+            // Kafka's broker halts when its only log directory fails. This one stays up and requests fencing, which has
+            // the same effect on the cluster: its partitions get new leaders.
             want_fence: !self.lifecycle.ready || !self.replicas.is_healthy(),
             want_shut_down: self.lifecycle.wants_shutdown,
             // KIP-858. Fencing would also take the partitions offline that have no other in-sync replica.
@@ -176,8 +177,8 @@ impl Broker {
             }
             ErrorCode::NotController => self.heartbeats.again(ctx, question),
             error => {
-                // Most often our own former life, whose session has to end first. Kafka waits up to half a session here;
-                // a shorter wait only makes the return quicker.
+                // Usually the previous incarnation's broker session has yet to expire. Kafka waits up to half a session
+                // here; a shorter backoff only speeds up the restart.
                 self.note_turned_away(ctx, error);
                 self.lifecycle.next_at = now.plus_ms(self.lifecycle.retry_ms);
                 self.lifecycle.retry_ms = (self.lifecycle.retry_ms * 2).min(*RETRY_MS.end());
@@ -201,12 +202,12 @@ impl Broker {
                 }
             }
             ErrorCode::NotController => self.heartbeats.again(ctx, question),
-            // The cluster was told to forget this broker, or knows a newer incarnation of it. Kafka's broker goes on
-            // knocking, and registers only when it is started again.
+            // The broker was unregistered, or a newer incarnation has registered. Kafka's broker keeps sending
+            // heartbeats, and registers again only after a restart.
             error @ (ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered) => {
                 self.note_turned_away(ctx, error);
                 self.lifecycle.fenced = true;
-                // Nobody counts on it, so it need not hand anything over.
+                // The broker leads nothing, so it can shut down without a handover.
                 self.lifecycle.may_shut_down |= self.lifecycle.wants_shutdown;
             }
             error => {
