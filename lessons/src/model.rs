@@ -1,4 +1,5 @@
-//! What a lesson means: its files read, every name in them known, every expression understood. Or all that is wrong.
+//! The validated model of a lesson, with all names resolved and all expressions parsed. Reading an invalid lesson
+//! returns its diagnostics.
 
 mod demands;
 mod former;
@@ -20,7 +21,7 @@ use crate::{
     what_if::WhatIf,
 };
 
-/// Parts of the page that a lesson may bring in.
+/// The regions of the page that a lesson can reveal.
 pub const REGIONS: [&str; 8] =
     ["controllers", "metadata", "faults", "producers", "consumers", "inspector", "timeline", "console"];
 
@@ -31,7 +32,7 @@ pub struct Lesson {
     pub module: String,
     pub minutes: u32,
     pub native: bool,
-    /// An incident at the end of a module: whoever passes it in few acts knows the module.
+    /// Whether this is an incident that ends a module. Solving it in few actions shows mastery of the module.
     pub boss: bool,
     pub sources: Vec<String>,
     /// The standard terms that the lesson teaches.
@@ -44,7 +45,7 @@ pub struct Lesson {
     pub live: Vec<(String, Expr)>,
     pub steps: Vec<Step>,
     pub goals: Vec<Goal>,
-    /// A setting with which the same seed can run again.
+    /// A setting with which the learner can replay the same seed.
     pub turn: Option<String>,
     /// The comparison on the last card of a scene lesson.
     pub what_if: Option<WhatIf>,
@@ -52,7 +53,7 @@ pub struct Lesson {
     pub quizzes: Vec<Template>,
     pub words: Words,
     former: Former,
-    /// Where things stand, for the check: (file, line) of goals, scripts and quizzes by name.
+    /// The file and line of each goal, script and question, by key, for diagnostics.
     pub(crate) places: BTreeMap<String, (String, usize)>,
 }
 
@@ -61,9 +62,9 @@ pub struct Step {
     pub name: String,
     pub kind: StepKind,
     pub done: Option<Expr>,
-    /// Lines to offer as buttons; their labels are the items of the words `step.NAME`.
+    /// Lines offered as buttons. Their labels are the list items of the section `step.NAME`.
     pub offer: Vec<String>,
-    /// The partition that its words speak of: `orders-{home}`.
+    /// The partition that the step's text refers to, such as `orders-{home}`.
     pub about: Option<String>,
     pub show: Vec<String>,
     /// Present in every step of a scene lesson, and in no other.
@@ -83,16 +84,16 @@ pub enum StepKind {
 pub struct Goal {
     pub name: String,
     pub is: Expr,
-    /// When it cannot be met any more, whatever is done from there on.
+    /// The condition under which the goal can no longer be met.
     pub broken: Option<Expr>,
-    /// Lines that do it for the learner.
+    /// Lines that meet the goal on the learner's behalf.
     pub offer: Option<String>,
 }
 
 #[derive(Clone, Debug)]
 pub struct Script {
     pub name: String,
-    /// `None`: it reaches every goal. Else the goal that it does not reach, whose hint it must get.
+    /// The first goal that the script must leave unmet, or `None` if it must meet every goal.
     pub fails: Option<String>,
     pub lines: Vec<String>,
 }
@@ -104,18 +105,19 @@ pub struct Template {
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// Interview questions that it answers, and those of which it answers a part.
+    /// The interview questions that it answers fully (`covers`) or in part (`touches`).
     pub covers: Vec<String>,
     pub touches: Vec<String>,
-    /// What has to be so for the question to make sense; the words `quiz.NAME.when` say it.
+    /// The question's precondition, which the section `quiz.NAME.when` describes.
     pub when: Option<Expr>,
     pub draw: Vec<(String, Expr)>,
     pub lets: Vec<(String, Expr)>,
     pub lines: Vec<String>,
-    /// What an interview changes in the scenario to ask once more.
+    /// The scenario setting that an interview changes for the follow-up.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
-    /// What the answer is by the reason that its words give. Where the fork says otherwise the question is not asked.
+    /// The answer implied by the question's explanation. If the fork computes a different one, the question is not
+    /// asked.
     pub expects: Option<Expr>,
     pub kind: Kind,
     pub among: Option<Expr>,
@@ -131,17 +133,17 @@ pub struct Choice {
     pub value: Option<Expr>,
     pub holds: Option<Expr>,
     pub at: Option<Expr>,
-    /// What its words say of the cluster beside the answer. Where that is not so the option is left out.
+    /// A claim that the option's text makes about the cluster. The option is omitted if the claim is false.
     pub claims: Option<Expr>,
     pub because: String,
 }
 
-/// Who says that the right answer is right.
+/// The authority for a question's correct answer.
 #[derive(Clone, Debug)]
 pub enum AnsweredBy {
-    /// The engine computes it; this is a case that Apache Kafka has answered.
+    /// The simulator computes the answer, and one case is pinned to Apache Kafka's result.
     Kafka(Pinned),
-    /// No cluster can: it is written there.
+    /// No cluster can compute the answer, so it comes from the cited source.
     Source(String),
 }
 
@@ -155,7 +157,7 @@ pub struct Pinned {
 }
 
 impl Lesson {
-    /// Reads a folder. The errors are all that can be found without running anything.
+    /// Parses and validates a lesson. Fails with every problem that can be found without running it.
     pub fn read(folder: &Folder) -> Result<Self, Vec<Trouble>> {
         let source = |file, text| Source { folder: folder.name, file, text };
         let (lesson, quiz, english) =
@@ -169,7 +171,7 @@ impl Lesson {
         if reader.troubles.is_empty() { Ok(read) } else { Err(reader.troubles) }
     }
 
-    /// Whether the lesson is shown on scenes, as opposed to beside the Sandbox's stage.
+    /// Whether the lesson is shown on scenes, as opposed to next to the Sandbox's cluster diagram.
     pub fn has_scenes(&self) -> bool {
         self.steps.iter().any(|step| step.scene.is_some())
     }
@@ -178,13 +180,13 @@ impl Lesson {
         self.quizzes.iter().find(|quiz| quiz.name == name)
     }
 
-    /// How many acts are enough to pass: those of the shortest right script.
+    /// Returns the number of actions in the shortest right script.
     pub fn par(&self) -> usize {
         let acts = |script: &Script| script.lines.iter().filter(|line| line::is_act(line)).count();
         self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()
     }
 
-    /// So many acts pass a boss.
+    /// Returns the maximum number of actions allowed to pass an incident.
     pub fn most_acts(&self) -> usize {
         2 * self.par()
     }

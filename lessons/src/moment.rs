@@ -9,10 +9,10 @@ use crate::{
 };
 
 impl Lesson {
-    /// The session of a learner who has followed the steps before the named one.
+    /// Returns the session of a learner who has followed the steps before the named one.
     ///
     /// # Errors
-    /// When there is no such step, or a line of an earlier one cannot be performed.
+    /// Fails if there is no such step, or if a line of an earlier step cannot be performed.
     pub fn session_before(&self, step: &str) -> Result<Session, String> {
         let index = self.steps.iter().position(|it| it.name == step);
         let index = index.ok_or_else(|| format!("the lesson has no step {step:?}"))?;

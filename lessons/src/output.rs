@@ -1,5 +1,6 @@
-//! What the tools of Kafka print about a cluster, for questions that ask somebody to read it. Only what the view holds is
-//! printed, so a command is here once all of its output is known: `--describe` of a whole topic also prints an id.
+//! Renders the output of Kafka's tools, for questions that ask the learner to read it. A command is supported only if
+//! the cluster view holds all of its output. For example, a plain `--describe` of a topic is not, because it also
+//! prints the topic ID.
 
 use std::fmt::Write as _;
 
@@ -8,7 +9,7 @@ use lab_core::{
     view::{ClusterView, GroupView, MemberView},
 };
 
-/// A command line, understood.
+/// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     pub line: String,
@@ -21,7 +22,7 @@ enum What {
     UnderReplicated(String),
     /// Partitions of a topic whose ISR is smaller than `min.insync.replicas`.
     UnderMinIsr(String),
-    /// What a group has committed, and who reads it.
+    /// A group's committed offsets and the member assigned to each partition.
     Offsets(String),
     Members(String),
 }
@@ -57,8 +58,8 @@ impl Command {
     }
 }
 
-/// As `TopicCommand.PartitionDescription.printDescription` prints those for which `wanted` holds: size of the ISR, number of
-/// replicas, `min.insync.replicas`.
+/// Prints partitions like `TopicCommand.PartitionDescription.printDescription`. The filter `wanted` receives the ISR
+/// size, the replica count and `min.insync.replicas`.
 fn partitions(view: &ClusterView, topic: &str, wanted: fn(usize, usize, usize) -> bool) -> String {
     let list = |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
     let mut printed = String::new();
@@ -84,7 +85,7 @@ fn with_group(view: &ClusterView, name: &str, print: impl Fn(&GroupView) -> Stri
     }
 }
 
-/// As `ConsumerGroupCommand.ConsumerGroupService.printOffsets` does.
+/// Prints a group's offsets like `ConsumerGroupCommand.ConsumerGroupService.printOffsets`.
 fn offsets(view: &ClusterView, group: &GroupView) -> String {
     let owner = |partition: &TopicPartition| {
         group.members.iter().find(|member| member.partitions.iter().any(|position| position.name == *partition))
@@ -98,7 +99,7 @@ fn offsets(view: &ClusterView, group: &GroupView) -> String {
         let committed = group.committed.iter().find(|(known, _)| known == name).map(|(_, offset)| *offset);
         let end = view.headline().into_iter().find(|headline| headline.partition.name == *name).and_then(|headline| {
             let leader = view.node(NodeId(headline.partition.leader))?.broker.as_ref()?;
-            // Without an isolation level the end is the high watermark (`ListOffsets`).
+            // At the default isolation level, `ListOffsets` returns the high watermark as the end offset.
             Some(leader.replica(name)?.high_watermark)
         });
         let lag = committed.zip(end).map(|(committed, end)| end - committed);
@@ -111,7 +112,7 @@ fn offsets(view: &ClusterView, group: &GroupView) -> String {
     table(&head, &[15, 15, 10, 15, 15, 15, 15, 15], "CLIENT-ID", names.iter().map(row).collect())
 }
 
-/// As `ConsumerGroupCommand.ConsumerGroupService.printMembers` does.
+/// Prints a group's members like `ConsumerGroupCommand.ConsumerGroupService.printMembers`.
 fn members(group: &GroupView) -> String {
     let row = |member: &MemberView| {
         let [id, host, client] = names_of(Some(member));
@@ -129,7 +130,8 @@ fn names_of(member: Option<&MemberView>) -> [String; 3] {
     )
 }
 
-/// Columns as wide as their widest cell and no narrower than `least`; the last one is not filled up.
+/// Formats a table. Each column is as wide as its widest cell, and at least as wide as given in `least`. The last
+/// column is not padded.
 fn table(head: &[&str], least: &[usize], last: &str, rows: Vec<(Vec<String>, String)>) -> String {
     let mut printed = String::from("\n");
     let all = std::iter::once((head.iter().map(ToString::to_string).collect(), last.to_owned())).chain(rows);
@@ -151,7 +153,7 @@ mod tests {
 
     use super::*;
 
-    /// The second line is what Apache Kafka 4.3.1 printed of three nodes 13 seconds after `kill -9` of node 1.
+    /// The expected line is Apache Kafka 4.3.1's output for a three-node cluster, 13 seconds after `kill -9` of node 1.
     #[test]
     fn a_topic_is_described_as_by_kafka() {
         let command = Command::read("kafka-topics.sh --describe --topic orders --under-replicated-partitions")
@@ -167,7 +169,7 @@ mod tests {
         assert!(printed.lines().any(same), "{printed}");
     }
 
-    /// The heads are those of Apache Kafka 4.3.1, which fills up all columns but the last.
+    /// The headers are Apache Kafka 4.3.1's, which pads every column but the last.
     #[test]
     fn a_group_is_described_as_by_kafka() {
         let mut world = World::new(Scenario::parse("groups,quiet").expect("a scenario"), 1);

@@ -1,4 +1,5 @@
-//! A lesson that somebody takes: which step, which goals, which hint. Fed with views and events, from wherever they come.
+//! A learner's progress through a lesson: the current step, goals and hints. Driven by views and events of a simulated
+//! or real cluster.
 
 use lab_core::{
     goal::{Evidence, Expr, Value},
@@ -14,25 +15,25 @@ pub struct Progress {
     pub evidence: Evidence,
     /// Values at the start of the lesson.
     pub facts: Variables,
-    /// The step that was reached.
+    /// The index of the current step.
     pub step: usize,
-    /// How many hints of the present goal have been asked for.
+    /// The number of hints requested for the current goal.
     pub hints: usize,
-    /// All goals were met at one moment; that stays.
+    /// Whether all goals have been met at the same time. Once set, it stays set.
     pub passed: bool,
 }
 
-/// One goal at this moment.
+/// The current state of one goal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GoalState {
     pub name: String,
     pub met: bool,
-    /// It cannot be met any more in this run.
+    /// Whether the goal can no longer be met in this run.
     pub broken: bool,
 }
 
 impl Progress {
-    /// Begins the lesson on a cluster as it is now.
+    /// Starts the lesson from the cluster's current state.
     pub fn begin(lesson: &Lesson, view: &ClusterView) -> Self {
         let mut evidence = Evidence::begin(view);
         for goal in &lesson.goals {
@@ -42,18 +43,18 @@ impl Progress {
             evidence.watch(done);
         }
         let mut facts = Variables::default();
-        // What cannot be evaluated is shown as unknown; the check finds it before a learner does.
+        // A fact that fails to evaluate is shown as unknown. The lesson check catches this before a learner sees it.
         let _ = facts.define(&lesson.facts, &evidence);
         Self { evidence, facts, step: 0, hints: 0, passed: false }
     }
 
-    /// Time went on. `events` begin with the number that [`Evidence::seen`] says.
+    /// Records a new view and new events. `events` must start at the index returned by [`Evidence::seen`].
     pub fn observe<'a>(&mut self, lesson: &Lesson, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.evidence.observe(view, events);
         self.passed |= self.goals(lesson).iter().all(|goal| goal.met);
     }
 
-    /// The goals as they stand at this moment.
+    /// Evaluates the goals against the current evidence.
     pub fn goals(&self, lesson: &Lesson) -> Vec<GoalState> {
         let scope = self.facts.scope(&self.evidence);
         let holds = |condition: &Expr| condition.eval(&scope).is_ok_and(|value| value.is_true());
@@ -65,7 +66,7 @@ impl Progress {
         lesson.goals.iter().map(state).collect()
     }
 
-    /// Whether the present step has been done, so that the next may come.
+    /// Whether the current step is complete, so that the next one may start.
     pub fn step_done(&self, lesson: &Lesson) -> bool {
         let Some(step) = lesson.steps.get(self.step) else { return true };
         match &step.kind {
@@ -78,12 +79,12 @@ impl Progress {
         }
     }
 
-    /// The first goal that is not met: hints are about it.
+    /// Returns the first unmet goal, which the hints refer to.
     pub fn failing(&self, lesson: &Lesson) -> Option<String> {
         self.goals(lesson).into_iter().find(|goal| !goal.met).map(|goal| goal.name)
     }
 
-    /// The hints that have been asked for, gentlest first.
+    /// Returns the hints requested so far, least revealing first.
     pub fn hints(&self, lesson: &Lesson) -> Vec<String> {
         let Some(goal) = self.failing(lesson) else { return Vec::new() };
         let all = lesson.words.items(&format!("goal.{goal}"));
@@ -91,7 +92,7 @@ impl Progress {
         all.iter().take(self.hints).map(|hint| variables.tell(hint)).filter(|hint| !hint.is_empty()).collect()
     }
 
-    /// What does for the learner what the third hint says, once that has been asked for.
+    /// Returns the lines that carry out the third hint for the learner, once that hint has been requested.
     pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
         let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
@@ -99,14 +100,14 @@ impl Progress {
         variables.knows(text).then(|| text.split("; ").map(|text| line::read(&variables.fill(text), &[])).collect())
     }
 
-    /// Everything that words may name at this moment.
+    /// Returns the current values of all variables that the lesson's text may use.
     pub fn variables(&self, lesson: &Lesson) -> Variables {
         let mut variables = self.facts.clone();
         let _ = variables.define(&lesson.live, &self.evidence);
         variables
     }
 
-    /// The parts of the page that have come in so far.
+    /// Returns the page regions revealed so far.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();
@@ -115,22 +116,22 @@ impl Progress {
         lesson.show.iter().chain(steps).map(String::as_str).collect()
     }
 
-    /// What the present step offers as buttons: label, and the lines between its semicolons. One whose values are not known
-    /// waits, as sentences do.
+    /// Returns the current step's buttons, each as a label and its semicolon-separated lines. A button stays hidden
+    /// until all its values are known.
     pub fn offers(&self, lesson: &Lesson) -> Vec<(String, Result<Vec<line::Line>, String>)> {
         let Some(step) = lesson.steps.get(self.step) else { return Vec::new() };
         let labels = lesson.words.items(&format!("step.{}", step.name));
         let variables = self.variables(lesson);
         let offer = |(label, text): (&String, &String)| {
             let lines = text.split("; ").map(|text| line::read(&variables.fill(text), &[]));
-            // Buttons have plain names.
+            // Button labels are plain text.
             (variables.fill(label).replace('`', ""), lines.collect())
         };
         let known = |(label, text): &(&String, &String)| variables.knows(label) && variables.knows(text);
         labels.iter().zip(&step.offer).filter(known).map(offer).collect()
     }
 
-    /// The partition that the present step speaks of, once it is known.
+    /// Returns the partition that the current step refers to, once it is known.
     pub fn about(&self, lesson: &Lesson) -> Option<TopicPartition> {
         // A scene keeps its partition until a later step names another.
         let first = if lesson.has_scenes() { 0 } else { self.step };
@@ -141,14 +142,14 @@ impl Progress {
         Some(TopicPartition::new(topic, partition.parse().ok()?))
     }
 
-    /// The parts of the scene that the present step highlights, as far as their values are known.
+    /// Returns the scene parts that the current step highlights, omitting those with unknown values.
     pub fn highlights(&self, lesson: &Lesson, variables: &Variables) -> Vec<Part> {
         let parts = lesson.steps.get(self.step).and_then(|step| step.scene.as_ref()).map(|scene| &scene.highlight);
         let known = parts.into_iter().flatten().filter(|part| variables.knows(part));
         known.map(|part| Part::parse(&variables.fill(part))).collect()
     }
 
-    /// Reads a line of a step's action with the values of this moment. `None` while one of them is unknown.
+    /// Parses a line of a step's action with the current values. Returns `None` while one of them is unknown.
     pub fn read_line(&self, lesson: &Lesson, text: &str) -> Option<Result<line::Line, String>> {
         let variables = self.variables(lesson);
         if text.starts_with("until ") {
@@ -161,12 +162,12 @@ impl Progress {
         self.evidence.learner.answers.insert(quiz.into(), (text.into(), right));
     }
 
-    /// Whether every fact is known: a real cluster comes up bit by bit.
+    /// Whether every fact has a value. On a real cluster, facts become known gradually during startup.
     pub fn knows(&self, lesson: &Lesson) -> bool {
         lesson.facts.iter().all(|(name, _)| self.fact(name).is_some_and(|fact| !fact.is_none()))
     }
 
-    /// A fact as plain text.
+    /// Returns the value of a fact.
     pub fn fact(&self, name: &str) -> Option<&Value> {
         self.facts.0.get(name)
     }

@@ -1,5 +1,5 @@
-//! Questions that are computed: the world is forked, the thing is done in the fork, and the fork is asked for the answer.
-//! Wrong options are what people with a known misconception would say about the same state.
+//! Computed questions: the world is forked, the question's actions run in the fork, and the answer is evaluated there.
+//! The wrong options are the answers that known misconceptions give for the same state.
 
 use std::collections::BTreeSet;
 
@@ -21,11 +21,11 @@ pub struct Question {
     pub level: String,
     pub stem: String,
     pub kind: Kind,
-    /// A command, and what it prints: the question is about that.
+    /// A command and its output, if the question is about them.
     pub output: Option<(String, String)>,
-    /// Lines of a program that it is about.
+    /// A code snippet that the question is about.
     pub code: Option<String>,
-    /// Where the answer is written, if no cluster computes it.
+    /// The source of the answer, if no cluster computes it.
     pub source: Option<String>,
     pub options: Vec<Offer>,
     pub reveal: Reveal,
@@ -36,21 +36,21 @@ pub struct Offer {
     pub name: String,
     pub text: String,
     pub right: bool,
-    /// Why it is right, or what is wrong with it.
+    /// The explanation of why the option is right or wrong.
     pub why: String,
-    /// Whoever chooses it may believe this: an id of the catalogue, or a few words.
+    /// The misconception behind this option: a catalogue ID or a short description.
     pub because: String,
-    /// What it comes to: a number that is typed, a node on the stage, or when it happened.
+    /// The option's numeric value: a number to type, a node ID in the diagram, or an event's time.
     pub number: Option<i64>,
 }
 
-/// Why there is no question.
+/// The reason that a question cannot be asked.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Unasked {
-    /// What it takes for granted is not so now. The lesson's words say when it can be asked.
+    /// Its precondition does not hold now. The message, from the lesson's text, says when it can be asked.
     #[error("{0}")]
     NotNow(String),
-    /// The copy of the cluster gives no clear answer. On a path that a lesson knows `check` reports it.
+    /// The fork yields no unambiguous answer. `check` reports this if it happens on one of the lesson's paths.
     #[error("{0}")]
     Unclear(String),
 }
@@ -61,18 +61,19 @@ impl From<String> for Unasked {
     }
 }
 
-/// Where the words stand that say when a question can be asked.
+/// The section of `en.md` that describes when a question can be asked.
 pub(crate) fn when_key(quiz: &str) -> String {
     format!("quiz.{quiz}.when")
 }
 
-/// What has to be so before this can be asked, if it is not.
+/// Returns the description of the question's precondition, if it does not hold.
 pub fn not_now(lesson: &Lesson, template: &Template, facts: &Variables, before: &Evidence) -> Option<String> {
     let missing = template.when.as_ref().is_some_and(|when| !facts.holds(when, before));
     missing.then(|| facts.fill(lesson.words.heading(&when_key(&template.name))))
 }
 
-/// Asks a template about a world. `seed` draws what is left open, and the order of the options.
+/// Generates a question from a template and a world. `seed` determines the random variables and the order of the
+/// options.
 pub fn ask(
     lesson: &Lesson,
     template: &Template,
@@ -84,7 +85,7 @@ pub fn ask(
     Ok(asked(lesson, template, facts, before, world, seed)?.0)
 }
 
-/// As [`ask`], with the values that the question was made of.
+/// Like [`ask`], but also returns the question's variables.
 pub(crate) fn asked(
     lesson: &Lesson,
     template: &Template,
@@ -127,13 +128,13 @@ pub(crate) fn asked(
     };
     question.is_clear()?;
     if question.kind == Kind::Order && question.is_right(&Reply::Options((0..question.options.len()).collect())) {
-        // Nobody is right by leaving it as it was.
+        // The initial order must not be the correct one.
         question.options.rotate_left(1);
     }
     Ok((question, variables))
 }
 
-/// The values of a question: what it draws, and what it computes from that.
+/// Picks the question's random variables, then evaluates its `let` definitions.
 pub(crate) fn drawn(
     template: &Template,
     facts: &Variables,
@@ -154,7 +155,7 @@ pub(crate) fn drawn(
     Ok(variables)
 }
 
-/// What there is to choose from, each judged by what came of it.
+/// Builds the options, and marks each as right or wrong from the fork's outcome.
 fn offers(
     lesson: &Lesson,
     template: &Template,
@@ -199,8 +200,7 @@ fn offers(
             (None, Some(holds)) => (None, value_of(holds, after)?.is_true()),
             (None, None) => (None, false),
         };
-        // A misconception that happens to give the right answer here is no wrong option here, nor is one whose reason is not
-        // so here.
+        // Omit an option whose claim is false here, and a misconception that happens to give the right answer.
         let given = option.claims.as_ref().is_none_or(|claims| variables.holds(claims, before));
         if !given || value.is_some() && (value == right_value || value == Some(Value::None)) {
             continue;
@@ -215,7 +215,7 @@ pub(crate) fn stem(words: &Words, key: &str) -> String {
     [vec![heading], words.paragraphs(key).to_vec()].concat().join(" ").trim().to_string()
 }
 
-/// What an option says and why, from the item `- name: text | why`.
+/// Returns an option's text and explanation, from the item `- name: text | why`.
 pub(crate) fn label<'a>(words: &'a Words, key: &str, name: &str) -> Option<(&'a str, &'a str)> {
     let item = words.items(key).iter().find_map(|item| {
         let (label, rest) = item.split_once(':')?;

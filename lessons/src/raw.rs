@@ -1,37 +1,37 @@
-//! What stands in `lesson.toml` and `quiz.toml`, word for word. What it means is in `model`.
+//! The deserialized form of `lesson.toml` and `quiz.toml`. `model` validates it.
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use toml::Spanned;
 
-/// Text of which we can say where in the file it stands.
+/// A string with its position in the file.
 pub(crate) type Text = Spanned<String>;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawLesson {
     pub minutes: u32,
-    /// It also runs on a real cluster.
+    /// Whether the lesson also runs on a real cluster.
     #[serde(default)]
     pub native: bool,
-    /// An incident at the end of a module: without steps and hints, on a seed of its own each time.
+    /// Whether this is an incident that ends a module. It has no guiding steps or hints, and uses a new seed each time.
     #[serde(default)]
     pub boss: bool,
-    /// What the lesson rests on, one a claim.
+    /// The lesson's sources, one per claim.
     pub sources: Vec<String>,
     /// The standard terms that the lesson teaches, for the course page and for search.
     #[serde(default)]
     pub terms: Vec<String>,
     pub start: RawStart,
     pub former: Option<RawFormer>,
-    /// Parts of the page that are there from the beginning.
+    /// The page regions that are visible from the start.
     #[serde(default)]
     pub show: Vec<Text>,
-    /// Names for values at the start; words and scripts use them in braces.
+    /// Variables evaluated once, at the start. Text and scripts refer to them in braces.
     #[serde(default)]
     pub facts: BTreeMap<String, Text>,
-    /// Names for values at the moment of reading.
+    /// Variables that are re-evaluated whenever they are read.
     #[serde(default)]
     pub live: BTreeMap<String, Text>,
     /// Java snippets by name.
@@ -41,7 +41,7 @@ pub(crate) struct RawLesson {
     pub steps: Vec<RawStep>,
     #[serde(rename = "goal")]
     pub goals: Vec<RawGoal>,
-    /// A setting to turn once the lesson is passed, as in `min.insync.replicas=1`: the same seed runs again with it.
+    /// A setting, such as `min.insync.replicas=1`, with which the learner can replay the same seed after passing.
     pub turn: Option<Text>,
     pub what_if: Option<Spanned<RawWhatIf>>,
     #[serde(rename = "script")]
@@ -51,14 +51,14 @@ pub(crate) struct RawLesson {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawStart {
-    /// As the simulator reads it, on one line or on many: `sandbox`, `one-broker,quiet`.
+    /// The scenario, on one line or several: `sandbox`, `one-broker,quiet`.
     pub scenario: Text,
     pub seed: u64,
-    /// When the learner comes in; else when the scenario has something to show.
+    /// The simulated time at which the lesson opens. Defaults to the scenario's opening time.
     pub at: Option<Text>,
 }
 
-/// The lesson as 0.2.0 had it.
+/// The lesson's layout in release 0.2.0.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawFormer {
@@ -72,16 +72,16 @@ pub(crate) struct RawFormer {
 pub(crate) struct RawStep {
     pub name: Text,
     pub kind: Text,
-    /// Predict: the question that is asked.
+    /// For a `predict` step: the question to ask.
     pub quiz: Option<Text>,
-    /// Act and observe: when the step is done.
+    /// For an `act` or `observe` step: the completion condition.
     pub done: Option<Text>,
-    /// Act: what may be done from the lesson's pane, for what has no button of its own on the stage.
+    /// For an `act` step: actions offered in the lesson pane because the diagram has no button for them.
     #[serde(default)]
     pub offer: Vec<Text>,
-    /// The partition that the words speak of, to be drawn large.
+    /// The partition that the text refers to, which is shown enlarged.
     pub about: Option<Text>,
-    /// Parts of the page that come in with this step.
+    /// The page regions that this step reveals.
     #[serde(default)]
     pub show: Vec<Text>,
     pub scene: Option<Text>,
@@ -91,7 +91,7 @@ pub(crate) struct RawStep {
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
-    /// The name of a Java snippet to show, and text from the line of it to light.
+    /// The name of a Java snippet to show (`code`), and text that identifies the line to highlight (`line`).
     pub code: Option<Text>,
     pub line: Option<Text>,
 }
@@ -134,9 +134,9 @@ pub(crate) struct RawFigure {
 pub(crate) struct RawGoal {
     pub name: Text,
     pub is: Text,
-    /// When it cannot be met any more in this run.
+    /// The condition under which the goal can no longer be met in this run.
     pub broken: Option<Text>,
-    /// What does it for the learner: a button beside the third hint.
+    /// Lines that meet the goal on the learner's behalf, offered as a button next to the third hint.
     pub offer: Option<Text>,
 }
 
@@ -144,7 +144,7 @@ pub(crate) struct RawGoal {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawScript {
     pub name: String,
-    /// Wrong: the goal that it must not reach first.
+    /// For a wrong script: the first goal that it must leave unmet.
     pub fails: Option<Text>,
     #[serde(rename = "do")]
     pub lines: Vec<Text>,
@@ -162,49 +162,50 @@ pub(crate) struct RawQuizzes {
 pub(crate) struct RawQuiz {
     pub name: Text,
     pub concept: String,
-    /// B, I or A, as in interviews.
+    /// The interview level: B, I or A.
     pub level: Text,
-    /// Asked about the state at the `start` of the lesson, or at its `end`.
+    /// Whether the question is about the state at the `start` of the lesson or at its `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// Interview questions of `asked.md` that it answers, and those of which it answers a part.
+    /// The interview questions in `asked.md` that it answers fully (`covers`) or in part (`touches`).
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
     pub touches: Vec<Text>,
-    /// What has to be so for the question to make sense; the words are `quiz.NAME.when`.
+    /// The question's precondition, which the section `quiz.NAME.when` describes.
     #[serde(default)]
     pub when: Option<Text>,
-    /// Variables that are drawn anew each time, from lists.
+    /// Variables that are picked randomly from lists each time the question is asked.
     #[serde(default)]
     pub draw: BTreeMap<String, Text>,
-    /// Variables that follow from the state and the draw.
+    /// Variables derived from the cluster state and the random variables.
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Text>,
-    /// What is done in the fork.
+    /// The lines to run in the fork.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
-    /// Interviews ask once more with this option of the scenario; the words are `quiz.NAME.follow`.
+    /// The scenario setting that an interview changes for the follow-up, which the section `quiz.NAME.follow`
+    /// describes.
     pub follow: Option<Text>,
-    /// Read in the fork: the right answer. Without it each option says when it `holds`.
+    /// The correct answer, evaluated in the fork. Without it, each option has a `holds` condition.
     pub answer: Option<Text>,
     pub expects: Option<Text>,
-    /// How it is answered, if not by one of some options: a name of `Kind`.
+    /// The answer format, as a name from `Kind`. Defaults to single choice.
     #[serde(default)]
     pub kind: Option<Text>,
-    /// What may be pressed on the stage: a list of nodes.
+    /// The list of nodes that can be selected in the diagram.
     #[serde(default)]
     pub among: Option<Text>,
-    /// A command whose output belongs to the question, as it stands after what is done in the fork.
+    /// A command whose output is shown with the question. It runs after the fork's lines.
     #[serde(default)]
     pub output: Option<Text>,
-    /// Lines of a program that the question is about.
+    /// A code snippet that the question is about.
     pub code: Option<String>,
     #[serde(default, rename = "option")]
     pub options: Vec<RawOption>,
-    /// Where it is written, for what no cluster can answer: history, products, programs.
+    /// The source of an answer that no cluster can compute, such as history, products or application code.
     pub source: Option<String>,
-    /// For what a cluster answers: a case that Apache Kafka has answered.
+    /// For a computed answer: one case verified against Apache Kafka.
     pub pinned: Option<RawPinned>,
 }
 
@@ -212,31 +213,32 @@ pub(crate) struct RawQuiz {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawOption {
     pub name: Text,
-    /// A wrong answer as people compute it, from the state before the fork.
+    /// The wrong answer that a misconception gives, evaluated on the state before the fork.
     pub value: Option<Text>,
-    /// Read in the fork: whether this statement came true.
+    /// Whether the option's statement is true, evaluated in the fork.
     pub holds: Option<Text>,
-    /// Of what has an order: when it happened in the fork.
+    /// For an ordering question: the time of the event in the fork.
     pub at: Option<Text>,
-    /// What its words say of the cluster beside the answer, such as "the emptiest": true where it is asked.
+    /// A claim that the option's text makes about the cluster, such as "the emptiest". The option is shown only if it
+    /// is true.
     pub claims: Option<Text>,
-    /// The misconception that leads here.
+    /// The misconception behind this option.
     #[serde(default)]
     pub because: String,
 }
 
-/// One case that Apache Kafka itself has answered.
+/// One case verified against Apache Kafka.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawPinned {
-    /// The states that are this case.
+    /// The condition that identifies this case.
     #[serde(rename = "where")]
     pub is_where: Text,
     /// The names of the options that Kafka showed to be right.
     pub right: Vec<Text>,
-    /// The text of the right option, where it is computed.
+    /// The text of the right option, if it is computed.
     pub text: Option<String>,
-    /// How it was asked, and what it said.
+    /// The experiment run against Kafka (`asked`), and its result (`said`).
     pub asked: String,
     pub said: String,
 }

@@ -1,22 +1,22 @@
-//! Ways to answer a question, and which answers are right. The page and `lesson check` judge by the same function.
+//! Answer formats and grading. The page and `lesson check` grade with the same function.
 
 use crate::quiz::{Offer, Question};
 
-/// How a question is answered. Its name in `quiz.toml` stands in [`Kind::ALL`].
+/// A question's answer format. [`Kind::ALL`] lists the names used in `quiz.toml`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Kind {
-    /// One of some options.
+    /// Single choice.
     #[default]
     One,
-    /// Several of them: all that are right and no other.
+    /// Multiple choice: exactly the right options must be selected.
     Many,
-    /// A number that one types.
+    /// A typed number.
     Number,
-    /// Events, put in the order in which they happen.
+    /// Events to put in chronological order.
     Order,
-    /// A thing that is pressed on the stage.
+    /// A node to select in the cluster diagram.
     Stage,
-    /// One's own words first; then one ticks which points were in them.
+    /// A free-text answer, after which the learner ticks the points that it covered.
     Words,
 }
 
@@ -40,10 +40,10 @@ impl Kind {
     }
 }
 
-/// An answer.
+/// A learner's answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// Options by their place in the question. Of an order they stand as they were put.
+    /// Option indices. For an ordering question, they are in the order that the learner chose.
     Options(Vec<usize>),
     Number(i64),
 }
@@ -60,7 +60,7 @@ impl Question {
         }
     }
 
-    /// The options as they happened.
+    /// Returns the option indices in chronological order.
     pub fn in_order(&self) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.options.len()).collect();
         order.sort_by_key(|i| self.options[*i].number);
@@ -77,7 +77,7 @@ impl Question {
         }
     }
 
-    /// Answers that people give and that are wrong, each a step away from the right one.
+    /// Returns plausible wrong answers, each one change away from the right one.
     pub fn wrong(&self) -> Vec<Reply> {
         let all = 0..self.options.len();
         match (self.kind, self.right()) {
@@ -107,7 +107,7 @@ impl Question {
         }
     }
 
-    /// Nothing is asked that has no answer or two, or whose words say what is not known.
+    /// Checks that the question has an unambiguous answer and that its text has no missing values.
     pub(crate) fn is_clear(&self) -> Result<(), String> {
         let names = |wanted: bool| {
             let named = self.options.iter().filter(|offer| offer.right == wanted).map(|offer| offer.name.as_str());

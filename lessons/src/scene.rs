@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// One of the pictures that a cluster can be drawn as.
+/// A way of visualizing a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
     /// Records from a producer, through the partitioner and the logs, to a consumer.
@@ -38,7 +38,7 @@ impl Scene {
         Self::ALL.into_iter().find(|scene| scene.name() == name)
     }
 
-    /// The kinds of parts that this scene draws, which steps can highlight and link words to.
+    /// The kinds of parts that this scene draws, which steps can highlight and link text to.
     pub(crate) fn parts(self) -> &'static [&'static str] {
         match self {
             Self::Flow => &["producer", "buffer", "partitioner", "topic", "partition", "key", "consumer"],
@@ -101,7 +101,7 @@ impl Part {
         Self { kind: kind.to_owned(), name }
     }
 
-    /// Whether both can mean the same part.
+    /// Whether the two can refer to the same part.
     pub fn matches(&self, other: &Self) -> bool {
         self.kind == other.kind && (self.name.is_none() || other.name.is_none() || self.name == other.name)
     }
@@ -127,14 +127,14 @@ pub struct SceneStep {
     pub highlight: Vec<String>,
     /// Script lines. The primary button of an `observe` step runs them; in an `act` step the learner performs them.
     pub lines: Vec<String>,
-    /// How many times faster than real time waiting is played.
+    /// The playback speed during waits, as a multiple of real time.
     pub speed: u32,
     pub code: Option<Snippet>,
     /// The text of the step's `done` condition.
     pub(crate) until: Option<String>,
 }
 
-/// Java code beside a step.
+/// Java code shown next to a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snippet {
     pub name: String,
@@ -144,7 +144,7 @@ pub struct Snippet {
 }
 
 impl SceneStep {
-    /// How a step of a lesson without scenes is shown.
+    /// The defaults for a step of a lesson without scenes.
     pub const PLAIN: &Self = &Self {
         scene: Scene::Replication,
         highlight: Vec::new(),

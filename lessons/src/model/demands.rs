@@ -1,4 +1,5 @@
-//! What every lesson must have: words for all that is shown, neither more nor longer, sources, scripts and questions.
+//! Requirements for every lesson: text for everything shown, no unused or overlong text, and sources, scripts and
+//! questions.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +11,7 @@ const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
 impl Reader<'_> {
-    /// The words that go with something: there, short enough, and with values that are known.
+    /// Checks that the section `key` exists, is short enough and uses only defined placeholders.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
@@ -41,7 +42,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Sections that nothing refers to are mistakes of spelling. `sections` starts with the one that ends the lesson.
+    /// Reports unreferenced sections, which are usually misspelled, and missing required ones. The first of `sections`
+    /// ends the lesson.
     pub(super) fn words_are_used(
         &mut self,
         steps: &[Step],
@@ -68,7 +70,7 @@ impl Reader<'_> {
                 ));
             }
         }
-        // The other sections were reported beside the settings that need them.
+        // Other missing sections were already reported at the settings that need them.
         for key in NOTES[..1].iter().filter(|_| !boss).chain(sections.first()) {
             if !self.words.has(key) {
                 self.troubles.push(self.english.at_line(
@@ -80,7 +82,7 @@ impl Reader<'_> {
         }
     }
 
-    /// What every lesson must have.
+    /// Checks the minimum content of a lesson: sources, duration, scripts and questions.
     pub(super) fn enough(&mut self, sources: &[String], minutes: u32, scripts: &[Script], has_questions: bool) {
         let mut want = |enough: bool, problem: &str, cure: &str| {
             if !enough {

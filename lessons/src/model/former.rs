@@ -1,4 +1,4 @@
-//! What a lesson was in release 0.2.0, so that a learner's stored place still opens after the lesson is rewritten.
+//! A lesson's layout in release 0.2.0, so that a learner's saved position still opens after the lesson is rewritten.
 
 use lab_core::sim::Scenario;
 
@@ -44,7 +44,7 @@ impl Lesson {
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
     }
 
-    /// The step at which a stored place continues. A place without a step name was stored by 0.2.0.
+    /// Returns the step at which a saved position resumes. A position without a step name was saved by 0.2.0.
     pub fn resumed_step(&self, index: usize, name: Option<&str>) -> usize {
         let found = match name {
             Some(name) => self.steps.iter().position(|step| step.name == name),

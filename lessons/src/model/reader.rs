@@ -1,5 +1,5 @@
-//! A lesson's files, read: every name in them known, every expression understood, every line of a script. What is wrong is
-//! kept with its place.
+//! Reads a lesson's files, resolving names and parsing expressions and script lines. Collects each problem with its
+//! location.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -228,7 +228,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Definitions in an order in which each uses only those before it.
+    /// Parses definitions and orders them so that each refers only to earlier ones.
     pub(super) fn definitions(
         &mut self,
         source: Source<'_>,
@@ -258,7 +258,7 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn line(&mut self, source: Source<'_>, text: &Text, names: &[String], quizzes: &BTreeSet<String>) {
-        // What stands after `until` is an expression; its braces are those of events.
+        // `until` takes an expression, whose braces are event patterns and not placeholders.
         let is_until = text.get_ref().trim_start().starts_with("until ");
         if !is_until && !self.holes_are_known(source, text, names) {
             return;
@@ -302,7 +302,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Stands for a value that is not known yet, to see whether the rest of the line makes sense.
+/// Replaces each placeholder with a dummy value, so that the rest of the line can be parsed.
 fn blank_holes(text: &str) -> String {
     let mut shown = text.to_string();
     for hole in holes(text) {

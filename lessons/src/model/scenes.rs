@@ -12,11 +12,11 @@ use crate::{
     what_if::{Better, Figure, Run, WhatIf},
 };
 
-/// The labels that a scene step can have, as `- label: text` under its words.
+/// The labels that a scene step can have, written as `- label: text` in its section.
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// How long a walk through the steps pauses after each, as the page does to let records land.
+/// The pause after each step of the generated script. The page pauses likewise, to let records arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
@@ -144,7 +144,7 @@ impl Reader<'_> {
         SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
-    /// Checks the labels of a step, and that its words link only to parts of its scene.
+    /// Checks a step's labels, and that its text links only to parts of its scene.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {

@@ -1,4 +1,4 @@
-//! A question, read: its values, its lines, its options, and the case that Apache Kafka has answered.
+//! Reads and validates a question template: its variables, lines, options and pinned case.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +37,7 @@ impl Reader<'_> {
         }
         let answer = raw.answer.as_ref().and_then(|answer| self.expr(source, answer, &names));
         let expects = raw.expects.as_ref().and_then(|expects| self.expr(source, expects, &names));
-        // Any value is "the answer": that Kafka chose this option says nothing.
+        // The `answer` option is always the right one, so pinning only its name verifies nothing.
         if raw.answer.is_some() && raw.expects.is_none() && raw.pinned.as_ref().is_some_and(|case| case.text.is_none())
         {
             let cure = "add expects = 'EXPRESSION', or `text` under [quiz.pinned]";
@@ -142,7 +142,7 @@ impl Reader<'_> {
         })
     }
 
-    /// A case that Apache Kafka has answered.
+    /// Reads a case pinned to Apache Kafka's answer.
     fn pinned(&mut self, raw: RawPinned, names: &[String], options: &[Choice]) -> Option<Pinned> {
         for right in &raw.right {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
@@ -160,7 +160,7 @@ impl Reader<'_> {
         })
     }
 
-    /// How it is answered, and whether it has what such an answer needs.
+    /// Reads the question's kind and checks that it has the keys that this kind needs.
     fn kind(&mut self, raw: &RawQuiz) -> Kind {
         let Some(name) = &raw.kind else { return Kind::default() };
         let Some(kind) = Kind::named(name.get_ref()) else {
@@ -182,7 +182,7 @@ impl Reader<'_> {
         kind
     }
 
-    /// An option says what a wrong answer comes to, when it holds, or when it happened.
+    /// Checks that an option has exactly one of `value`, `holds` and `at`, as the question's kind requires.
     fn one_of_three(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
