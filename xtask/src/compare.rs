@@ -1,9 +1,10 @@
-//! `cargo xtask compare`: the same requests and record batches to Apache Kafka and to the lab, over the same state, and
-//! where the answers differ.
+//! `cargo xtask compare`: differential testing. Sends the same requests and record batches to Apache Kafka and Kafka
+//! Lab, starting from the same state, and reports where the responses differ.
 //!
-//! A seed is a round: what is prepared, what is asked and in which order depend on it alone. A round ends at its first
-//! difference that no row of `core/src/known_differences.txt` explains; that is repeated in rounds of its own, made
-//! smaller, and printed with both answers. Rounds run on several connections at once, each with names of its own.
+//! Each seed determines one round: the prepared state, the requests and their order. A round ends at the first
+//! difference that no row of `core/src/known_differences.txt` explains. That difference is reproduced in fresh rounds,
+//! shrunk, and printed with both responses. Rounds run concurrently on several connections, each with its own resource
+//! names.
 
 mod batch;
 mod blank;
@@ -47,7 +48,7 @@ use crate::{
 use report::Report;
 use worker::{BothServed, Worker};
 
-/// What both nodes are told: small and quick, and nothing that would come of itself in the middle of a round.
+/// Configuration of both nodes: small, fast, and without background work that could change state during a round.
 const CONFIG: [(&str, &str); 10] = [
     ("transaction.state.log.replication.factor", "3"),
     ("transaction.state.log.min.isr", "2"),
@@ -66,12 +67,12 @@ struct Options {
     start: u64,
     json: bool,
     workers: usize,
-    /// Only this API.
+    /// Restricts the run to this API.
     api: Option<String>,
     binary: Option<PathBuf>,
-    /// Only APIs that the lab advertises.
+    /// Restricts the run to APIs that Kafka Lab advertises.
     built: bool,
-    /// Also how often each API was asked, and each kind of difference met.
+    /// Also prints the request count per API and the count of each kind of difference.
     verbose: bool,
 }
 
@@ -119,22 +120,22 @@ pub fn compare(args: &[String]) -> Result<()> {
     });
     drop((kafka, ours));
     let failed = failed.map_or(Ok(()), Err).and_then(|()| {
-        // So few, since each has clusters of its own, and Java takes long to start.
+        // Only one per 100 seeds, because each needs its own clusters and Java starts slowly.
         let count = if options.api.is_some() { 0 } else { options.seeds.div_ceil(100) };
         for seed in options.start..options.start + count {
             let (kafka, ours) = pair_up(&libs, &binary)?;
             let mut worker = Worker::new(0, &apis, &served, &report, &kafka.bootstrap, &ours.bootstrap)?;
-            worker.ending(seed).with_context(|| format!("seed {seed}, on clusters of its own"))?;
+            worker.ending(seed).with_context(|| format!("seed {seed}, on dedicated clusters"))?;
         }
         Ok(())
     });
     report.print(begun.elapsed(), options.json);
     failed?;
-    ensure!(report.unexplained() == 0, "{} differences that no row explains", report.unexplained());
+    ensure!(report.unexplained() == 0, "{} differences are not listed in core/src/known_differences.txt", report.unexplained());
     Ok(())
 }
 
-/// A node of each, which listens.
+/// Starts one node of each implementation and waits until both listen.
 fn pair_up(libs: &Path, binary: &Path) -> Result<(Peer, Ours)> {
     let kafka = Peer::up_with(libs, 1, &CONFIG)?;
     let ours = Ours::up_with(binary, 1, &CONFIG)?;
@@ -167,7 +168,7 @@ impl Options {
                 "--json" => options.json = true,
                 "--verbose" => options.verbose = true,
                 other => bail!(
-                    "compare does not know {other}; it takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
+                    "unknown option {other}; compare takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
                      --built, --verbose and --json"
                 ),
             }

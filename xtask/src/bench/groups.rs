@@ -1,5 +1,5 @@
-//! Consumer groups: how long nobody reads a crashed member's partitions, and what a rebalance of 100 members costs the
-//! brokers. The members are librdkafka's with its defaults, the same for both clusters.
+//! Consumer group benchmark: how long a crashed member's partitions go unread, and what a rebalance of 100 members
+//! costs the brokers. Both clusters use librdkafka consumers with default settings.
 
 use std::{
     collections::BTreeSet,
@@ -25,9 +25,9 @@ use crate::{
 };
 
 const NODES: usize = 3;
-/// Ours has it as a preset, so Apache Kafka gets it too.
+/// Kafka Lab presets this value, so Apache Kafka is given it too.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
-/// As many groups lose a member at the same time; the median is told.
+/// Number of groups that lose a member at the same time. The median is reported.
 const GROUPS: usize = 5;
 const MEMBERS: usize = 100;
 const REBALANCES: usize = 5;
@@ -47,13 +47,13 @@ pub fn groups(binary: &Path) -> Result<()> {
             println!("groups: {what} {:.2}x of Apache Kafka's", ours / theirs);
         }
     };
-    ratio("silence after a crash", ours.silence, theirs.silence);
+    ratio("failover time after a crash", ours.silence, theirs.silence);
     ratio("duration of a rebalance", ours.seconds, theirs.seconds);
     ratio("broker CPU of a rebalance", ours.cpu, theirs.cpu);
     Ok(())
 }
 
-/// Seconds.
+/// The measurements, all in seconds.
 #[derive(Default)]
 struct Figures {
     silence: Option<f64>,
@@ -70,7 +70,7 @@ fn measure(who: &str, binary: &Path, bootstrap: &str, pids: &[u32]) -> Result<Fi
     Ok(figures)
 }
 
-/// A child that is ended by pid however the benchmark ends.
+/// A child process that is killed on drop, however the benchmark ends.
 struct Process(Child);
 
 impl Drop for Process {
@@ -92,7 +92,7 @@ fn lines(out: ChildStdout) -> Receiver<(Instant, String)> {
     told
 }
 
-/// A kcat in a group; says the partition of each record that it reads.
+/// A kcat group member that prints the partition of each record it reads.
 struct Reader {
     process: Process,
     read: Receiver<(Instant, String)>,
@@ -107,7 +107,7 @@ impl Reader {
         Ok(Self { process: Process(child), read })
     }
 
-    /// The partitions of what it reads for a second.
+    /// Returns the partitions that the member reads from during the next second.
     fn partitions(&self) -> BTreeSet<String> {
         self.read.try_iter().for_each(drop);
         thread::sleep(Duration::from_secs(1));
@@ -115,10 +115,10 @@ impl Reader {
     }
 }
 
-/// Median time from a member's crash to the first record that another one reads of its partitions.
+/// Measures the median time from a member's crash until another member reads a record from its partitions.
 fn silence(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
     if tools::which("kcat").is_none() {
-        say("no kcat: the silence after a member's crash is skipped");
+        say("kcat not found: skipping the consumer failover benchmark");
         return Ok(None);
     }
     let topic = "crash";
@@ -157,7 +157,7 @@ fn silence(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
     for (crash, lost, survivor) in crashed {
         let taken_over = loop {
             let left = PATIENCE.saturating_sub(crash.elapsed());
-            let (at, partition) = survivor.read.recv_timeout(left).context("nobody took the partitions over")?;
+            let (at, partition) = survivor.read.recv_timeout(left).context("the surviving member did not take over the partitions")?;
             if at > crash && lost.contains(&partition) {
                 break at;
             }
@@ -175,7 +175,8 @@ fn silence(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// How long a rebalance takes when one more joins 100 members, and the broker CPU beyond what the group costs at rest.
+/// Measures the duration of a rebalance when one member joins 100 others, and the broker CPU time beyond that of the
+/// stable group.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;
@@ -184,9 +185,9 @@ fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &
     let mut group = Process(command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
     let mut input = group.0.stdin.take().context("stdin is piped")?;
     let said = lines(group.0.stdout.take().context("stdout is piped")?);
-    let settled = || said.recv_timeout(PATIENCE).context("the group did not come to rest");
+    let settled = || said.recv_timeout(PATIENCE).context("the group did not become stable");
     settled()?;
-    // Those who came last may still be joining.
+    // The last members may still be joining.
     while said.recv_timeout(Duration::from_secs(10)).is_ok() {}
     let (before, rest) = (cpu_seconds(pids), Duration::from_secs(10));
     thread::sleep(rest);
@@ -198,14 +199,14 @@ fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &
         let (end, _) = settled()?;
         let took = (end - begun).as_secs_f64();
         seconds += took;
-        // A moment longer, for what the last answers still cause.
+        // Wait a little longer to include the work that the last responses trigger.
         thread::sleep(Duration::from_secs(1));
         cpu += cpu_seconds(pids) - before - at_rest * begun.elapsed().as_secs_f64();
     }
     let (seconds, cpu) = (seconds / REBALANCES as f64, cpu / REBALANCES as f64);
     println!(
         "{who}: one more joins {MEMBERS} members: {seconds:.2} s until all have partitions, {:.0} ms of broker CPU \
-         (mean of {REBALANCES}); at rest the group costs {:.0} ms of it a second",
+         (mean of {REBALANCES}); the stable group costs {:.0} ms per second",
         cpu * 1000.0,
         at_rest * 1000.0
     );

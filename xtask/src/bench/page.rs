@@ -11,10 +11,10 @@ use crate::{
     tools::{self, say},
 };
 
-/// Simulated seconds a second in Chromium, from the page as it is served, and how long a frame of the page takes with a large cluster.
+/// Measures the simulator's speed in Chromium on the served page, and the page's frame time with a large cluster.
 pub fn chromium(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
-        say("no chromium or chromedriver: the simulator's speed in the page is skipped");
+        say("chromium or chromedriver not found: skipping the browser benchmarks");
         return Ok(());
     };
     let (server, address) = lab::serve(binary)?;
@@ -24,11 +24,11 @@ pub fn chromium(binary: &Path) -> Result<()> {
             "for (let i = 0; i < 400 && !window.lab; i++) await new Promise(r => setTimeout(r, 50)); \
              return window.lab.bench({{scenario: 'three-brokers', seconds: 60, linger: {linger}}})"
         );
-        page.eval(&run)?; // warm: the browser compiles WASM twice, the second time for speed
+        page.eval(&run)?; // warm-up: the browser compiles WASM twice, the second time for speed
         let out = page.eval(&run)?;
         let ratio = out["sim_ms"].as_f64().unwrap_or(0.0) / out["wall_ms"].as_f64().unwrap_or(1.0).max(1.0);
         println!(
-            "simulator, Chromium, linger {linger} ms: {ratio:.1} times real time ({} frames, hash {}; aim 25)",
+            "simulator, Chromium, linger {linger} ms: {ratio:.1} times real time ({} frames, hash {}; target 25)",
             out["frames"],
             out["hash"].as_str().unwrap_or_default()
         );
@@ -40,7 +40,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
     let out = page.eval(FRAME_TIMES)?;
     let each = (page.script_and_style_ms()? - before) / out["frames"].as_f64().unwrap_or(1.0);
     println!(
-        "page, 9 brokers x 24 partitions x RF 3, playing: a frame takes {each:.1} ms of script and style (mean; aim 8), \
+        "page, 9 brokers x 24 partitions x RF 3, playing: a frame takes {each:.1} ms of script and style (mean; target 8), \
          {} ms with layout and paint (median; p95 {}), \
          {} ms from frame to frame (median; p95 {})",
         out["work"][0], out["work"][1], out["between"][0], out["between"][1]
@@ -54,7 +54,7 @@ pub fn chromium(binary: &Path) -> Result<()> {
         out["seconds"], out["between"][0], out["between"][1]
     );
     drop(page);
-    // A tab's size differs by some MiB from one look to the next.
+    // A tab's memory varies by a few MiB between measurements.
     for _ in 0..3 {
         an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?)?;
     }
@@ -62,11 +62,12 @@ pub fn chromium(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Memory and frames at the highest speed as the sandbox gets older.
+/// Measures memory and frame time at the highest speed over one simulated hour of the sandbox.
 fn an_hour(page: &Chromium) -> Result<()> {
     page.eval(FIRST_SCREEN)?;
     for minutes in [1, 10, 25, 60] {
-        // Chromium's own heap of garbage needs half a minute of playing to reach its size, and ten minutes are waited out in less.
+        // Chromium's heap needs half a minute of playback to reach its steady size, and ten simulated minutes pass in
+        // less than that.
         for _ in 0..if minutes == 10 { 6 } else { 0 } {
             page.eval(FRAME_TIMES)?;
         }
@@ -78,7 +79,7 @@ fn an_hour(page: &Chromium) -> Result<()> {
         let with_garbage = tab();
         page.collect_garbage()?;
         println!(
-            "page, the sandbox after {minutes} simulated minutes: {wasm} MiB of WASM memory (aim 128), the tab's process \
+            "page, the sandbox after {minutes} simulated minutes: {wasm} MiB of WASM memory (target 128), the tab's process \
              {with_garbage:.0} MiB, {:.0} once its garbage is collected; at x16 a frame takes {} ms (median; p95 {})",
             tab(),
             frames["work"][0],
@@ -93,19 +94,19 @@ const FIRST_SCREEN: &str = "
     await new Promise(requestAnimationFrame);
     return Math.round(performance.now());";
 
-/// Lets a minute pass, and leaves the highest speed chosen.
+/// Script that advances one simulated minute and leaves the highest speed selected.
 const A_MINUTE: &str = "
     for (let i = 0; i < 4; i++) dispatchEvent(new KeyboardEvent('keydown', {key: ']'}));
     const end = lab.view().at + 60e6;
     lab.act('wait 60s');
     while (lab.view().at < end) await new Promise(r => setTimeout(r, 200));";
 
-/// The page's script gives the program that runs to whoever starts it again.
+/// Script that returns the WASM memory size. Calling the page's initializer again returns the running instance.
 const WASM_MIB: &str = r#"
     const script = await import(document.querySelector('script[type=module]').text.match(/from "(.*)"/)[1]);
     return Math.round((await script.default()).memory.buffer.byteLength / 2 ** 20);"#;
 
-/// Asks for 50 seeds of the first minute, and plays until they are there.
+/// Script that requests 50 seeds of the first minute and plays until the results arrive.
 const MANY_SEEDS: &str = "
     const wait = ms => new Promise(r => setTimeout(r, ms));
     const until = async found => { for (let i = 0; i < 4000 && !found(); i++) await wait(50); return found(); };
@@ -132,8 +133,8 @@ const MANY_SEEDS: &str = "
     between.sort((x, y) => x - y);
     return {seconds, between: [.5, .95].map(q => +between[Math.floor(between.length * q)].toFixed(1))};";
 
-/// Plays for five seconds. Work is from the beginning of a frame until the page is idle again: a message posted in a
-/// frame's first callback is delivered after script, style, layout and paint of that frame.
+/// Script that plays for five seconds. `work` is the time from the start of a frame until the page is idle again: a
+/// message posted in a frame's first callback is delivered after that frame's script, style, layout and paint.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));

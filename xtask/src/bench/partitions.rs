@@ -1,6 +1,6 @@
-//! Many partitions: what it costs to create and to delete them, to have them and do nothing, to tell a client of all, and how
-//! long a node takes to come back to them after `kill -9`. CPU time is told beside the clock: it hardly depends on what
-//! else the machine does.
+//! Partition count benchmark: the cost of creating and deleting many partitions, of idling with them and of a full
+//! Metadata response, and a node's recovery time after `kill -9`. CPU time is reported alongside wall time because it
+//! barely depends on other load.
 
 use std::{
     path::Path,
@@ -20,9 +20,10 @@ use crate::{
     peer::{self, Peer},
 };
 
-/// More than Apache Kafka's open files and memory maps allow on this kind of machine.
+/// Partition count measured on Kafka Lab only: Apache Kafka exceeds the open file and memory map limits of this kind of
+/// machine.
 const ALONE: usize = 50_000;
-/// A topic has at most so many.
+/// Maximum number of partitions per topic.
 const PER_TOPIC: usize = 1000;
 const IDLE: Duration = Duration::from_secs(10);
 const PATIENCE: Duration = Duration::from_secs(900);
@@ -32,7 +33,7 @@ pub fn partitions(binary: &Path) -> Result<()> {
     compare(binary, 1000)
 }
 
-/// Takes half an hour, most of it for Apache Kafka.
+/// Runs the benchmark with larger partition counts. It takes half an hour, mostly for Apache Kafka.
 pub fn large(binary: &Path) -> Result<()> {
     measure("kafka-lab", binary, &mut Ours::up(binary, 1)?, 1, ALONE)?;
     compare(binary, 10_000)
@@ -53,7 +54,7 @@ fn compare(binary: &Path, size: usize) -> Result<()> {
 fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, size: usize) -> Result<Figures> {
     let bootstrap = cluster.bootstrap();
     let addresses: Vec<&str> = bootstrap.split(',').collect();
-    // The first is the one that is killed.
+    // The first node is the one that gets killed.
     let (first, last) = (addresses[0].to_owned(), addresses[addresses.len() - 1].to_owned());
     wait_port(&bootstrap)?;
     let pids = cluster.pids()?;
@@ -83,7 +84,7 @@ fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, s
 
     let begun = Instant::now();
     cluster.kill_and_start()?;
-    // Itself is asked: the others believe for a session that nothing has happened to it.
+    // Query the restarted node itself: the others do not notice the crash until its broker session expires.
     until(&first, size, nodes)?;
     let back_s = begun.elapsed().as_secs_f64();
 
@@ -123,16 +124,16 @@ fn ask(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Waits until as many partitions have a leader and all their replicas in sync, and no other is there.
+/// Waits until exactly `partitions` partitions exist, each with a leader and all replicas in sync.
 fn until(address: &str, partitions: usize, factor: usize) -> Result<()> {
     let done = lab::poll(PATIENCE, || {
         let told = metadata(address).ok()?;
         (told.brokers == factor && told.whole == partitions && told.partitions == partitions).then_some(())
     });
-    done.with_context(|| format!("no {partitions} whole partitions within {} s", PATIENCE.as_secs()))
+    done.with_context(|| format!("did not reach {partitions} fully replicated partitions within {} s", PATIENCE.as_secs()))
 }
 
-/// Waits until the processes do next to nothing for two seconds, or half a minute.
+/// Waits until the processes are nearly idle for two seconds, or for at most a minute.
 fn rest(pids: &[u32]) {
     for _ in 0..30 {
         let before = cpu_seconds(pids);
@@ -147,7 +148,7 @@ fn rest(pids: &[u32]) {
 struct Told {
     brokers: usize,
     partitions: usize,
-    /// With a leader, and all replicas in sync.
+    /// Partitions with a leader and all replicas in sync.
     whole: usize,
 }
 
@@ -157,7 +158,7 @@ fn timed_metadata(address: &str) -> Result<f64> {
     Ok(begun.elapsed().as_secs_f64())
 }
 
-/// Metadata v1 of all topics that are not internal.
+/// Sends Metadata v1 and summarizes all non-internal topics.
 fn metadata(address: &str) -> Result<Told> {
     let bytes = call(&mut connect(address)?, 3, 1, &[0xff; 4])?;
     let mut answer = Answer(&bytes);
@@ -193,12 +194,12 @@ struct Answer<'a>(&'a [u8]);
 
 impl<'a> Answer<'a> {
     fn skip(&mut self, len: usize) -> Result<&'a [u8]> {
-        let (head, rest) = self.0.split_at_checked(len).context("the answer ends early")?;
+        let (head, rest) = self.0.split_at_checked(len).context("the response is truncated")?;
         self.0 = rest;
         Ok(head)
     }
 
-    /// A number of four bytes; -1 is as large as can be.
+    /// Reads an int32. A negative value becomes `usize::MAX`.
     fn count(&mut self) -> Result<usize> {
         let number = i32::from_be_bytes(self.skip(4)?.try_into()?);
         Ok(usize::try_from(number).unwrap_or(usize::MAX))

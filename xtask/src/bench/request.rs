@@ -1,4 +1,4 @@
-//! Requests by hand, to whichever broker listens: what is timed is the broker and not a client.
+//! Hand-encoded requests for any broker, so that timings measure the broker rather than a client.
 
 use std::{
     io::{Read, Write},
@@ -15,7 +15,7 @@ pub fn connect(address: &str) -> Result<TcpStream> {
     Ok(stream)
 }
 
-/// Sends a request whose header is not flexible, and returns the answer's body.
+/// Sends a request with a non-flexible header and returns the response body.
 pub fn call(stream: &mut TcpStream, api_key: u8, version: u8, body: &[u8]) -> Result<Vec<u8>> {
     // Key, version, correlation id, client id "b".
     let header = [0, api_key, 0, version, 0, 0, 0, 1, 0, 1, b'b'];
@@ -25,5 +25,5 @@ pub fn call(stream: &mut TcpStream, api_key: u8, version: u8, body: &[u8]) -> Re
     stream.read_exact(&mut len)?;
     let mut bytes = Vec::new();
     stream.take(u32::from_be_bytes(len).into()).read_to_end(&mut bytes)?;
-    Ok(bytes.get(4..).context("an answer begins with its number")?.to_vec())
+    Ok(bytes.get(4..).context("the response has no correlation id")?.to_vec())
 }

@@ -1,4 +1,5 @@
-//! What a learner notices first: the first screen, the frame rate of each scene, and how long a lesson takes to open.
+//! Page responsiveness benchmark: time to the first screen, the frame rate of each scene, and the time to open a
+//! lesson.
 
 use std::path::Path;
 
@@ -26,7 +27,7 @@ const TARGET_OPEN_MS: u64 = 300;
 
 pub fn scenes(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
-        say("no chromium or chromedriver: the scenes are skipped");
+        say("chromium or chromedriver not found: skipping the scene benchmarks");
         return Ok(());
     };
     let (_server, address) = lab::serve(binary)?;

@@ -1,9 +1,9 @@
-//! What the page weighs.
+//! Benchmark of the page's download size.
 
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-/// What the page weighs on the wire.
+/// Prints the size of the WASM module, uncompressed and compressed.
 pub fn size() -> Result<()> {
     let page = crate::root().join("target/page");
     for entry in std::fs::read_dir(page)? {
@@ -15,7 +15,7 @@ pub fn size() -> Result<()> {
             let sent = std::fs::metadata(path.with_extension("wasm.br"))?.len();
             let [plain, packed, sent] = [plain as f64, packed as f64, sent as f64].map(|bytes| bytes / 1e6);
             println!(
-                "page: WASM {plain:.2} MB; as it is sent, with brotli, {sent:.2} MB (aim 1.5); gzip {packed:.2} MB"
+                "page: WASM {plain:.2} MB; as it is sent, with brotli, {sent:.2} MB (target 1.5); gzip {packed:.2} MB"
             );
         }
     }

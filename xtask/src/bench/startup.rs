@@ -13,10 +13,10 @@ use crate::{
     tools,
 };
 
-/// The lab has it as a preset, so Apache Kafka gets it too.
+/// Kafka Lab presets this value, so Apache Kafka is given it too.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 const RUNS: usize = 5;
-/// `$0` is the address.
+/// Shell command that produces and consumes one record. `$0` is the bootstrap address.
 const ROUND_TRIP: &str =
     "echo coffee | kcat -b $0 -t orders -P && kcat -b $0 -q -c 1 -X auto.offset.reset=earliest -G billing orders";
 

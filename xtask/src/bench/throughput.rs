@@ -1,4 +1,4 @@
-//! Produce and consume throughput, broker CPU, latency and memory, on the lab and on Apache Kafka.
+//! Produce and consume throughput, broker CPU, latency and memory, on Kafka Lab and on Apache Kafka.
 
 use std::{path::Path, process::Command, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Transactions a second, what they cost the brokers, and how long a record takes to a reader that sees only what is committed.
+//! Transaction benchmark: throughput, broker CPU time, and the latency to a `read_committed` consumer.
 
 use std::{path::Path, process::Command};
 
@@ -14,11 +14,11 @@ use crate::peer::{self, Peer};
 
 const NODES: usize = 3;
 const PARTITIONS: usize = 6;
-/// In one transaction.
+/// Records per transaction.
 const RECORDS: [u32; 3] = [1, 10, 1000];
 const SECONDS: u32 = 10;
 
-/// librdkafka's transactional producer with its defaults, one transaction after another, against ours and Apache Kafka.
+/// Runs sequential transactions with librdkafka's default transactional producer against Kafka Lab and Apache Kafka.
 pub fn transactions(binary: &Path) -> Result<()> {
     let Some(client) = client::compiled("transactions")? else { return Ok(()) };
     let ours = {
@@ -49,7 +49,7 @@ struct Figures {
 
 fn measure(who: &str, binary: &Path, client: &Path, bootstrap: &str, pids: &[u32]) -> Result<Vec<Figures>> {
     create_topic(binary, bootstrap, "bench", PARTITIONS, NODES)?;
-    // A JVM is compared warm.
+    // Warm up the JVM before measuring.
     run(client, bootstrap, RECORDS[0])?;
     let mut all = Vec::new();
     for records in RECORDS {
@@ -57,7 +57,8 @@ fn measure(who: &str, binary: &Path, client: &Path, bootstrap: &str, pids: &[u32
         let out = run(client, bootstrap, records)?;
         let number = |name: &str| out[name].as_f64().unwrap_or(f64::NAN);
         let rate = number("transactions") / number("seconds");
-        // Its first second is not among the transactions, but in the CPU of both clusters alike.
+        // The client's first second is excluded from the transaction count but included in the CPU time of both
+        // clusters.
         let cpu_ms = (cpu_seconds(pids) - before) * 1000.0 / (rate * f64::from(SECONDS + 1));
         let (p50_ms, p99_ms) = (number("p50_us") / 1000.0, number("p99_us") / 1000.0);
         println!(

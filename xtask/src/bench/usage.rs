@@ -1,4 +1,4 @@
-//! What processes have used, as the kernel tells it.
+//! Process resource usage, as reported by the kernel.
 
 /// User and system time of the processes so far.
 pub fn cpu_seconds(pids: &[u32]) -> f64 {
@@ -24,7 +24,7 @@ pub fn median(values: &[f64]) -> f64 {
     sorted[sorted.len() / 2]
 }
 
-/// What was measured, by its name.
+/// Named measurements.
 pub type Figures = Vec<(&'static str, f64)>;
 
 pub fn print_ratios(of: &str, ours: &Figures, theirs: &Figures) {

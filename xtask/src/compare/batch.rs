@@ -1,4 +1,4 @@
-//! Record batches (magic 2) to be written, right or wrong in any field, and the text of those that were read.
+//! Encodes record batches (magic 2) in which any field may be invalid, and describes fetched batches as text.
 
 use super::{
     codec::{self, Codec},
@@ -7,17 +7,17 @@ use super::{
     value::Value,
 };
 
-/// A batch. What is `None` is computed as a client would.
+/// A batch to encode. Fields that are `None` are computed as a client would compute them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Batch {
     pub base_offset: i64,
-    /// Added to the length that is right.
+    /// Added to the correct length.
     pub length_off_by: i32,
     pub leader_epoch: i32,
     pub magic: i8,
     pub crc_is_wrong: bool,
     pub codec: Codec,
-    /// Bits beside the codec's.
+    /// Attribute bits other than the codec.
     pub attributes: i16,
     pub last_offset_delta: Option<i32>,
     pub base_timestamp: i64,
@@ -27,7 +27,7 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// What is done to the records before they are compressed, and after.
+    /// Corruption applied to the records before compression (`plain`) and after it (`packed`).
     pub plain: Vec<Damage>,
     pub packed: Vec<Damage>,
 }
@@ -45,12 +45,12 @@ pub struct Record {
     pub trailing: usize,
 }
 
-/// A key, a value, a part of a header.
+/// A record key or value, or a header key or value.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Blob {
     Null,
     Of(&'static str),
-    /// Claims to be so long, and has no bytes.
+    /// Declares this length but contains no bytes.
     Claims(i64),
 }
 
@@ -59,13 +59,13 @@ pub enum Damage {
     Cut(usize),
     Append(Vec<u8>),
     Prepend(Vec<u8>),
-    /// The whole a second time behind itself.
+    /// Appends a second copy of the bytes.
     Twice,
-    /// A bit, at so many thousandths of the length.
+    /// Flips a bit. Holds the position in thousandths of the length, and the bit index.
     Flip(usize, u8),
 }
 
-/// Long past, and the same in every run; no record of a round is old enough to be deleted, since the nodes keep all.
+/// A fixed timestamp in the past. Retention is disabled on the nodes, so these records never expire.
 pub const TIMESTAMP: i64 = 1_700_000_000_000;
 
 impl Default for Batch {
@@ -109,7 +109,7 @@ impl Default for Record {
 }
 
 impl Batch {
-    /// So many plain records.
+    /// Creates a valid batch of `count` records.
     pub fn of(count: i64) -> Self {
         let record = |n| Record { offset_delta: n, timestamp_delta: n, ..Record::default() };
         Self { records: (0..count).map(record).collect(), ..Self::default() }
@@ -143,7 +143,7 @@ impl Batch {
         out
     }
 
-    /// Batches that are a little simpler.
+    /// Returns slightly simpler batches, as candidates for shrinking.
     pub fn simpler(&self) -> Vec<Self> {
         let mut all = Vec::new();
         let mut offer = |change: &dyn Fn(&mut Self)| {
@@ -191,7 +191,7 @@ impl Batch {
         all
     }
 
-    /// Only what is not as a client would have it.
+    /// Describes the batch, listing only the fields that differ from a normal client's.
     pub fn text(&self) -> String {
         let plain = Self::default();
         let mut words = vec![format!("{} records", self.records.len())];
@@ -274,8 +274,8 @@ fn damage(bytes: &mut Vec<u8>, all: &[Damage]) {
     }
 }
 
-/// Records of a response as a list of texts, one for each batch: what a reader gets of them. How large a compressed
-/// batch is depends on who compressed it, and its checksum on that too.
+/// Describes the records of a response as a consumer sees them, one string per batch. The size and checksum of a
+/// compressed batch are left out because they depend on the compressor.
 pub fn describe(mut bytes: &[u8]) -> Value {
     let mut batches = Vec::new();
     while !bytes.is_empty() {
@@ -316,7 +316,7 @@ fn describe_batch(batch: &[u8]) -> String {
         signed(23, 4),
         super::blank::time(signed(27, 8)),
         super::blank::time(signed(35, 8)),
-        // Which producer it is stands in the answer to whoever wrote it.
+        // Producer ids differ between clusters, and are compared in the response to the producer instead.
         if signed(43, 8) < 0 { signed(43, 8) } else { 0 },
         signed(51, 2),
         signed(53, 4),

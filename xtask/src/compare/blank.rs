@@ -1,5 +1,5 @@
-//! Makes two answers comparable: what may differ between clusters (times, ids, the order of maps, words of messages) is
-//! replaced by what they have in common.
+//! Normalizes responses for comparison by replacing values that may differ between clusters: times, ids, map order and
+//! error message text.
 
 use std::time::SystemTime;
 
@@ -11,27 +11,27 @@ use super::{
     value::Value,
 };
 
-/// Stands for any time between yesterday and tomorrow.
+/// Placeholder for any timestamp within a day of the current time.
 const NOW: i64 = 1_000_000_000_000_000;
 
-/// Topics that a cluster makes for itself when somebody asks for a coordinator.
+/// Internal topics that a cluster creates on the first coordinator lookup.
 const INTERNAL: [&[u8]; 2] = [b"__transaction_state", b"__share_group_state"];
 
 const LIST_OFFSETS: i16 = 2;
 const LIST_GROUPS: i16 = 16;
 const DESCRIBE_USERS: i16 = 50;
 
-/// Configurations that say where a node is.
+/// Configuration keys whose values are specific to a node's location.
 const OWN: [&[u8]; 4] = [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
 
-/// The answer with symbols for names. Learns names that are new.
+/// Returns the response with generated names and ids replaced by symbols. New ones are added to `names`.
 pub fn blank(api: &Api, answer: &Value, names: &mut Names) -> Value {
     let fields = &api.response.fields;
     let sorted = Blank { key: api.key, names }.sorted_struct(fields, answer);
     Blank { key: api.key, names }.blank_struct(fields, &sorted)
 }
 
-/// Milliseconds, or `now`.
+/// Formats a timestamp as milliseconds, or as `now` if it is within a day of the current time.
 pub fn time(ms: i64) -> String {
     if is_now(ms) { "now".into() } else { ms.to_string() }
 }
@@ -48,8 +48,8 @@ struct Blank<'a> {
 }
 
 impl Blank<'_> {
-    /// Arrays in an order that both sides have, without what belongs to others: first, so that names are learnt in one
-    /// order too.
+    /// Sorts arrays into an order common to both sides and drops entries of other rounds. This runs first, so that both
+    /// sides also assign symbols in the same order.
     fn sorted_struct(&self, fields: &[Field], value: &Value) -> Value {
         let Value::Struct(values) = value else { return value.clone() };
         Value::Struct(fields.iter().zip(values).map(|(field, value)| self.sorted(&field.kind, value)).collect())
@@ -77,7 +77,7 @@ impl Blank<'_> {
             _ => false,
         };
         match item {
-            // These list whatever is there: what other rounds made comes and goes, whatever it is called.
+            // These APIs list everything, including short-lived entries of other rounds with arbitrary names.
             Value::Struct(values) if [LIST_GROUPS, DESCRIBE_USERS].contains(&self.key) => {
                 matches!(&values[0], Value::Text(name) if name.starts_with(self.names.prefix().as_bytes()))
             }
@@ -86,7 +86,7 @@ impl Blank<'_> {
         }
     }
 
-    /// By what an element is sorted: all of it that both sides know by one name.
+    /// Returns an element's sort key: all of its content that has the same name on both sides.
     fn order(&self, item: &Value) -> String {
         match item {
             Value::Array(items) | Value::Struct(items) => items.iter().map(|item| self.order(item) + ",").collect(),
@@ -101,8 +101,8 @@ impl Blank<'_> {
     fn blank_struct(&mut self, fields: &[Field], value: &Value) -> Value {
         let Value::Struct(values) = value else { return value.clone() };
         let is_own = values.iter().any(|value| matches!(value, Value::Text(text) if OWN.contains(&text.as_slice())));
-        // Drawn records are years old, so this time is the broker's own (`LogAppendTime`). Which batch has the newest depends
-        // on how many a broker appends within one millisecond.
+        // Generated records are years old, so this timestamp is the broker's (`LogAppendTime`). Which batch has the
+        // latest one depends on how many the broker appends within a millisecond.
         let is_appended = self.key == LIST_OFFSETS
             && fields
                 .iter()
@@ -155,7 +155,7 @@ impl Blank<'_> {
     }
 }
 
-/// The error codes anywhere in an answer, the other way round than Kafka's `NONE`: whether it refuses something.
+/// Whether the response contains an error code other than `NONE` at any depth.
 pub fn refuses(fields: &[Field], value: &Value) -> bool {
     let Value::Struct(values) = value else { return false };
     fields.iter().zip(values).any(|(field, value)| match (&field.kind, value) {

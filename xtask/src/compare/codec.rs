@@ -1,4 +1,4 @@
-//! The four codecs, as clients pack records with them.
+//! The four compression codecs, as clients use them for records.
 
 use std::io::{Read, Write};
 
@@ -6,12 +6,12 @@ use std::io::{Read, Write};
 pub enum Codec {
     None,
     Gzip,
-    /// In the frames of Java's library; librdkafka sends the bare format.
+    /// Snappy in the framing of the Java library. librdkafka sends the raw format.
     Snappy,
     BareSnappy,
     Lz4,
     Zstd,
-    /// A number that no codec has.
+    /// An id that no codec uses.
     Unknown(i16),
 }
 
@@ -32,7 +32,7 @@ impl Codec {
     }
 }
 
-/// Begins what Java's snappy library writes: magic, version, lowest version that can read it.
+/// Header that Java's snappy library writes: magic, version, and minimum compatible version.
 const XERIAL: &[u8] = b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 
 pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
@@ -41,7 +41,7 @@ pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
         Codec::None | Codec::Unknown(_) => plain.to_vec(),
         Codec::Gzip => {
             let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
-            encoder.write_all(plain).and_then(|()| encoder.finish()).expect("memory takes all")
+            encoder.write_all(plain).and_then(|()| encoder.finish()).expect("writing to a Vec cannot fail")
         }
         Codec::BareSnappy => bare(plain),
         Codec::Snappy => {
@@ -55,14 +55,14 @@ pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
         }
         Codec::Lz4 => {
             let mut encoder = lz4_flex::frame::FrameEncoder::new(Vec::new());
-            encoder.write_all(plain).expect("memory takes all");
-            encoder.finish().expect("memory takes all")
+            encoder.write_all(plain).expect("Vec writes succeed");
+            encoder.finish().expect("Vec writes succeed")
         }
         Codec::Zstd => ruzstd::encoding::compress_to_vec(plain, ruzstd::encoding::CompressionLevel::Fastest),
     }
 }
 
-/// As far as it can be read; `None` if not at all.
+/// Decompresses as much as possible. Returns `None` if the data is unreadable.
 pub fn decompress(codec: Codec, packed: &[u8]) -> Option<Vec<u8>> {
     let mut plain = Vec::new();
     match codec {

@@ -1,4 +1,4 @@
-//! Reads a response's frame by its schema. Strict: what Kafka's own decoder would refuse is an error here.
+//! Decodes a response frame from its schema. It is strict: anything that Kafka's decoder would reject is an error.
 
 use anyhow::{Context, Result, bail, ensure};
 
@@ -8,12 +8,12 @@ use super::{
     value::Value,
 };
 
-/// Correlation id and body.
+/// Returns the correlation id and the body.
 pub fn response(api: &Api, version: i16, frame: &[u8]) -> Result<(i32, Value)> {
     let mut reader = Reader { bytes: frame, version };
     let correlation_id = reader.int(4)? as i32;
     let flexible = api.response.flexible.contains(version);
-    // ApiVersions keeps the old header for ever (KIP-511).
+    // ApiVersions always uses the non-flexible response header (KIP-511).
     if flexible && api.key != 18 {
         ensure!(reader.uvarint()? == 0, "tagged fields in the header");
     }
@@ -60,7 +60,7 @@ impl<'a> Reader<'a> {
             return Ok(Value::Null);
         }
         let value = self.value(&field.kind, flexible)?;
-        ensure!(value != Value::Null || nullable, "null where none may be");
+        ensure!(value != Value::Null || nullable, "null in a non-nullable field");
         Ok(value)
     }
 
@@ -76,7 +76,7 @@ impl<'a> Reader<'a> {
                 None => Value::Null,
                 Some(len) => {
                     let text = self.take(len)?;
-                    std::str::from_utf8(text).context("a text that is no UTF-8")?;
+                    std::str::from_utf8(text).context("a string is not valid UTF-8")?;
                     Value::Text(text.to_vec())
                 }
             },
@@ -107,7 +107,7 @@ impl<'a> Reader<'a> {
 
     fn take(&mut self, len: usize) -> Result<&'a [u8]> {
         let Some((taken, rest)) = self.bytes.split_at_checked(len) else {
-            bail!("{len} bytes wanted, {} there", self.bytes.len())
+            bail!("expected {len} bytes, found {}", self.bytes.len())
         };
         self.bytes = rest;
         Ok(taken)

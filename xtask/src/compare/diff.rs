@@ -1,4 +1,4 @@
-//! Where two answers differ.
+//! Finds the differences between two responses.
 
 use super::{
     errors,
@@ -9,14 +9,14 @@ use super::{
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// `topics[~a].partitions[0].errorCode`, in Kafka's names.
+    /// Field path in Kafka's names, such as `topics[~a].partitions[0].errorCode`.
     pub path: String,
     pub kafka: String,
     pub lab: String,
 }
 
 impl Difference {
-    /// Of which kind: the path without what stands in brackets.
+    /// Returns the kind of the difference: its path without the bracketed keys.
     pub fn kind(&self) -> String {
         let mut kind = String::new();
         let mut depth = 0;
@@ -111,7 +111,7 @@ impl Diff<'_> {
     }
 }
 
-/// What names each element: its first field that is no error and no list.
+/// Returns the key of each element: its first field that is neither an error nor a list.
 fn keys(element: &Kind, items: &[Value]) -> Vec<String> {
     let Kind::Struct(fields) = element else { return vec![String::new(); items.len()] };
     let naming = |field: &Field| {

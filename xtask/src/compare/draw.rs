@@ -1,4 +1,5 @@
-//! Draws requests that mean something over the prepared state: each field by its name, in Kafka's own words.
+//! Generates random requests that are meaningful for the prepared state, choosing each value by Kafka's name for the
+//! field.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use super::{
     value::Value,
 };
 
-/// Topics of a round, in the order in which their ids are learnt; `u` is never created.
+/// Topics of a round, in the order in which their ids get symbols. Topic `u` is never created.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Draw<'a> {
@@ -39,7 +40,7 @@ impl Draw<'_> {
         if field.nullable.contains(self.version) && self.one_in(if field.default.is_some() { 2 } else { 8 }) {
             return Value::Null;
         }
-        // A tagged field is seldom said.
+        // Tagged fields are set only occasionally.
         if field.tagged.contains(self.version) && !self.one_in(4) {
             return Value::default_of(field);
         }
@@ -55,7 +56,7 @@ impl Draw<'_> {
                 let mut items: Vec<Value> = Vec::new();
                 for _ in 0..count {
                     let item = self.kind(element, field);
-                    // Said twice is for the mutations.
+                    // Duplicates are left to the mutations.
                     if !items.contains(&item) {
                         items.push(item);
                     }
@@ -233,10 +234,10 @@ impl Draw<'_> {
         }
     }
 
-    /// Fields of one struct that depend on each other, most of the time.
+    /// Makes interdependent fields of a struct consistent, most of the time.
     fn agree(&mut self, fields: &[Field], values: &mut [Value]) {
         let at = |name: &str| fields.iter().position(|field| field.name == name);
-        // A configuration and its value.
+        // Match the value to the configuration key.
         if let (Some(name), Some(value)) = (at("Name"), at("Value"))
             && matches!(self.api.name(), "CreateTopics" | "AlterConfigs" | "IncrementalAlterConfigs")
             && !self.one_in(20)
@@ -248,7 +249,7 @@ impl Draw<'_> {
                 values[value] = Value::Null;
             }
         }
-        // Configurations are those of the resource's type.
+        // Match the configuration keys to the resource type.
         if let (Some(kind), Some(configs)) = (at("ResourceType"), at("Configs").or(at("ConfigurationKeys"))) {
             let kind = values[kind].int();
             if let Value::Array(configs) = &mut values[configs]
@@ -257,7 +258,7 @@ impl Draw<'_> {
                 configs.iter_mut().for_each(|config| configure(self.rng, kind, config));
             }
         }
-        // A resource is named by its type.
+        // Match the resource name to the resource type.
         if let (Some(kind), Some(name)) = (at("ResourceType"), at("ResourceName")) {
             let of_round = |name: &str| Value::text(&format!("{PREFIX}{name}"));
             match values[kind].int() {
@@ -267,14 +268,14 @@ impl Draw<'_> {
                 _ => {}
             }
         }
-        // Assigned by hand: neither a number of partitions nor of replicas.
+        // A manual assignment excludes a partition count and a replication factor.
         if let (Some(assignments), Some(partitions)) = (at("Assignments"), at("NumPartitions"))
             && !values[assignments].items().is_empty()
             && let Some(replicas) = at("ReplicationFactor")
         {
             (values[partitions], values[replicas]) = (Value::Int(-1), Value::Int(-1));
         }
-        // A topic by name or by id.
+        // Identify a topic either by name or by id.
         if let (Some(name), Some(id)) = (at("Name"), at("TopicId"))
             && matches!(self.api.name(), "Metadata" | "DeleteTopics")
             && !self.one_in(10)
@@ -287,7 +288,7 @@ impl Draw<'_> {
     }
 }
 
-/// Gives a configuration, or the name of one, to a resource of this type.
+/// Replaces a configuration entry, or a key alone, with a random one for this resource type.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = draw_config::name(rng, resource_type);
     match config {
