@@ -1,4 +1,4 @@
-//! Draws record batches: valid ones, and what can be wrong with them field by field, down to the codec's frame.
+//! Generates random record batches, both valid and with a defect in any field or in the codec's framing.
 
 use fastrand::Rng;
 
@@ -41,10 +41,10 @@ pub fn valid(rng: &mut Rng) -> Batch {
     batch
 }
 
-/// Long enough that a codec makes it shorter.
+/// A value long enough to shrink under compression.
 const LONG: &str = "the same words again and again, the same words again and again, the same words again and again";
 
-/// A batch with one or two things wrong.
+/// Generates a batch with one or two defects.
 pub fn odd(rng: &mut Rng) -> Batch {
     let mut batch = valid(rng);
     for _ in 0..rng.u8(1..3) {

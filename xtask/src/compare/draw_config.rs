@@ -1,4 +1,4 @@
-//! Draws configurations: keys from all that Kafka defines, and values right, wrong, and around the bounds of each.
+//! Generates random configurations: any key that Kafka defines, with valid, invalid and boundary values.
 
 use std::sync::LazyLock;
 
@@ -18,7 +18,7 @@ pub struct Key {
 }
 
 impl Key {
-    /// A broker may have it changed while it runs.
+    /// Whether the key can be changed at runtime.
     pub fn is_dynamic(&self) -> bool {
         self.resource != "broker" || matches!(self.changes, "cluster-wide" | "per-broker")
     }
@@ -35,7 +35,7 @@ static TABLE: LazyLock<Vec<Key>> = LazyLock::new(|| {
     lines.map(key).collect()
 });
 
-/// A key of that resource, as DescribeConfigs numbers them; seldom one of another.
+/// Picks a key for the resource type, numbered as in DescribeConfigs. Occasionally picks a key of another type.
 pub fn name(rng: &mut Rng, resource_type: i64) -> String {
     let resource = match resource_type {
         4 => "broker",
@@ -51,7 +51,7 @@ pub fn name(rng: &mut Rng, resource_type: i64) -> String {
         1 => pick(rng, &["no.such.key", "", " ", "retention.ms ", "Retention.ms"]).into(),
         _ => {
             let of: Vec<&Key> = TABLE.iter().filter(|key| key.resource == resource).collect();
-            // Most keys of a broker may only be read, and one such refuses the whole resource.
+            // Most broker keys are read-only, and one of those causes the whole resource to be rejected.
             let dynamic: Vec<&Key> = of.iter().copied().filter(|key| key.is_dynamic()).collect();
             let of = if rng.u8(..4) == 0 { of } else { dynamic };
             of[rng.usize(..of.len())].name.into()
@@ -59,7 +59,7 @@ pub fn name(rng: &mut Rng, resource_type: i64) -> String {
     }
 }
 
-/// A value for that key, more often right than wrong.
+/// Picks a value for the key, more often valid than invalid.
 pub fn value(rng: &mut Rng, name: &str) -> String {
     if rng.bool()
         && let Some((_, known)) = KNOWN.iter().find(|(known, _)| *known == name)
@@ -106,7 +106,7 @@ fn number(rng: &mut Rng, key: &Key) -> String {
     }
 }
 
-/// The words that the table names, if it names some.
+/// Returns the allowed values that the table lists, or placeholders if it lists none.
 fn words(key: &Key) -> Vec<&'static str> {
     let words = key.allowed.trim_start_matches("one of ").trim_start_matches("list of ");
     let named = words.len() < key.allowed.len();
@@ -139,7 +139,7 @@ fn pick<T: Copy>(rng: &mut Rng, of: &[T]) -> T {
     of[rng.usize(..of.len())]
 }
 
-/// Values that mean something to one key alone.
+/// Values of interest for specific keys.
 const KNOWN: &[(&str, &[&str])] = &[
     ("retention.ms", &["-1", "1000", "604800000", "-2", "x", "", " 5 ", "9223372036854775808"]),
     ("retention.bytes", &["-1", "1000", "0", "1.5", "0x10"]),

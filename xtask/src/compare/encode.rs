@@ -1,5 +1,5 @@
-//! Writes a request's frame from its schema: every version, rigid and flexible (KIP-482), tagged fields, and what no
-//! client would write: a null where none may be.
+//! Encodes a request frame from its schema, in any version, flexible (KIP-482) or not, with tagged fields. It can also
+//! write what no client would, such as a null in a non-nullable field.
 
 use super::{
     names::Names,
@@ -8,7 +8,7 @@ use super::{
     value::Value,
 };
 
-/// The frame, without its length.
+/// Encodes the frame without its length prefix.
 pub fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -> Vec<u8> {
     let version = request.version;
     let flexible = api.request.flexible.contains(version);
@@ -41,7 +41,7 @@ impl Writer<'_> {
         let defaults;
         let values = match value {
             Value::Struct(values) => values,
-            // Null where the version knows none.
+            // A null struct in a version where it is not nullable.
             _ => {
                 defaults = fields.iter().map(Value::default_of).collect::<Vec<_>>();
                 &defaults
@@ -129,7 +129,7 @@ pub fn is_producer(field: &Field) -> bool {
 }
 
 fn rigid_text(text: Option<&[u8]>, out: &mut Vec<u8>) {
-    // A text that does not fit is cut, so that the frame stays what it says.
+    // Truncate an oversized string so that its length prefix stays correct.
     let text = text.map(|text| &text[..text.len().min(i16::MAX as usize)]);
     out.extend(text.map_or(-1, |text| text.len() as i16).to_be_bytes());
     out.extend(text.unwrap_or_default());

@@ -1,4 +1,4 @@
-//! The differences that are known: the rows of `core/src/known_differences.txt`, which `core::fidelity` shows as well.
+//! The known differences: the rows of `core/src/known_differences.txt`, which `core::fidelity` also displays.
 
 use super::{
     diff::Difference,
@@ -10,7 +10,7 @@ use super::{
 const ROWS: &str = include_str!("../../../core/src/known_differences.txt");
 
 pub struct Row {
-    /// Names, each perhaps with what the request must be like: `Produce:null-records`.
+    /// API names, each with an optional condition on the request, such as `Produce:null-records`.
     apis: &'static str,
     path: &'static str,
     kafka: &'static str,
@@ -39,8 +39,8 @@ impl Row {
     }
 }
 
-/// Whether what the request leaves behind is no longer the same on both sides, even if the answers are: a group whose members
-/// name a protocol twice stays in its rebalance on Kafka, and half of a refused WriteTxnMarkers is written there.
+/// Whether the request leaves the two sides in different states even if the responses match. On Kafka, a group whose
+/// members list a protocol twice stays in its rebalance, and a rejected WriteTxnMarkers is partly written.
 pub fn parts_ways(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => holds("nothing-once", api, request),
@@ -49,7 +49,7 @@ pub fn parts_ways(api: &Api, request: &Request) -> bool {
     }
 }
 
-/// Whether the request is what a row is about.
+/// Whether the request meets a row's condition.
 fn holds(condition: &str, api: &Api, request: &Request) -> bool {
     let fields = &api.request.fields;
     match condition {
@@ -71,29 +71,29 @@ fn holds(condition: &str, api: &Api, request: &Request) -> bool {
             of_producer.any(|field| matches!(value.get(fields, &field.name), Value::Int(..0)))
         }),
         "no-id" => any(fields, &request.body, &|_, value| *value == Value::Uuid([0; 16])),
-        other => panic!("known_differences.txt: no condition {other}"),
+        other => panic!("known_differences.txt: unknown condition {other}"),
     }
 }
 
-/// Whether a list names something twice.
+/// Whether a list contains the same name twice.
 fn said_twice(value: &Value) -> bool {
     let names = names(value);
     names.iter().enumerate().any(|(at, name)| names[..at].contains(name))
 }
 
-/// Whether a list names something, and nothing once.
+/// Whether a list is non-empty and every name in it is duplicated.
 fn nothing_once(value: &Value) -> bool {
     let names = names(value);
     !names.is_empty() && names.iter().all(|name| names.iter().filter(|other| *other == name).count() > 1)
 }
 
-/// What the items of a list are called.
+/// Returns the name of each item in a list.
 fn names(value: &Value) -> Vec<Vec<Value>> {
     let name = |item: &Value| match item {
         Value::Struct(values) => match &values[..] {
-            // A resource is called by its type and its name.
+            // A resource is identified by its type and name.
             [Value::Int(kind), name @ Value::Text(_), ..] => {
-                // All types that nobody knows are one (`ConfigResource.Type.forId`).
+                // All unknown types map to the same value (`ConfigResource.Type.forId`).
                 let known = [2, 4, 8, 16, 32].contains(kind);
                 vec![Value::Int(if known { *kind } else { 0 }), name.clone()]
             }
@@ -119,7 +119,7 @@ fn any_of_kind(kind: &Kind, value: &Value, is: &dyn Fn(&Kind, &Value) -> bool) -
         }
 }
 
-/// `*` stands for any text.
+/// Matches `text` against a pattern in which `*` matches any substring.
 pub fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,

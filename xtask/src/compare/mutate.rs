@@ -1,4 +1,4 @@
-//! What is done to a valid request: null, empty, said twice, unknown, negative, extreme, anywhere in it.
+//! Mutates a valid request by making any part of it null, empty, duplicated, unknown, negative or extreme.
 
 use fastrand::Rng;
 
@@ -11,7 +11,7 @@ use super::{
     value::Value,
 };
 
-/// Changes one place of the request, or one of its frame.
+/// Mutates one value in the request, or its framing.
 pub fn mutate(rng: &mut Rng, api: &Api, request: &mut Request) {
     match rng.u8(..40) {
         0 => request.unknown_tag = true,
@@ -40,7 +40,7 @@ pub fn mutate(rng: &mut Rng, api: &Api, request: &mut Request) {
     }
 }
 
-/// Every value that the version writes, outside in.
+/// Visits every value that the version encodes, outermost first.
 fn each_place(fields: &[Field], body: &mut Value, version: i16, visit: &mut dyn FnMut(&Field, &Kind, &mut Value)) {
     let Value::Struct(values) = body else { return };
     for (field, value) in fields.iter().zip(values) {
@@ -111,9 +111,9 @@ fn change_number(rng: &mut Rng, api: &Api, field: &Field, size: u32, number: i64
     let waits = ["wait", "timeout"].iter().any(|word| name.contains(word));
     let parks = matches!(api.name(), "Fetch" | "ShareFetch" | "Produce" | "JoinGroup" | "DeleteRecords");
     let of: &[i64] = match (waits && parks, rng.u8(..3)) {
-        // What would have the answer wait for ever.
+        // Avoid values that would delay the response indefinitely.
         (true, _) => &[0, -1, 1, !most],
-        // So short a time is over for one and not for the other.
+        // Avoid short timeouts, which could expire on one side only.
         (false, _) if waits => &[0, -1, -2, !most, most],
         (false, 0) => &[most, !most, most - 1],
         (false, _) => &[number.wrapping_add(1), number.wrapping_sub(1), 0, -1, -2, 1, 2, 3, 4, 5, 100],

@@ -1,15 +1,17 @@
-//! What the two clusters name differently: topics of a round, topic ids, producer ids, member ids, fetch sessions.
+//! Maps the identifiers that differ between the two clusters: a round's topics, topic ids, producer ids, member ids and
+//! fetch sessions.
 //!
-//! A request is drawn once, with symbols. What stands behind a symbol on one side is put in when the frame is written,
-//! and taken out of the answer when it is read; so a request can be sent again to another round, and answers compared.
+//! A request is generated once, with symbols. Each side substitutes its real values when encoding the frame, and
+//! replaces them with symbols when decoding the response. This lets a request be replayed in another round and
+//! responses be compared.
 
-/// Stands for the round's own prefix of topics, groups and transactional ids: as long as [`prefix`] makes them, so that
-/// it can be put in place of it in a finished frame.
+/// Placeholder for the round's prefix of topics, groups and transactional ids. It has the same length as the result of
+/// [`prefix`], so that it can be replaced in an encoded frame.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// Symbols of producer ids: the first, the second, ... that a broker gave to this round.
+/// Base of the producer id symbols, which are numbered in the order that the broker assigned the ids in this round.
 pub const PRODUCER: i64 = 7_000_000;
-/// Symbols of fetch sessions.
+/// Base of the fetch session symbols.
 pub const SESSION: i64 = 7_700_000;
 
 /// The prefix of a round.
@@ -19,7 +21,7 @@ pub fn prefix(round: u64) -> String {
     format!("cmp-{digits}-")
 }
 
-/// The symbol of the nth member id: it stands where a real one has its random part.
+/// Returns the symbol of the nth member id, which replaces the random part of a real one.
 pub fn member(n: usize) -> String {
     format!("00000000-0000-0000-0000-{n:012}")
 }
@@ -29,7 +31,7 @@ pub fn topic_id(n: usize) -> [u8; 16] {
     format!("topic-id-{n:07}").into_bytes().try_into().expect("16 bytes")
 }
 
-/// What one side means by the symbols.
+/// The real values of the symbols on one side.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     prefix: String,
@@ -48,12 +50,13 @@ impl Names {
         &self.prefix
     }
 
-    /// How much is known of each kind. See [`Self::forget`].
+    /// Returns the number of known values of each kind. See [`Self::forget`].
     pub fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Back to what was known: for two sides that learned differently, whose symbols would no longer be the same.
+    /// Rolls back to earlier counts. Used when the two sides learned different values, so that their symbols would no
+    /// longer correspond.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
@@ -94,7 +97,7 @@ impl Names {
         topic_id(position(&mut self.uuids, id))
     }
 
-    /// The text without the round's prefix and without the random part of member ids.
+    /// Replaces the round's prefix and the random part of a member id with symbols.
     pub fn symbol_text(&mut self, text: &[u8]) -> Vec<u8> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -105,7 +108,7 @@ impl Names {
         text
     }
 
-    /// As [`Self::symbol_text`], if nothing in it is new.
+    /// Like [`Self::symbol_text`], but returns `None` if the text contains an unknown member id.
     pub fn known_text(&self, text: &[u8]) -> Option<Vec<u8>> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -116,13 +119,13 @@ impl Names {
         Some(text)
     }
 
-    /// As [`Self::symbol_uuid`], if it is not new.
+    /// Like [`Self::symbol_uuid`], but returns `None` for an unknown id.
     pub fn known_uuid(&self, id: [u8; 16]) -> Option<[u8; 16]> {
         let known = self.uuids.iter().position(|known| *known == id);
         if is_reserved(id) { Some(id) } else { known.map(topic_id) }
     }
 
-    /// The bytes without the round's prefix.
+    /// Replaces the round's prefix with its placeholder.
     pub fn symbol_prefix(&self, bytes: &[u8]) -> Vec<u8> {
         let mut bytes = bytes.to_vec();
         replace(&mut bytes, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -143,7 +146,7 @@ fn real(known: &[i64], first: i64, symbol: i64) -> i64 {
     at.and_then(|at| known.get(at)).copied().unwrap_or(symbol)
 }
 
-/// Where it stands, appended if it is new.
+/// Returns the index of `one`, appending it if it is new.
 fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
     known.iter().position(|other| *other == one).unwrap_or_else(|| {
         known.push(one);
@@ -151,12 +154,12 @@ fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
     })
 }
 
-/// The zero id and Kafka's reserved ones mean the same everywhere.
+/// Whether this is the zero id or one of Kafka's reserved ids, which are the same on every cluster.
 fn is_reserved(id: [u8; 16]) -> bool {
     id[..15] == [0; 15]
 }
 
-/// Where a member id has its random part; something may have been appended to it.
+/// Finds the random part of a member id, which may be followed by a suffix.
 fn uuid_in(text: &[u8]) -> Option<usize> {
     text.windows(36).rposition(is_uuid)
 }
@@ -168,7 +171,7 @@ fn is_uuid(text: &[u8]) -> bool {
     })
 }
 
-/// Both are of one length.
+/// Replaces `from` with `to` in place. They must have the same length.
 fn replace(bytes: &mut [u8], from: &[u8], to: &[u8]) {
     let mut at = 0;
     while at + from.len() <= bytes.len() {

@@ -1,4 +1,4 @@
-//! Both clusters together: one request to each, and where the answers differ.
+//! Sends each request to both clusters and compares the responses.
 
 use std::{
     collections::BTreeMap,
@@ -28,7 +28,7 @@ pub struct Pair<'a> {
     correlation_id: i32,
 }
 
-/// What both said to one request.
+/// The responses of both clusters to one request.
 pub struct Outcome {
     pub kafka: Said,
     pub lab: Said,
@@ -38,7 +38,7 @@ pub struct Outcome {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Said {
     Answer(Value),
-    /// Nothing, as was asked for (`acks=0`).
+    /// No response, as requested with `acks=0`.
     Nothing,
     Closed,
     Silence,
@@ -61,7 +61,7 @@ impl Said {
     }
 }
 
-/// For what is answered at once: how long Kafka may think.
+/// Timeout for requests that get an immediate response.
 const SHORT_PATIENCE: Duration = Duration::from_secs(3);
 
 const API_VERSIONS: i16 = 18;
@@ -71,12 +71,12 @@ impl<'a> Pair<'a> {
         Self { apis, kafka: Side::new(kafka), lab: Side::new(lab), correlation_id: 0 }
     }
 
-    /// From now on the symbols are those of another round.
+    /// Switches the symbols to a new round.
     pub fn begin(&mut self, round: u64) {
         (self.kafka.names, self.lab.names) = (Names::new(round), Names::new(round));
     }
 
-    /// A request by its fields.
+    /// Builds a request from its fields in JSON.
     pub fn request(&self, key: i16, version: i16, fields: &Json) -> Request {
         Request::new(key, version, Value::from_json(&self.apis[&key].request.fields, fields))
     }
@@ -99,7 +99,7 @@ impl<'a> Pair<'a> {
         for side in [&mut self.kafka, &mut self.lab] {
             said.push(hear(api, request.version, id, unanswered, side, until)?);
         }
-        // Unequal learners would call the same by different symbols later.
+        // If the sides learned different numbers of values, their symbols would no longer correspond.
         if self.kafka.names.known() != self.lab.names.known() {
             self.kafka.names.forget(known);
             self.lab.names.forget(known);
@@ -117,7 +117,7 @@ impl<'a> Pair<'a> {
         Ok(Outcome { kafka, lab, differences })
     }
 
-    /// A request of the preparation, again until neither side refuses it.
+    /// Sends a setup request, retrying until it succeeds on both sides.
     pub fn must(&mut self, request: &Request) -> Result<Outcome> {
         let api = &self.apis[&request.key];
         let mut last = String::new();
@@ -134,11 +134,11 @@ impl<'a> Pair<'a> {
             last = format!("Kafka {}, lab {}", text(&outcome.kafka), text(&outcome.lab));
             std::thread::sleep(Duration::from_millis(50));
         }
-        anyhow::bail!("{} is not answered well: {last}", request.text(api))
+        anyhow::bail!("{} keeps failing: {last}", request.text(api))
     }
 }
 
-/// Requests whose answer may be held back for as long as they say, or until others of a group come.
+/// Whether the broker may delay the response, until the request's timeout or until other group members arrive.
 fn parks(key: i16) -> bool {
     matches!(key, 1 | 11 | 14 | 21 | 43 | 78)
 }
@@ -156,7 +156,7 @@ fn hear(api: &Api, version: i16, id: i32, unanswered: bool, side: &mut Side, unt
 }
 
 fn read(api: &Api, version: i16, id: i32, frame: &[u8]) -> Result<Value> {
-    // A version that nobody has is answered in version 0, and only by ApiVersions (KIP-511).
+    // Only ApiVersions responds to an unsupported version, and it does so in version 0 (KIP-511).
     let readable = decode::response(api, version, frame);
     let readable = match readable {
         Err(_) if api.key == API_VERSIONS => decode::response(api, 0, frame),
@@ -167,14 +167,14 @@ fn read(api: &Api, version: i16, id: i32, frame: &[u8]) -> Result<Value> {
     Ok(body)
 }
 
-/// The versions that each API has on a broker's listener, by its key.
+/// Returns the version range of each API on a broker's listener, by API key.
 pub fn served(apis: &Apis, address: &str) -> Result<BTreeMap<i16, (i16, i16)>> {
     let mut side = Side::new(address);
     let api = &apis[&API_VERSIONS];
     let request = Request::new(API_VERSIONS, 0, Value::defaults(&api.request.fields));
     side.send(&encode::frame(api, &request, 1, &side.names))?;
     let Answer::Frame(frame) = side.receive(Instant::now() + PATIENCE)? else {
-        anyhow::bail!("{address} does not answer ApiVersions")
+        anyhow::bail!("{address} did not respond to ApiVersions")
     };
     let (_, body) = decode::response(api, 0, &frame)?;
     let keys = body.get(&api.response.fields, "ApiKeys");

@@ -1,4 +1,4 @@
-//! What was found: counted while the workers run, printed at the end.
+//! Collects results while the workers run and prints them at the end.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,14 +15,14 @@ use super::{
     schema::Api,
 };
 
-/// A difference that no row explains, repeated and made small.
+/// An unexplained difference, reproduced and shrunk.
 pub struct Finding {
     pub seed: u64,
     pub api: String,
-    /// What had to come before it.
+    /// The preceding requests needed to reproduce it.
     pub before: Vec<String>,
     pub request: String,
-    /// As `core/testdata/answers` asks it.
+    /// The request in the syntax of `core/testdata/answers`.
     pub test: Option<String>,
     pub kafka: String,
     pub lab: String,
@@ -40,14 +40,14 @@ struct Counts {
     requests: u64,
     batches: u64,
     by_api: BTreeMap<String, u64>,
-    /// Where the time went: what was done, how often, how long.
+    /// Count and total duration of each activity.
     spent: BTreeMap<String, (u64, Duration)>,
-    /// How often each row was met.
+    /// Match count of each known difference, by row.
     known: BTreeMap<usize, u64>,
-    /// Kinds of differences that were seen, so that each is made small once.
+    /// The kinds of differences seen, so that each is shrunk only once.
     kinds: BTreeMap<String, u64>,
     unexplained: u64,
-    /// Differences that did not come again in a fresh round.
+    /// Differences that did not reproduce in a fresh round.
     unrepeated: BTreeSet<String>,
 }
 
@@ -67,14 +67,14 @@ impl Report {
         *counts.by_api.entry(api.to_owned()).or_default() += 1;
     }
 
-    /// So long was spent on this.
+    /// Records the time spent on an activity.
     pub fn spent(&self, on: &str, took: Duration) {
         let mut counts = self.counts();
         let (times, whole) = counts.spent.entry(on.to_owned()).or_default();
         (*times, *whole) = (*times + 1, *whole + took);
     }
 
-    /// Whether rows explain all of these; counts the rows if so.
+    /// Whether all of these differences are known. If so, counts the matching rows.
     pub fn explained(&self, api: &Api, request: &Request, differences: &[Difference]) -> bool {
         let row = |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, difference));
         let rows: Option<Vec<usize>> = differences.iter().map(row).collect();
@@ -83,13 +83,13 @@ impl Report {
         rows.is_some()
     }
 
-    /// The differences that no row explains.
+    /// Returns the differences that are not known.
     pub fn unknown(&self, api: &Api, request: &Request, differences: &[Difference]) -> Vec<Difference> {
         let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
         differences.iter().filter(|one| !is_known(one)).cloned().collect()
     }
 
-    /// Whether this kind is met for the first time.
+    /// Counts this kind of difference and returns whether it is the first occurrence.
     pub fn is_new(&self, kind: &str) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();
@@ -121,21 +121,21 @@ impl Report {
         let counts = self.counts();
         if self.verbose {
             let by_api: Vec<String> = counts.by_api.iter().map(|(api, count)| format!("{api} {count}")).collect();
-            println!("\nasked: {}", by_api.join(", "));
+            println!("\nrequests: {}", by_api.join(", "));
             let mut spent: Vec<_> = counts.spent.iter().collect();
             spent.sort_by_key(|(_, (_, took))| std::cmp::Reverse(*took));
             spent.iter().for_each(|(on, (times, took))| println!("{:>8.1} s in {times} {on}", took.as_secs_f64()));
             counts.kinds.iter().for_each(|(kind, count)| println!("{count:>6} times {kind}"));
         }
         for what in &counts.unrepeated {
-            println!("did not come again: {what}");
+            println!("did not reproduce: {what}");
         }
         for (row, count) in &counts.known {
             println!("known, {count} times: {}", self.rows[*row].reason);
         }
         let known: u64 = counts.known.values().sum();
         println!(
-            "{} requests, {} batches in {:.0} s; {known} known differences, {} unexplained, {} that did not come again",
+            "{} requests, {} batches in {:.0} s; {known} known differences, {} unexplained, {} not reproduced",
             counts.requests,
             counts.batches,
             took.as_secs_f64(),

@@ -1,4 +1,4 @@
-//! A request as it was drawn, and its text.
+//! A generated request and its text form.
 
 use std::fmt::Write;
 
@@ -19,9 +19,9 @@ pub struct Request {
     pub version: i16,
     pub client_id: Option<Vec<u8>>,
     pub body: Value,
-    /// A tagged field that nobody knows, in the header and in the body.
+    /// Whether to add an unknown tagged field to the header and the body.
     pub unknown_tag: bool,
-    /// Bytes that are missing at the end of the frame, and zeros that follow it.
+    /// Number of bytes removed from the end of the frame (`cut`), and of zeros appended to it (`trailing`).
     pub cut: usize,
     pub trailing: usize,
 }
@@ -48,14 +48,15 @@ impl Request {
             let _ = write!(text, ", cut by {} bytes", self.cut);
         }
         if self.trailing > 0 {
-            let _ = write!(text, ", {} bytes behind", self.trailing);
+            let _ = write!(text, ", {} trailing bytes", self.trailing);
         }
         text
     }
 }
 
 impl Request {
-    /// As a command of `core/testdata/answers`, for a difference that was mended; `None` if it cannot say this.
+    /// Formats the request as a command of `core/testdata/answers`, for a regression test. Returns `None` if that
+    /// syntax cannot express it.
     pub fn as_test(&self, api: &Api) -> Option<String> {
         let plain = Self::new(self.key, self.version, self.body.clone());
         let fields = json(&api.request.fields, &self.body, self.version).filter(|_| *self == plain)?;
@@ -93,7 +94,7 @@ fn json_of(kind: &Kind, value: &Value, version: i16) -> Option<Json> {
     })
 }
 
-/// A struct's fields that the version has and that are not as by default.
+/// Formats the fields of a struct that exist in the version and differ from their defaults.
 pub fn show(fields: &[Field], value: &Value, version: i16) -> String {
     let Value::Struct(values) = value else { return plain(value) };
     let mut parts = Vec::new();
@@ -123,7 +124,7 @@ fn show_kind(kind: &Kind, value: &Value, version: i16) -> String {
     }
 }
 
-/// A value whose schema is of no interest.
+/// Formats a value without its schema.
 pub fn plain(value: &Value) -> String {
     match value {
         Value::Null => "null".into(),
@@ -144,7 +145,7 @@ pub fn plain(value: &Value) -> String {
     }
 }
 
-/// `~` stands for the round's prefix. A long text is its length and how it begins.
+/// Replaces the round's prefix with `~`, and truncates long text to its start and length.
 fn shorten(text: &str) -> String {
     let text = text.replace(PREFIX, "~");
     match text.char_indices().nth(400) {

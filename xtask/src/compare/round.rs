@@ -1,5 +1,5 @@
-//! A round: topics, producers and groups of names of its own, made alike on both clusters; requests one after the other;
-//! what was made is put away again.
+//! The life cycle of a round: creates the same uniquely named topics, producers and groups on both clusters, inspects
+//! the state after the requests, and cleans up.
 
 use anyhow::Result;
 use serde_json::json;
@@ -13,14 +13,16 @@ use super::{
     value::Value,
 };
 
-/// Names a topic of the round.
+/// Adds the round's prefix to a name.
 fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
 
-/// Makes the state over which requests are drawn (see `draw`): topics `a` with two partitions and records, `b` whose
-/// first records are deleted, `c` that is compacted, `t` with the broker's times, `x` and `y` to be deleted; two
-/// producers; the group `g` with a member, and `e` that only has offsets.
+/// Creates the state that generated requests refer to (see `draw`):
+/// - topic `a` with two partitions and records, `b` with its first records deleted, compacted `c`, `t` with
+///   `LogAppendTime`, and `x` and `y` for deletion;
+/// - two producers;
+/// - group `g` with one member, and group `e` with only offsets.
 pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
     let topic = |name: &str| {
         let configs = match name {
@@ -68,7 +70,7 @@ fn groups(pair: &mut Pair) -> Result<()> {
         json!({ "GroupId": of_round("g"), "SessionTimeoutMs": 30_000, "RebalanceTimeoutMs": 3000, "MemberId": member,
             "ProtocolType": "consumer", "Protocols": [{ "Name": "range", "Metadata": subscription }] })
     };
-    // The coordinator says which id to join with, once it has loaded.
+    // The coordinator returns a member id once it has loaded.
     for _ in 0..600 {
         let outcome = pair.ask(&pair.request(11, 5, &join("")))?;
         if pair.kafka.names.known()[1] > 0 && pair.lab.names.known()[1] > 0 && outcome.differences.is_empty() {
@@ -97,12 +99,12 @@ fn groups(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Requests after which the broker hears of a change a moment later than it answered.
+/// Whether the broker may apply the request's metadata change shortly after it has responded.
 pub fn settles_later(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
 
-/// A topic of the worker's, whose configuration tells how far a broker is with what the controller decided.
+/// A per-worker topic whose configuration shows how far a broker has applied the controller's metadata changes.
 pub struct Barrier {
     topic: String,
     count: i64,
@@ -118,7 +120,7 @@ impl Barrier {
         Ok(barrier)
     }
 
-    /// Returns when both brokers know all that their controllers had decided.
+    /// Waits until both brokers have applied all earlier metadata changes.
     pub fn pass(&mut self, pair: &mut Pair) -> Result<()> {
         self.count += 1;
         let value = self.count.to_string();
@@ -138,7 +140,7 @@ impl Barrier {
             }
             std::thread::sleep(std::time::Duration::from_millis(2));
         }
-        anyhow::bail!("a configuration is not shown within seconds")
+        anyhow::bail!("timed out waiting for the brokers to apply the barrier topic's config change")
     }
 }
 
@@ -146,7 +148,7 @@ fn value_of(barrier: &Barrier) -> String {
     barrier.count.to_string()
 }
 
-/// What the requests left behind, asked for in the same words of both.
+/// Returns the requests that read back the round's final state from both clusters.
 pub fn look(pair: &Pair) -> Vec<Request> {
     let mut all = Vec::new();
     for name in ["a", "b", "c", "t"] {
@@ -172,7 +174,7 @@ pub fn look(pair: &Pair) -> Vec<Request> {
     all
 }
 
-/// Deletes the round's topics and groups, whatever has become of them.
+/// Deletes the round's topics and groups, whatever state they are in.
 pub fn put_away(pair: &mut Pair) -> Result<()> {
     let listed = pair.ask(&pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })))?;
     let mut names = Vec::new();
@@ -192,7 +194,7 @@ pub fn put_away(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Texts anywhere in an answer that begin as this round's topics do.
+/// Collects all strings in a response that start with the round's prefix.
 fn collect_topics(value: &Value, names: &mut Vec<String>) {
     match value {
         Value::Text(text) if text.starts_with(PREFIX.as_bytes()) => {

@@ -1,5 +1,5 @@
-//! Kafka's messages as its own JSON schemas describe them, read from the jars: what is drawn, written and read from here
-//! on shares nothing with the codec of `core`, so that it can judge it.
+//! Kafka's messages as described by the JSON schemas in its jars. Generation, encoding and decoding based on them share
+//! no code with the codec of `core`, so they check it independently.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 /// A request or a response.
 #[derive(Debug)]
 pub struct Message {
-    /// Without `Request` or `Response`.
+    /// The name without the `Request` or `Response` suffix.
     pub name: String,
     pub flexible: Versions,
     pub fields: Arc<Vec<Field>>,
@@ -23,17 +23,17 @@ pub struct Field {
     pub nullable: Versions,
     pub tagged: Versions,
     pub tag: u32,
-    /// Where it differs from its message.
+    /// The flexible versions, if they differ from the message's.
     pub flexible: Option<Versions>,
     pub default: Option<String>,
-    /// Kafka's own hint at what the value names: `topicName`, `groupId`, `brokerId`, ...
+    /// The schema's `entityType`, such as `topicName`, `groupId` or `brokerId`.
     pub entity: String,
 }
 
 #[derive(Clone, Debug)]
 pub enum Kind {
     Bool,
-    /// A signed number of so many bytes.
+    /// A signed integer of this many bytes.
     Int(usize),
     Uint16,
     Uint32,
@@ -46,7 +46,7 @@ pub enum Kind {
     Struct(Arc<Vec<Field>>),
 }
 
-/// `3+`, `0-4`, `7`; `none` holds no version.
+/// A version range: `3+`, `0-4`, `7`, or `none` for the empty range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Versions {
     pub from: i16,
@@ -71,7 +71,7 @@ impl Versions {
     }
 }
 
-/// All APIs, by key.
+/// The request and response schemas of one API.
 #[derive(Debug)]
 pub struct Api {
     pub key: i16,
@@ -90,7 +90,7 @@ pub fn apis(schemas: &BTreeMap<String, Json>) -> Result<BTreeMap<i16, Api>> {
     let mut apis = BTreeMap::new();
     for (name, schema) in schemas {
         let (Some(key), Some(bare)) = (schema["apiKey"].as_i64(), name.strip_suffix("Request")) else { continue };
-        // Removed from Kafka 4; only their names are left.
+        // APIs removed in Kafka 4 have only their names left.
         if schema["fields"].as_array().is_none_or(Vec::is_empty) && schema["validVersions"] == "none" {
             continue;
         }

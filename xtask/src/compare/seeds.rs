@@ -1,4 +1,4 @@
-//! What a seed asks: requests of all APIs, or record batches only.
+//! Generates the requests for a seed: either all APIs or only record batches.
 
 use std::collections::BTreeMap;
 
@@ -17,18 +17,18 @@ use super::{
 
 pub type Served = BTreeMap<i16, (i16, i16)>;
 
-/// Requests of a round: enough that making its state is the smaller part, and few enough that something is left of it.
+/// Requests per round: enough to outweigh the setup time, and few enough that some of the prepared state survives.
 const REQUESTS: usize = 100;
 const BATCHES: usize = 200;
 
-/// What a round is made of.
+/// The kind of requests in a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sort {
-    /// Requests of all APIs that both have.
+    /// Requests for all APIs that both sides support.
     Mixed,
-    /// Record batches, mostly odd.
+    /// Record batches, mostly malformed.
     Batches,
-    /// APIs that the lab has not. Kafka does what they ask for, so they are among themselves.
+    /// APIs that Kafka Lab does not implement. They change state only on Kafka, so they get rounds of their own.
     Unbuilt,
 }
 
@@ -42,7 +42,7 @@ impl Sort {
     }
 }
 
-/// The requests of a seed, of APIs that are among these.
+/// Generates the requests for a seed, using only the APIs in `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: Sort) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == Sort::Batches {
@@ -62,7 +62,7 @@ pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: Sort) -> Vec<Requ
     all
 }
 
-/// Requests that change the broker or the cluster itself: for a pair of clusters that nobody else uses.
+/// Generates requests that change the broker or the cluster itself. They need a dedicated pair of clusters.
 pub fn ending(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
     const KEYS: [i16; 8] = [33, 44, 49, 57, 64, 80, 81, 82];
     let mut rng = Rng::with_seed(seed);
@@ -78,7 +78,7 @@ pub fn ending(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
     all
 }
 
-/// Turns the resources of AlterConfigs into brokers, all brokers and loggers, with keys of theirs.
+/// Rewrites the resources of AlterConfigs to brokers, the cluster default and loggers, with matching keys.
 fn aim_at_brokers(rng: &mut Rng, body: &mut Value) {
     let Value::Struct(values) = body else { return };
     let Value::Array(resources) = &mut values[0] else { return };
@@ -107,7 +107,7 @@ fn request(rng: &mut Rng, apis: &Apis, served: &Served, keys: &[i16]) -> Request
     request
 }
 
-/// A batch, mostly odd, to one partition or two.
+/// Generates a Produce request with one batch or occasionally two, mostly malformed.
 fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     let topic = ["a", "a", "a", "b", "c", "t"][rng.usize(..6)];
     let acks = if rng.u8(..10) == 0 { 1 } else { -1 };
@@ -127,7 +127,7 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// A group that only one of the two could make is called as the round's own, and goes with it.
+/// Adds the round's prefix to group ids, so that a group created on only one side belongs to this round.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {
@@ -140,7 +140,7 @@ fn keep_groups_in_round(api: &Api, request: &mut Request) {
     }
 }
 
-/// What would change the broker itself, or the cluster that all rounds share.
+/// Whether the request would change the broker itself, or the cluster that all rounds share.
 fn ends_the_run(request: &Request, apis: &Apis) -> bool {
     let fields = &apis[&request.key].request.fields;
     let validates = *request.body.get(fields, "ValidateOnly") == Value::Bool(true);
@@ -148,7 +148,7 @@ fn ends_the_run(request: &Request, apis: &Apis) -> bool {
         // UnregisterBroker, UpdateFeatures, the voters of the quorum, quotas.
         64 | 80 | 81 | 82 | 49 => true,
         57 => !validates,
-        // Configurations of others than this round's topics, and topics of the broker's own.
+        // Configurations of anything but this round's topics, and changes to internal topics.
         33 | 44 => !mentions_only_round(&request.body),
         19 | 20 | 21 | 37 | 43 | 45 => mentions_internal(&request.body),
         _ => false,
@@ -163,7 +163,7 @@ fn mentions_internal(value: &Value) -> bool {
     }
 }
 
-/// Every resource's name is one of the round's: brokers and defaults are not.
+/// Whether every resource name belongs to the round. Brokers and defaults do not.
 fn mentions_only_round(body: &Value) -> bool {
     let Value::Struct(values) = body else { return true };
     let of_round = |resource: &Value| match resource {

@@ -1,4 +1,4 @@
-//! Requests that are a little simpler than one that made a difference.
+//! Shrinks a request that exposed a difference.
 
 use super::{
     request::{CLIENT_ID, Request},
@@ -6,7 +6,7 @@ use super::{
     value::Value,
 };
 
-/// Ordered by how much simpler they are.
+/// Returns slightly simpler requests, ordered by how much simpler they are.
 pub fn simpler(api: &Api, request: &Request, lowest: i16) -> Vec<Request> {
     let mut all = Vec::new();
     let mut offer = |change: &dyn Fn(&mut Request)| {
@@ -31,7 +31,7 @@ pub fn simpler(api: &Api, request: &Request, lowest: i16) -> Vec<Request> {
     all
 }
 
-/// The struct with one value in it simpler.
+/// Returns variants of the struct with one value simplified.
 fn bodies(fields: &[Field], body: &Value, version: i16) -> Vec<Value> {
     let Value::Struct(values) = body else { return Vec::new() };
     let mut all = Vec::new();

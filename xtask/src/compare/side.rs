@@ -1,4 +1,4 @@
-//! One of the two clusters: a connection to its broker, and what it means by the symbols of a round.
+//! One of the two clusters: the connection to its broker, and its values for the round's symbols.
 
 use std::{
     io::{ErrorKind, Read, Write},
@@ -15,11 +15,11 @@ pub enum Answer {
     Frame(Vec<u8>),
     /// The connection was closed instead.
     Closed,
-    /// Nothing until the time was over.
+    /// No response arrived before the deadline.
     Silence,
 }
 
-/// Longer than anything that is drawn may wait.
+/// Longer than any generated request may wait.
 pub const PATIENCE: Duration = Duration::from_secs(6);
 
 pub struct Side {
@@ -43,7 +43,7 @@ impl Side {
         Ok(self.stream.as_mut().expect("just connected"))
     }
 
-    /// A broken connection shows when the answer is read.
+    /// Sends a frame. A broken connection is detected when the response is read.
     pub fn send(&mut self, frame: &[u8]) -> Result<()> {
         let mut bytes = (frame.len() as u32).to_be_bytes().to_vec();
         bytes.extend(frame);
@@ -53,7 +53,7 @@ impl Side {
 
     pub fn receive(&mut self, until: Instant) -> Result<Answer> {
         let stream = self.connected()?;
-        // Whoever is asked second is looked at as well when no time is left.
+        // The second side still gets a short read if the first used up the deadline.
         let left = until.saturating_duration_since(Instant::now()).max(Duration::from_millis(20));
         stream.set_read_timeout(Some(left))?;
         let mut read = || {
@@ -68,7 +68,7 @@ impl Side {
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => Answer::Silence,
             Err(_) => Answer::Closed,
         };
-        // What may still come on it would be taken for the answer to the next request.
+        // A late response on this connection would be mistaken for the next request's.
         self.stream = None;
         Ok(answer)
     }

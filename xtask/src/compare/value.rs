@@ -15,14 +15,14 @@ pub enum Value {
     Bool(bool),
     Int(i64),
     Float(f64),
-    /// Not always UTF-8: hostile texts are drawn too.
+    /// A string. It is not always UTF-8, because invalid strings are generated too.
     Text(Vec<u8>),
     Bytes(Vec<u8>),
     Uuid([u8; 16]),
-    /// Records to be written; records that were read are a [`Value::Array`] of texts.
+    /// Records to encode. Decoded records are a [`Value::Array`] of strings.
     Batches(Vec<Batch>),
     Array(Vec<Self>),
-    /// A value for each field of the schema, also of those that the version has not.
+    /// One value for each field of the schema, including fields that the version lacks.
     Struct(Vec<Self>),
 }
 
@@ -31,7 +31,7 @@ impl Value {
         Self::Text(text.as_bytes().to_vec())
     }
 
-    /// What a field holds when nobody says anything.
+    /// Returns the field's default value.
     pub fn default_of(field: &Field) -> Self {
         match field.default.as_deref() {
             Some("null") => Self::Null,
@@ -53,7 +53,7 @@ impl Value {
         }
     }
 
-    /// An element of an array.
+    /// Returns a default array element.
     pub fn element(kind: &Kind) -> Self {
         Self::of_kind(kind, None)
     }
@@ -62,7 +62,7 @@ impl Value {
         Self::Struct(fields.iter().map(Self::default_of).collect())
     }
 
-    /// The struct with these fields; those that are not named keep their defaults.
+    /// Builds a struct from JSON. Missing fields keep their defaults.
     pub fn from_json(fields: &Arc<Vec<Field>>, json: &Json) -> Self {
         let known = |name: &String| fields.iter().any(|field| field.name == *name);
         let names = json.as_object().into_iter().flat_map(|object| object.keys());
@@ -90,11 +90,11 @@ impl Value {
             (Kind::Uuid, Json::String(text)) => Self::Uuid(text.as_bytes().try_into().expect("16 bytes")),
             (_, Json::String(text)) => Self::text(text),
             (_, Json::Number(number)) => Self::Int(number.as_i64().expect("a whole number")),
-            _ => panic!("{json} is no {kind:?}"),
+            _ => panic!("{json} is not a {kind:?}"),
         }
     }
 
-    /// Puts these into every field for records.
+    /// Sets every records field to these batches.
     pub fn set_records(&mut self, fields: &[Field], batches: &[Batch]) {
         let Self::Struct(values) = self else { return };
         for (field, value) in fields.iter().zip(values) {
@@ -110,7 +110,7 @@ impl Value {
         }
     }
 
-    /// The field of that name of a struct with these fields.
+    /// Returns the named field of a struct with the schema `fields`, or null if there is none.
     pub fn get<'a>(&'a self, fields: &[Field], name: &str) -> &'a Self {
         let at = fields.iter().position(|field| field.name == name);
         match (self, at) {
@@ -141,7 +141,7 @@ impl Value {
     }
 }
 
-/// Kafka writes some defaults in hexadecimal.
+/// Parses a default value. Kafka writes some in hexadecimal.
 fn number(text: &str) -> i64 {
     let hex = text.strip_prefix("0x").and_then(|digits| i64::from_str_radix(digits, 16).ok());
     hex.or_else(|| text.parse().ok()).unwrap_or(0)
