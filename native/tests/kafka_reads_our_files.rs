@@ -1,5 +1,5 @@
-//! Apache Kafka's own `kafka-dump-log` reads the files that our log writes: segments with every codec, indexes, producer
-//! snapshots, and the metadata log. Skipped, with the reason, where Java or Kafka's jars are absent.
+//! Tests that Apache Kafka's `kafka-dump-log` can read the files our log writes: segments with every codec, indexes,
+//! producer snapshots, and the metadata log. Skipped, with the reason, if Java or Kafka's jars are missing.
 
 use std::{
     env, fs,
@@ -28,7 +28,8 @@ use lab_core::{
 
 const VERSION: &str = "4.3.1";
 
-/// What a group coordinator writes: `--offsets-decoder` opens keys and values, and inside them what consumers wrote.
+/// `--offsets-decoder` decodes the group coordinator's keys and values, including the consumer protocol payloads inside
+/// them.
 #[test]
 fn offsets_of_groups() {
     let Some(kafka) = Kafka::find() else { return };
@@ -139,7 +140,7 @@ fn segments_indexes_and_snapshots() {
     assert!(said.contains("headerKeys: [trace,trace]"), "{said}");
     assert!(said.contains("endTxnMarker: COMMIT coordinatorEpoch: 7"), "{said}");
 
-    // A tool that finds an entry of an index wrong says "Found ..." or "Mismatches in".
+    // The tool reports an invalid index entry with "Found ..." or "Mismatches in".
     let said = kafka.dump_log(&[], &of("index"));
     assert!(said.lines().filter(|line| line.contains("offset: ")).count() > 50, "{said}");
     assert!(!said.contains("Mismatches") && !said.contains("Found") && !said.contains("out of order"), "{said}");
@@ -205,7 +206,7 @@ struct Kafka {
 }
 
 impl Kafka {
-    /// Looks where `cargo xtask` puts the jars, in `$PEER_DIR/libs`, and in Maven's repository.
+    /// Searches `target/peer/libs` (filled by `cargo xtask`), `$PEER_DIR/libs`, and the local Maven repository.
     fn find() -> Option<Self> {
         if Command::new("java").arg("-version").output().is_err() {
             eprintln!("skipped: java is not installed");

@@ -1,4 +1,4 @@
-//! A lesson passed on real processes, by its own right scripts and by its exercise.
+//! Tests that lessons can be passed on real processes, by their solution scripts and by their exercises.
 
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
@@ -15,7 +15,7 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     assert!(said.contains("whole as an exercise"), "{said}");
 }
 
-/// Members join and leave for real, and one that is killed is missed only when its session ends.
+/// Real consumers join and leave, and a killed member is removed only when its session expires.
 #[test]
 fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);

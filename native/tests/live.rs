@@ -1,4 +1,5 @@
-//! `/api/live` of a running cluster, as a page uses it: what is sent, how much, and what is refused.
+//! Tests of a running cluster's `/api/live` as a page uses it: the messages sent, their volume, and the requests that
+//! are rejected.
 
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
@@ -23,7 +24,7 @@ use lab_core::{
     },
 };
 
-/// A program that goes on until the test ends, however it ends.
+/// A child process that is killed when the test ends, even on a panic.
 struct Running(std::process::Child);
 
 impl Running {
@@ -39,12 +40,12 @@ impl Drop for Running {
     }
 }
 
-/// The page's end of the socket.
+/// The page's end of the WebSocket.
 struct Page {
     stream: BufReader<TcpStream>,
     view: Assembly,
     sent: Vec<(EventId, Option<EventId>, FrameFacts)>,
-    /// What else happened.
+    /// All events other than `Sent`.
     happened: Vec<EventKind>,
     answers: Vec<ServerMessage>,
     bytes: usize,
@@ -86,7 +87,7 @@ impl Page {
         }
     }
 
-    /// Takes one message in (RFC 6455: text, unmasked, unfragmented).
+    /// Reads and applies one message (RFC 6455: text, unmasked, unfragmented).
     fn take(&mut self) {
         let mut head = [0; 2];
         self.stream.read_exact(&mut head).unwrap();
@@ -121,7 +122,7 @@ impl Page {
 
     fn say(&mut self, text: &str) {
         assert!(text.len() < 126);
-        // Masked with zeros, which is a mask too.
+        // An all-zero mask is valid and leaves the payload unchanged.
         let frame = [&[0x81, 0x80 | text.len() as u8, 0, 0, 0, 0], text.as_bytes()].concat();
         self.stream.get_mut().write_all(&frame).unwrap();
     }
@@ -138,7 +139,7 @@ impl Page {
         }
     }
 
-    /// How this was answered: an error says why it was not done.
+    /// Returns the response to request `id` if it has arrived: `Some(None)` on success, otherwise the error message.
     fn answer(&self, id: u64) -> Option<Option<String>> {
         self.answers.iter().find_map(|answer| match answer {
             ServerMessage::Done { id: answered, error } if *answered == id => Some(error.clone()),
@@ -159,7 +160,7 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     cluster.produce("orders", &records);
     let mut page = Page::open(cluster.http_port());
 
-    // Whole at first: every node, every replica, the records.
+    // The first update is the full view: every node, every replica, and the records.
     page.until("the whole view", |page| {
         let view = page.view();
         let tail = |b: &lab_core::view::BrokerView| b.replicas.iter().map(|r| r.tail.len()).sum::<usize>() == 50;
@@ -168,7 +169,7 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     });
     assert_eq!(page.view().headline().len(), 3);
 
-    // Then only what changes. An idle cluster changes little: heartbeats and the quorum's own records.
+    // Later updates are deltas. In an idle cluster only heartbeats and the quorum's own records change.
     let (began, before) = (Instant::now(), page.bytes);
     while began.elapsed() < Duration::from_secs(3) {
         page.take();
@@ -176,10 +177,10 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     let rate = (page.bytes - before) as f64 / began.elapsed().as_secs_f64();
     println!("an idle cluster is watched with {:.1} KB/s", rate / 1000.0);
 
-    // A consumer that stays: its name, its version and how far it has read, as the brokers see it.
+    // A long-running consumer appears with its client id, API versions and positions, as the brokers see them.
     let _consumer = Running::start(&["consume", "orders", "--bootstrap", &cluster.bootstrap()]);
     let client = page.until("the consumer with its positions", |page| {
-        // A partition without records is asked for a little later than the others.
+        // An empty partition is fetched slightly later than the others.
         let read = |client: &ConnectedClient| {
             client.positions.len() == 3 && client.positions.iter().map(|p| p.position).sum::<i64>() == 50
         };
@@ -200,7 +201,8 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     });
 }
 
-/// A node shows so many frames a second and passes over the others: then there is another record a second later.
+/// A node reports a limited number of frames per second and skips the rest, so this produces a record every second
+/// until one is reported.
 fn a_request_is_seen_with_its_answer_and_bytes(cluster: &Cluster, page: &mut Page) {
     let produce = ApiKey::Produce.code();
     let produced_at: Cell<Option<Instant>> = Cell::new(None);
@@ -230,7 +232,7 @@ fn a_request_is_seen_with_its_answer_and_bytes(cluster: &Cluster, page: &mut Pag
     assert!(notes.iter().any(|note| note.value.contains("record-0")), "{notes:?}");
 }
 
-/// And bytes that nobody keeps are said to be gone.
+/// Asserts that invalid requests are rejected with a reason, including one for frame bytes that are no longer retained.
 fn what_cannot_be_done_says_why(page: &mut Page) {
     page.say(r#"{"id":2,"action":"kill","node":9}"#);
     page.say(r#"{"id":3,"action":"power_loss","node":1}"#);
@@ -242,7 +244,7 @@ fn what_cannot_be_done_says_why(page: &mut Page) {
     }
 }
 
-/// `attach` knows no more than any client, and shows what a client may ask: each replica's own log, groups, and a death.
+/// `attach` uses only the client protocol, and still shows each replica's log, consumer groups, and a broker failure.
 #[test]
 fn attach_shows_a_cluster_by_asking() {
     let mut cluster = Cluster::up(&["--brokers", "3", "--controllers", "1"]);
@@ -255,7 +257,7 @@ fn attach_shows_a_cluster_by_asking() {
     assert!(says.any(|line| line.is_ok_and(|line| line.starts_with("ready "))), "it ended before it was ready");
     let mut page = Page::open(http);
 
-    // Every replica tells of itself: its log end, its high watermark, its records.
+    // Each replica reports its own log end offset, high watermark and records.
     let replicas = |page: &Page, end: i64| {
         let brokers = page.view().nodes.iter().filter_map(|node| node.broker.as_ref());
         let all = brokers.flat_map(|broker| &broker.replicas);
@@ -267,7 +269,7 @@ fn attach_shows_a_cluster_by_asking() {
     let leader = page.view().headline().iter().find(|h| h.partition.name.topic == "orders").map(|h| h.partition.leader);
     let leader = leader.expect("orders-0 has a leader");
 
-    // A client may produce; nobody stops processes of somebody else from here.
+    // An attached page can produce, but cannot stop processes that it does not own.
     page.say(r#"{"id":1,"action":"produce","topic":"orders","value":"three"}"#);
     page.say(&format!(r#"{{"id":2,"action":"kill","node":{leader}}}"#));
     page.say(r#"{"id":3,"lesson":"kill-the-leader"}"#);
@@ -278,7 +280,7 @@ fn attach_shows_a_cluster_by_asking() {
     }
     page.until("the third record everywhere", |page| (replicas(page, 3) == 3).then_some(()));
 
-    // A group with its member, and what it committed.
+    // A group with its member and committed offset.
     let group = ["consume", "orders", "--group", "billing", "--from", "earliest", "--bootstrap"];
     let consumer = Running::start(&[&group[..], &[&cluster.bootstrap()]].concat());
     page.until("the group", |page| {
@@ -288,7 +290,7 @@ fn attach_shows_a_cluster_by_asking() {
     });
     drop(consumer);
 
-    // A death, and the election that follows.
+    // A broker failure and the resulting leader election.
     cluster.ask(&["kill", &leader.to_string()]);
     page.until("the election", |page| {
         let elected = |kind: &EventKind| match kind {
@@ -306,7 +308,7 @@ fn attach_shows_a_cluster_by_asking() {
         (node.process == lab_core::view::ProcessState::Down).then_some(())
     });
 
-    // With nobody left to ask, it stays and shows nobody.
+    // With no reachable broker, `attach` keeps running and shows every node as down.
     lab::signal(cluster.supervisor_pid(), "TERM");
     cluster.wait();
     page.until("nobody", |page| {

@@ -1,6 +1,6 @@
-//! Money moves between accounts while nodes are killed, frozen and restarted: each transfer takes from one account and gives to
-//! another, in one transaction over two partitions, so none may be created or lost. `SECONDS=300` goes on for longer
-//! (`cargo xtask exactly-once --only money`), `SEED` chooses the accidents.
+//! Transfers money between accounts while nodes are killed, paused and restarted. Each transfer debits one account and
+//! credits another in one transaction over two partitions, so no money may be created or lost. `SECONDS=300` runs for
+//! longer (`cargo xtask exactly-once --only money`), and `SEED` selects the injected faults.
 
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
@@ -25,19 +25,19 @@ const TOPIC: &str = "accounts";
 const ACCOUNTS: u64 = 20;
 const TELLERS: u64 = 4;
 
-/// What a teller was told of its transfers.
+/// The outcome of a transfer as reported to the teller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Told {
     Committed,
     Aborted,
-    /// It had asked for the commit and was gone before the answer.
+    /// The teller requested the commit but was dropped before the response.
     Nothing,
 }
 
 type Transfers = BTreeMap<String, Told>;
 
-/// Until `stop`: transfers one by one. Each seventh is aborted; in the middle of every other one the teller vanishes, and
-/// another takes its place, with the same transactional id.
+/// Runs transfers one at a time until `stop` is set. In every second transfer the teller is dropped midway and replaced
+/// by a new producer with the same transactional id. Of the others, every seventh is aborted.
 async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers {
     let mut random = fastrand::Rng::with_seed(teller);
     let mut transfers = Transfers::new();
@@ -51,7 +51,7 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
         RunningProducer::start(bootstrap, config).expect("addresses")
     };
     let mut producer = start();
-    // What a teller leaves open holds readers up until its successor begins, or for a minute.
+    // An open transaction blocks `read_committed` consumers until the next producer starts or a minute has passed.
     let mut has_left_open = false;
     while has_left_open || !stop.load(Ordering::Relaxed) {
         let number = transfers.len() as u64 + 1;
@@ -69,7 +69,7 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
             producer.send(record).await.expect("there is room in the buffer");
         }
         let told = if number.is_multiple_of(2) {
-            // Dropped while the commit is on its way, or before.
+            // Drop the producer before or during the commit.
             let _ = tokio::time::timeout(Duration::from_millis(random.u64(..6)), producer.end(true)).await;
             producer = start();
             Told::Nothing
@@ -85,7 +85,7 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
     transfers
 }
 
-/// Each entry of each account that is committed: transfer and amount.
+/// Returns the transfer id and amount of every committed account entry.
 fn entries(bootstrap: &str) -> Vec<(String, i64)> {
     let config = ConsumerConfig {
         name: "auditor".into(),
@@ -113,7 +113,7 @@ fn entries(bootstrap: &str) -> Vec<(String, i64)> {
     read.expect("the cluster answers")
 }
 
-/// Kills, freezes or stops one node after another, and each comes back before the next goes. Returns how often.
+/// Kills, pauses or stops one node at a time, restoring each before the next. Returns the count of each kind of fault.
 fn accidents(cluster: &Cluster, lasting: Duration, seed: u64) -> [u32; 3] {
     let mut random = fastrand::Rng::with_seed(seed);
     let (began, mut counts) = (Instant::now(), [0; 3]);
@@ -161,7 +161,7 @@ fn money_is_neither_created_nor_lost() {
     });
 
     let wanted = transfers.values().filter(|told| **told == Told::Committed).count();
-    // Of the last transactions the markers may still be on their way.
+    // The markers of the last transactions may still be in flight.
     let entries =
         until("all that was committed", || Some(entries(&bootstrap)).filter(|found| found.len() >= 2 * wanted));
     let mut halves: BTreeMap<&str, Vec<i64>> = BTreeMap::new();

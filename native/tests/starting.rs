@@ -38,7 +38,7 @@ fn advertised(address: &str) -> Vec<String> {
     until("a broker", metadata).brokers.iter().map(|broker| format!("{}:{}", broker.host, broker.port)).collect()
 }
 
-/// Runs to the end, and returns what it printed.
+/// Runs the command, asserts its exit status, and returns its stdout and stderr.
 fn exits(command: &mut Command, status: i32) -> String {
     let output = command.output().unwrap();
     assert_eq!(output.status.code(), Some(status), "{command:?}: {}", stderr(&output));

@@ -19,16 +19,16 @@ use page::Page;
 use palette::{Colour, Image, Palette, distance};
 use server::Server;
 
-/// A pixel is another when red, green or blue is further off than this, of 255.
+/// A pixel differs if its red, green or blue value is off by more than this, out of 255.
 const SHADES: u8 = 16;
-/// A screen is another when more pixels than these are: a short word.
+/// A screen differs if more than this many pixels do, which is about one short word.
 const PIXELS: usize = 100;
 
 const DESK: (u32, u32) = (1440, 900);
 const LIGHT: (&str, &str) = ("prefers-color-scheme", "light");
 const DARK: (&str, &str) = ("prefers-color-scheme", "dark");
 
-/// Name, size, look, address, and what is done there: lines of the console, and keys.
+/// Name, viewport size, media feature, URL fragment, and the console commands and keys to apply.
 type Screen = (&'static str, (u32, u32), (&'static str, &'static str), &'static str, &'static [&'static str]);
 
 const SCREENS: &[Screen] = &[
@@ -75,7 +75,7 @@ async fn screens_match_their_pictures() {
             if act.contains(' ') { page.act(act).await } else { page.press(act).await }
         }
         if width < 600 {
-            // A phone's scroll bars fade by the clock on the wall.
+            // A phone's scroll bars fade out in wall-clock time.
             page.eval("document.styleSheets[0].insertRule('* { scrollbar-width: none }')").await;
         }
         page.rest().await;
