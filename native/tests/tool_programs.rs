@@ -122,7 +122,7 @@ fn the_consumer_writes_every_record_and_commits_no_other() {
     assert!(all.as_bytes().starts_with(&received) && received.len() < all.len());
     assert!(tools.committed("stalled") <= received.iter().filter(|byte| **byte == b'\n').count());
 
-    // As with `| head -1`, while records come and while none does.
+    // The reader closes the pipe as `| head -1` does, once while records arrive and once while the consumer is idle.
     for line in [format!("{read} head").as_str(), "kafka-console-consumer --topic big --partition 0 --offset 19999"] {
         let mut head = tools.spawn(line);
         BufReader::new(head.stdout.take().unwrap()).read_line(&mut String::new()).unwrap();

@@ -1,4 +1,4 @@
-//! The whole page: opens the cluster that the address names, and lays out its regions.
+//! The root component: opens the cluster that the URL names and lays out the page's regions.
 
 use std::{collections::BTreeSet, rc::Rc};
 
@@ -34,7 +34,7 @@ use crate::{
     ui::{Choose, Layout, Selection, Ui, UiHandle},
 };
 
-/// How long a message to the person stays.
+/// How long a notification stays visible.
 const SAID_MS: u32 = 9000;
 
 #[component]
@@ -51,7 +51,7 @@ pub fn App() -> Html {
     if let Some(document) = Document::of(&address) {
         return html! { <WithoutCluster {document} /> };
     }
-    // Another address is another cluster: everything below starts anew.
+    // Each URL has its own cluster, so the key remounts everything below.
     html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
 }
 
@@ -65,7 +65,7 @@ fn WithoutCluster(props: &DocumentProps) -> Html {
     html! { <DocumentPage document={props.document.clone()} /> }
 }
 
-/// Brings what the address is about before it is opened.
+/// Fetches the lesson files that the URL needs, then opens the cluster.
 #[component]
 fn Opening(props: &ClusterProps) -> Html {
     let is_here = use_state(|| library::missing(&props.address).is_empty());
@@ -86,17 +86,17 @@ fn Opening(props: &ClusterProps) -> Html {
     html! { <Cluster address={props.address.clone()} /> }
 }
 
-/// The partition that broker 1 leads, since that is the one people are asked to kill.
+/// Returns the partition to focus first: one led by broker 1, the broker that users are asked to kill.
 fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
     let headlines = model::headlines(&snapshot.view);
-    // Lessons speak of the first partition.
+    // Lessons refer to the first partition.
     let led = headlines
         .iter()
         .find(|h| h.partition.leader == 1 && snapshot.course.is_none() && !model::is_internal(&h.partition));
     led.or(headlines.first()).map(|h| h.partition.name.clone())
 }
 
-/// Cards for a cluster that fits on a screen, else the matrix.
+/// Returns the card layout if the cluster fits on a screen, and the matrix otherwise.
 fn opening_layout(snapshot: &Snapshot) -> Layout {
     let ours = model::headlines(&snapshot.view).iter().filter(|h| !model::is_internal(&h.partition)).count();
     let large = model::brokers(&snapshot.view).count() > MAX_BROKER_CARDS || ours > 8;
@@ -168,7 +168,7 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// What is being looked at, which follows the cluster and the lesson.
+/// The UI state, whose focused partition follows the cluster and the lesson.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -176,7 +176,7 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
         Ui::new(first.clone().unwrap_or_else(|| TopicPartition::new("orders", 0)), opening_layout(snapshot))
     });
     {
-        // The partition that was looked at may not exist: in a cluster just connected to, or on another branch.
+        // The focused partition may not exist in a newly connected cluster or on another branch.
         let gone = !model::headlines(&snapshot.view).iter().any(|h| h.partition.name == ui.partition);
         let dispatch = ui.dispatcher();
         use_effect_with((gone, first), move |(gone, first)| {
@@ -187,7 +187,7 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
     }
     use_new_topics(snapshot, &ui);
     {
-        // What a step of a lesson speaks of is what one sees.
+        // Focus the partition that the current lesson step is about.
         let about = snapshot.course.as_ref().and_then(|course| course.about.clone());
         let dispatch = ui.dispatcher();
         use_effect_with((snapshot.course.as_ref().map(|course| course.step), about), move |(_, about)| {
@@ -199,13 +199,13 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
     ui
 }
 
-/// A topic that was just made is drawn large: whoever made it looks for it.
+/// Focuses a newly created topic, since its creator will look for it.
 #[hook]
 fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     let headlines = model::headlines(&snapshot.view);
     let ours = headlines.iter().filter(|h| !model::is_internal(&h.partition));
     let topics: BTreeSet<String> = ours.map(|h| h.partition.name.topic.to_string()).collect();
-    // In a cluster of somebody else's, others make them.
+    // In an attached cluster, other clients create the topics.
     let is_ours = snapshot.no_faults.is_none();
     let (known, choose) = (use_mut_ref(BTreeSet::new), ui.dispatcher());
     use_effect_with(topics, move |topics| {
@@ -216,7 +216,7 @@ fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     });
 }
 
-/// A message to the person, which leaves by itself unless it has a link to copy.
+/// The current notification. It disappears after a timeout unless it has a link to copy.
 #[hook]
 fn use_said() -> UseStateHandle<Option<Said>> {
     let said = use_state(|| None::<Said>);
@@ -231,7 +231,7 @@ fn use_said() -> UseStateHandle<Option<Said>> {
     said
 }
 
-/// Opens the cluster that the address names, and follows what it does.
+/// Opens the cluster that the URL names and subscribes to its snapshots.
 #[hook]
 fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab, UseStateHandle<Rc<Snapshot>>) {
     let lab = {
@@ -260,7 +260,7 @@ fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab
     (lab, snapshot)
 }
 
-/// The page on a screen that is wide enough.
+/// Renders the desktop layout.
 fn desk(snapshot: &Rc<Snapshot>, ui: &Rc<Ui>) -> Html {
     html! { <Desk snapshot={snapshot.clone()} ui={ui.clone()} /> }
 }
@@ -295,7 +295,7 @@ fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
             <TopBar snapshot={snapshot.clone()} {guide} />
             if has_column { <Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} /> }
             if ui.wide {
-                // The cluster stays in words while its picture makes room.
+                // Keep the cluster's text description while the wire view replaces the diagram.
                 <main class="hide" id="cluster" tabindex="-1" aria-label="Cluster">
                     <StatusRow snapshot={snapshot.clone()} focus={ui.partition.clone()} />
                     <WholeMirror snapshot={snapshot.clone()} />
@@ -311,7 +311,7 @@ fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
     }
 }
 
-/// By hand: the address is the name of the cluster, and a link to a fragment would change it.
+/// Moves the focus to the cluster. The URL fragment identifies the cluster, so the link must not navigate.
 fn skip(event: MouseEvent) {
     event.prevent_default();
     let document = web_sys::window().and_then(|window| window.document());

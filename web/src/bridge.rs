@@ -1,4 +1,4 @@
-//! `window.lab`: what scripts and tests may ask of the page, in the same words as everybody else.
+//! `window.lab`: the page's API for scripts and tests. It accepts the same actions as the console.
 
 use std::{cell::LazyCell, rc::Rc};
 
@@ -12,11 +12,16 @@ use crate::{
     words,
 };
 
-/// Puts `view()`, `events(since)`, `act(action)`, `bench(run)` and `replay(base64)` on the window. `since` is a number of
-/// events. `act` gives null, or why it could not be done; with a real cluster, which answers later, a promise of that;
-/// `until CONDITION` and `wait 5s` run time until then.
-/// `bench` takes `{scenario, seed, seconds, linger}` and gives what `kafka-lab sim --json` prints, or throws what is
-/// wrong with it. `replay` takes a recording of `kafka-lab up --record` as base64 and gives `{node, program, hash, inputs, matches, why}`.
+/// Installs `window.lab` with these functions:
+///
+/// - `view()` returns the cluster view.
+/// - `events(since)` returns the events after the first `since`.
+/// - `act(action)` returns null or an error message. With a live cluster it returns a promise of that. `until
+///   CONDITION` and `wait 5s` run the simulation until then.
+/// - `bench(run)` takes `{scenario, seed, seconds, linger}` and returns what `kafka-lab sim --json` prints, or throws
+///   on invalid input.
+/// - `replay(base64)` takes a base64 recording from `kafka-lab up --record` and returns `{node, program, hash, inputs,
+///   matches, why}`.
 pub fn install(lab: &Lab) {
     let lab = lab.clone();
     install_with(move || lab);
@@ -72,14 +77,14 @@ fn answer(result: Result<(), String>) -> JsValue {
     result.err().map_or(JsValue::NULL, |error| JsValue::from_str(&error))
 }
 
-/// What a real cluster answers.
+/// Sends an action to a live cluster and returns a promise of its result.
 fn later(lab: &Lab, action: &Action) -> Promise {
     Promise::new(&mut |resolve, _| {
         lab.act_then(action, move |result| drop(resolve.call1(&JsValue::NULL, &answer(result))));
     })
 }
 
-/// An action is an object, its JSON text, or a line for the console.
+/// Parses an action given as an object, as JSON text, or as a console command.
 fn read(action: &JsValue, lab: &Lab) -> Result<Action, String> {
     match action.as_string() {
         Some(line) if line.trim_start().starts_with('{') => {

@@ -1,9 +1,9 @@
-//! The simulator against the clock, in this page and without drawing: what `window.lab.bench` runs.
+//! The in-page simulator benchmark behind `window.lab.bench`. It measures wall-clock time without rendering.
 
 use lab_core::sim::{Scenario, World};
 use serde::{Deserialize, Serialize};
 
-/// What to run. Everything has a default, so that `lab.bench({})` means something.
+/// Benchmark parameters. Every field has a default, so `lab.bench({})` is valid.
 #[derive(Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Run {
@@ -21,7 +21,7 @@ impl Default for Run {
     }
 }
 
-/// The same figures as `kafka-lab sim --json`, so that the two can be compared, hash included.
+/// The same metrics as `kafka-lab sim --json`, including the hash, so that the two can be compared.
 #[derive(Debug, Serialize)]
 pub struct Outcome {
     scenario: String,
@@ -34,7 +34,7 @@ pub struct Outcome {
     violations: Vec<String>,
 }
 
-/// Runs it in one go: the page stands still meanwhile. `clock_ms` is the browser's clock.
+/// Runs the benchmark synchronously, blocking the page. `clock_ms` is the browser's clock.
 pub fn bench(run: &Run, clock_ms: impl Fn() -> f64) -> Result<Outcome, String> {
     let mut scenario = Scenario::parse(&run.scenario)?;
     if let Some(ms) = run.linger {

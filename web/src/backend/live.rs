@@ -1,4 +1,4 @@
-//! A real cluster, over `/api/live` of the server that this page came from.
+//! The backend for a live cluster, connected through `/api/live` on the server that served the page.
 
 mod socket;
 
@@ -23,23 +23,23 @@ use web_sys::WebSocket;
 use super::Ability;
 use socket::open;
 
-/// The page keeps this many of a real cluster's events.
+/// The maximum number of events retained from a live cluster.
 const KEPT_EVENTS: usize = 20_000;
-/// A message between processes takes microseconds. It is drawn for this long, from the moment at which it was sent.
+/// How long a message is animated after it was sent. The real transfer takes only microseconds.
 const SHOWN_MS: u64 = 800;
-/// More than these would only be a cloud.
+/// The maximum number of messages animated at once. More would be unreadable.
 const FLYING_MOST: usize = 200;
-/// How often messages that are drawn move on.
+/// The redraw interval for animated messages.
 const REDRAW_MS: u32 = 80;
-/// Bytes of messages that were looked into.
+/// The maximum number of inspected frames whose bytes are cached.
 const KEPT_FRAMES: usize = 100;
 
-/// What the connection is doing.
+/// The state of the connection.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LiveState {
     pub connected: bool,
     pub bootstrap: String,
-    /// Why there is no cluster to be seen.
+    /// The error that prevents the cluster from being shown.
     pub trouble: Option<String>,
 }
 
@@ -48,38 +48,38 @@ struct Shared {
     state: LiveState,
     cannot: BTreeMap<String, String>,
     view: Assembly,
-    /// The server's time at a moment of this page's clock, in milliseconds: time goes on between two messages.
+    /// The server's time paired with the page's clock in milliseconds, to extrapolate time between messages.
     clock: Option<(Time, f64)>,
     flying: VecDeque<FrameView>,
     events: Vec<Event>,
-    /// Events that came before `events`.
+    /// The number of events discarded before `events`.
     forgotten: usize,
-    /// Answers to be shown: what was refused and why.
+    /// Error messages of rejected actions, not yet shown.
     refused: Vec<String>,
-    /// Who waits for the answer to an action.
+    /// Callbacks that await the response to an action, by request id.
     waiting: BTreeMap<u64, Done>,
-    /// Bytes of messages; `None` while they are asked for.
+    /// Cached frame bytes; `None` while the request is pending.
     frames: BTreeMap<EventId, Option<Bytes>>,
     typed: Option<Typed>,
     socket: Option<WebSocket>,
     next_id: u64,
-    /// The lesson whose topics and clients are wanted, and how asking for them ended.
+    /// The lesson whose topics and clients are to be set up, with the id and result of that request.
     lesson: Option<String>,
     lesson_asked: Option<u64>,
     lesson_begun: Option<Result<(), String>>,
 }
 
-/// Told how an action ended.
+/// A callback that receives the result of an action.
 type Done = Box<dyn FnOnce(Result<(), String>)>;
 
-/// A handle: the socket's callbacks fill what it shows.
+/// A handle to a live cluster. The socket's callbacks update the shared state.
 pub struct Live {
     shared: Rc<RefCell<Shared>>,
     _redraw: Interval,
 }
 
 impl Live {
-    /// Begins to connect; `changed` is called whenever there is something new to draw.
+    /// Starts connecting. `changed` is called whenever there is something new to render.
     pub fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
         let shared = Rc::new(RefCell::new(Shared { lesson, ..Shared::default() }));
         let redraw = {
@@ -109,15 +109,15 @@ impl Live {
                 "share",
                 "A real cluster cannot be shared: a link replays a simulation from its scenario, seed and actions.",
             ),
-            // Those of the newest messages are asked for one by one.
+            // The bytes of recent messages are requested on demand.
             Ability::Bytes => return None,
-            // Whoever runs the cluster says so.
+            // The server reports whether it supports faults.
             Ability::Faults => return self.shared.borrow().cannot.get("faults").cloned(),
         };
         Some(self.shared.borrow().cannot.get(word).cloned().unwrap_or_else(|| ours.into()))
     }
 
-    /// How asking for the topics and clients of the lesson ended, once it has.
+    /// The result of setting up the lesson's topics and clients, once it is known.
     pub fn lesson_begun(&self) -> Option<Result<(), String>> {
         self.shared.borrow().lesson_begun.clone()
     }
@@ -126,12 +126,12 @@ impl Live {
         self.shared.borrow().state.clone()
     }
 
-    /// What the nodes believe, with the clients as the brokers see them.
+    /// Returns the state that the nodes report, with the clients as the brokers see them.
     pub fn view(&self) -> ClusterView {
         let shared = self.shared.borrow();
         let mut view = shared.view.view().clone();
         view.at = shared.now();
-        // Events are counted by who keeps them.
+        // The page stores the events, so it supplies their count.
         view.events = (shared.forgotten + shared.events.len()) as u64;
         view.in_flight = shared.flying.iter().cloned().collect();
         add_clients(&mut view);
@@ -142,7 +142,7 @@ impl Live {
         self.shared.borrow().now()
     }
 
-    /// The bytes of a message. They are asked for the first time, and come with a later change.
+    /// Returns the bytes of a frame. The first call requests them and returns `None`; they arrive with a later change.
     pub fn frame(&self, id: EventId) -> Option<Bytes> {
         let mut shared = self.shared.borrow_mut();
         if let Some(known) = shared.frames.get(&id) {
@@ -171,12 +171,12 @@ impl Live {
         self.shared.borrow().events.iter().rev().find(|event| event.id == id).cloned()
     }
 
-    /// Sends it. Whether it was done comes back later: [`Self::take_refused`].
+    /// Sends the action. A rejection is reported later by [`Self::take_refused`].
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         self.shared.borrow_mut().send(Ask::Act(action.clone())).map(|_| ())
     }
 
-    /// As [`Self::act`], for those who wait for the answer.
+    /// Like [`Self::act`], but calls `done` with the result.
     pub fn act_then(&mut self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         let mut shared = self.shared.borrow_mut();
         match shared.send(Ask::Act(action.clone())) {
@@ -185,7 +185,7 @@ impl Live {
         }
     }
 
-    /// The newest command of this page's terminal.
+    /// The latest command of this page's terminal, with its output.
     pub fn typed(&self) -> Option<Typed> {
         self.shared.borrow().typed.clone()
     }
@@ -196,7 +196,7 @@ impl Live {
 }
 
 impl Shared {
-    /// The server's time now.
+    /// The server's current time, extrapolated from the last update.
     fn now(&self) -> Time {
         let at = self.view.view().at;
         match self.clock {
@@ -214,8 +214,8 @@ impl Shared {
         Ok(self.next_id)
     }
 
-    /// Takes off what was drawn long enough. Whether something worth drawing again flies, or has just landed: background
-    /// moves with the updates.
+    /// Removes messages whose animation has ended. Returns whether a redraw is needed, which is when a non-background
+    /// message is or just was in flight. Background messages move only with view updates.
     fn land(&mut self) -> bool {
         let now = self.now();
         let flew = self.flying.iter().any(|frame| !frame.facts.background);

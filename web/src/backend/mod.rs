@@ -1,4 +1,5 @@
-//! Where views and events come from, and where actions go. The only folder that names the simulator or the socket.
+//! The source of views and events, and the target of actions. This is the only module that refers to the simulator or
+//! the WebSocket.
 
 mod bench;
 mod live;
@@ -31,12 +32,12 @@ pub use live::{Live, LiveState};
 pub use sim::Sim;
 pub use worker::{Ended, Task, Working, work};
 
-/// Tries a scenario out; its address without `#`, or the sentence that says what to change.
+/// Validates a scenario with a trial run. Returns its URL fragment without `#`, or a message that says what to change.
 pub fn begin(text: &str, seed: u64) -> Result<String, String> {
     lab_core::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
 }
 
-/// A cluster that can be watched and acted upon.
+/// A cluster that the page can observe and control.
 pub enum Backend {
     /// Simulated in this page.
     Sim(Box<Sim>),
@@ -44,27 +45,27 @@ pub enum Backend {
     Live(Live),
 }
 
-/// What not every backend can do.
+/// A capability that only some backends have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ability {
     Rewind,
     Fork,
     Share,
     Bytes,
-    /// Stopping, killing and cutting off its processes.
+    /// Stopping, killing and disconnecting processes.
     Faults,
 }
 
-/// The simulated cluster that a question about real processes was asked of.
+/// Describes the simulated cluster that stood in for a live one to compute a quiz question.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Instead {
-    /// Which it is, and what is not as on the real one.
+    /// Text that describes the stand-in and how it differs from the live cluster.
     pub says: String,
-    /// Address of the page on which the answer happens.
+    /// A link to the simulation that shows the answer.
     pub link: String,
 }
 
-/// Which event a step goes to.
+/// The event that a step moves to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Next,
@@ -73,20 +74,20 @@ pub enum Step {
     PreviousInteresting,
 }
 
-/// One line of history, to be named and switched to.
+/// One branch of the timeline, as listed in the branch selector.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Branch {
     pub name: String,
     pub current: bool,
-    /// Number of the branch it left, and when.
+    /// The index of the parent branch and the time of the fork.
     pub parent: Option<(usize, Time)>,
-    /// Events until then.
+    /// The number of events before the fork.
     pub seen: u64,
     pub head: Time,
 }
 
 impl Backend {
-    /// `None` if it can; else the reason, to be shown where the control would be.
+    /// Returns why `ability` is unavailable, for display in place of its control, or `None` if it is available.
     pub fn cannot(&self, ability: Ability) -> Option<String> {
         match self {
             Self::Sim(_) => None,
@@ -109,7 +110,7 @@ impl Backend {
         }
     }
 
-    /// Where history begins to be worth watching: the cluster is up.
+    /// The time at which the cluster has started up, where the timeline begins.
     pub fn opens_at(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.opens_at(),
@@ -117,7 +118,7 @@ impl Backend {
         }
     }
 
-    /// How far history has been recorded.
+    /// The end of the recorded history.
     pub fn head(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.head(),
@@ -133,7 +134,7 @@ impl Backend {
         }
     }
 
-    /// Events from number `index` on, oldest first, as far as they are still kept.
+    /// Returns the retained events from position `index` on, oldest first.
     pub fn events_since(&self, index: usize) -> Vec<Event> {
         match self {
             Self::Sim(sim) => sim.events_since(index),
@@ -148,7 +149,7 @@ impl Backend {
         }
     }
 
-    /// The bytes of the frame that this `Sent` event sent.
+    /// Returns the bytes of the frame of this `Sent` event.
     pub fn frame(&self, id: EventId) -> Option<Bytes> {
         match self {
             Self::Sim(sim) => sim.frame(id),
@@ -156,7 +157,8 @@ impl Backend {
         }
     }
 
-    /// A question computed in a copy of the world. A real cluster has no copy: another stands in for it, and is named.
+    /// Computes a quiz question on a copy of the world. A live cluster cannot be copied, so a simulated stand-in is
+    /// used and described in the result.
     pub fn ask(
         &self,
         lesson: &Lesson,
@@ -177,7 +179,7 @@ impl Backend {
         }
     }
 
-    /// The simulated world, for who asks a copy of it. Real processes have none.
+    /// Returns the simulated world, or `None` for a live cluster.
     pub fn world(&self) -> Option<&World> {
         match self {
             Self::Sim(sim) => Some(sim.world()),
@@ -191,7 +193,7 @@ impl Backend {
         Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
     }
 
-    /// What has to be so before this can be asked. What stands in for a real cluster is always ready for it.
+    /// Returns the unmet precondition of a quiz question, if any. A live cluster's stand-in always meets it.
     pub fn not_now(
         &self,
         lesson: &Lesson,
@@ -205,7 +207,7 @@ impl Backend {
         }
     }
 
-    /// The simulator answers at once; a real cluster answers later, through its state.
+    /// Performs an action. The simulator returns the result immediately; a live cluster reports it asynchronously.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.act(action),
@@ -213,7 +215,7 @@ impl Backend {
         }
     }
 
-    /// The newest command of the terminal.
+    /// The terminal's latest command and its output.
     pub fn typed(&self) -> Option<Typed> {
         match self {
             Self::Sim(sim) => sim.typed(),
@@ -221,7 +223,7 @@ impl Backend {
         }
     }
 
-    /// Plays on to `to`. A real cluster plays by itself.
+    /// Advances the simulation towards `to`. Has no effect on a live cluster, which runs in real time.
     pub fn run_until(&mut self, to: Time) {
         if let Self::Sim(sim) = self {
             sim.run_until(to);
@@ -234,7 +236,7 @@ impl Backend {
         }
     }
 
-    /// The event it came to, if there was one.
+    /// Steps to the next or previous event and returns it, if there is one.
     pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
         match self {
             Self::Sim(sim) => sim.step(step, background),
@@ -242,7 +244,7 @@ impl Backend {
         }
     }
 
-    /// When the next frame that people see arrives, and when it left.
+    /// Returns the send and arrival times of the visible frame that arrives next.
     pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
         match self {
             Self::Sim(sim) => sim.flight(is_shown),
@@ -262,8 +264,8 @@ impl Backend {
         }
     }
 
-    /// The same seed with another setting, as scenarios write it: a new branch that is shown from now on. It stands at its beginning,
-    /// and is to be played on to the instant returned.
+    /// Reruns the same seed with another setting, in scenario syntax, on a new branch that becomes current. The branch
+    /// is positioned at its start, and the caller plays it to the returned time.
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
@@ -271,7 +273,7 @@ impl Backend {
         }
     }
 
-    /// The same seed and the same acts in another cluster; otherwise as [`Self::vary`].
+    /// Replays the same seed and actions on another scenario. Otherwise like [`Self::vary`].
     pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
@@ -279,7 +281,7 @@ impl Backend {
         }
     }
 
-    /// The session of the present, as in a link, if it can be run with this setting.
+    /// Returns the current session in link form if it can be rerun with this setting.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -287,7 +289,7 @@ impl Backend {
         }
     }
 
-    /// How much was done until now in the history that is shown. Of a real cluster nobody knows.
+    /// The number of actions so far on the current branch. `None` for a live cluster.
     pub fn acts(&self) -> Option<usize> {
         match self {
             Self::Sim(sim) => Some(sim.acts()),
@@ -295,7 +297,7 @@ impl Backend {
         }
     }
 
-    /// The branch that the shown one is a variation of, and how much was done there.
+    /// Returns the baseline branch that the current one is a variation of, and its number of actions.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -303,8 +305,8 @@ impl Backend {
         }
     }
 
-    /// Plays that one on to `until`: the cluster then, and what people see of it since the last call. The first call for
-    /// a run tells all from its beginning.
+    /// Advances the baseline run to `until`. Returns its view at that time and its non-background events since the last
+    /// call. The first call for a run returns all such events from the start.
     pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),
@@ -326,7 +328,7 @@ impl Backend {
         }
     }
 
-    /// What differs between two branches.
+    /// Returns the differences between two branches.
     pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
         match self {
             Self::Sim(sim) => sim.compare(left, right),
@@ -334,7 +336,7 @@ impl Backend {
         }
     }
 
-    /// The fragment of an address that shows this again.
+    /// Returns the URL fragment that reopens the current state.
     pub fn share(&self) -> Result<String, String> {
         match self {
             Self::Sim(sim) => Ok(format!("s={}", sim.shareable_link()?)),
@@ -342,7 +344,7 @@ impl Backend {
         }
     }
 
-    /// A simulated world and all that was done to it, as text.
+    /// Returns the simulated session, including all its actions, in link form.
     pub fn session(&self) -> Option<String> {
         match self {
             Self::Sim(sim) => Some(sim.link()),
@@ -350,7 +352,7 @@ impl Backend {
         }
     }
 
-    /// What a simulated world was made of, a line for each thing.
+    /// Returns the simulated world's scenario text, one line per item.
     pub fn scenario(&self) -> Option<String> {
         self.world().map(|world| write(&world.scenario().lines()))
     }

@@ -19,17 +19,21 @@ use lab_lessons::{
 use super::{Branch, Step};
 use crate::luck;
 
-/// How much simulated time a step may look ahead before it says that nothing comes.
+/// How much simulated time a step searches for the next event before reporting that there is none.
 const LOOK_AHEAD_MS: u64 = 30_000;
-/// Steps handled in one go; a frame asks again, so the page stays responsive whatever happens in a millisecond.
+/// The maximum simulator steps per call. The next animation frame continues, so the page stays responsive however busy
+/// a simulated millisecond is.
 const STEPS: usize = 20_000;
-/// Steps replayed before a link is shown, a few seconds of work. A longer session plays on while the page responds.
+/// The maximum steps replayed before a link is shown, a few seconds of work. A longer session continues while the page
+/// is interactive.
 const OPENING_STEPS: usize = 200_000;
-/// Steps of a session that has to be replayed in one go: a saved place, or a link that compares two runs.
+/// The maximum steps of a session that must be replayed in one call: a saved lesson position, or a link that compares
+/// two runs.
 const MAX_REPLAY_STEPS: usize = 2_000_000;
-/// What was sent before so many events has arrived, or is held back for long.
+/// How many recent events are searched for frames in flight. Older frames have arrived or are held back for a long
+/// time.
 const LOOKED_BACK: usize = 600;
-/// So many letters of an act stand in the name of its branch.
+/// The maximum number of characters of an action in a branch name.
 const LONGEST_ACT: usize = 60;
 
 pub struct Sim {
@@ -40,56 +44,58 @@ pub struct Sim {
     unreached: Option<Time>,
 }
 
-/// Messages under way, so that no event is looked at twice: a frame of the screen asks hundreds of times.
+/// A cache of the frames in flight, so that each event is scanned once. It is queried hundreds of times per animation
+/// frame.
 #[derive(Default)]
 struct Flying {
-    /// The branch, and how many of its events were looked at by when.
+    /// The branch, the number of its events scanned, and the time of that scan.
     seen: (usize, usize, Time),
-    /// Each with the time at which it was sent.
+    /// The frames in flight, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
 }
 
-/// The run that the shown one is a variation of, as far as it was wanted.
+/// The baseline run that the current branch is a variation of, played as far as requested.
 struct Original {
-    /// Its branch, and how much was done there.
+    /// The baseline's branch index and number of actions.
     run: (usize, usize),
     timeline: Timeline,
-    /// How many of its events were told.
+    /// The number of its events already returned.
     told: usize,
 }
 
 impl Sim {
-    /// The world the page opens with.
+    /// Opens the default Sandbox scenario.
     pub fn sandbox(seed: u64) -> Result<Self, String> {
         Self::scenario("sandbox", seed)
     }
 
-    /// The beginning of a scenario: a name, or all that a text says, as it stands in an address.
+    /// Opens a scenario at its start. `text` is a scenario name or a full scenario text, escaped as in a URL.
     pub fn scenario(text: &str, seed: u64) -> Result<Self, String> {
         let text = sim::unescape(text).map_err(|why| format!("its scenario {why}"))?;
         Self::open(&Session::new(&text, seed), OPENING_STEPS)
     }
 
-    /// Where a lesson begins.
+    /// Opens a lesson's cluster at the lesson's start time.
     pub fn lesson(lesson: &Lesson) -> Result<Self, String> {
-        // Nobody knows an incident before it happens.
+        // An incident gets a random seed so that it cannot be memorized.
         let seed = if lesson.boss { luck::seed() } else { lesson.seed };
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
-    /// The cluster of a lesson as `link` left it, and how it began; nothing if the lesson has become another since.
+    /// Restores a lesson's cluster from `link`, with its view at the start of the lesson. Returns `None` if the link is
+    /// invalid or the lesson has changed since.
     pub fn left(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
             return None;
         }
-        // What was done before time ran has the lesson's first instant too, and is no part of how it began.
+        // Actions taken before time advanced share the lesson's start time, but are not part of its initial state.
         let earlier = session.actions.iter().filter(|(at, _)| *at < lesson.begins_at).cloned().collect();
         let begin = Session { actions: earlier, cursor: lesson.begins_at, ..session.clone() };
         Some((Self::session(&session).ok()?, Self::session(&begin).ok()?.view()))
     }
 
-    /// What was done in a session, at its cursor.
+    /// Replays a session up to its cursor.
     pub fn session(session: &Session) -> Result<Self, String> {
         let sim = Self::open(session, MAX_REPLAY_STEPS)?;
         match sim.unreached {
@@ -110,7 +116,7 @@ impl Sim {
         self.unreached
     }
 
-    /// Plays on to `head` as far as an opening may, and returns to the cursor.
+    /// Plays to `head`, for at most `OPENING_STEPS`, and returns to the cursor.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -135,8 +141,8 @@ impl Sim {
         self.timeline.world()
     }
 
-    /// What a link says, or what is wrong with it. `&if=SETTING` at its end runs the session once more with this setting, and shows
-    /// that run before the first.
+    /// Opens a link. A trailing `&if=SETTING` reruns the session with that setting and shows the new run, with the
+    /// first as its baseline.
     pub fn from_link(link: &str) -> Result<Self, String> {
         let (link, setting) = link.split_once("&if=").map_or((link, None), |(link, setting)| (link, Some(setting)));
         let session = Session::from_link(link).map_err(|error| error.to_string())?;
@@ -245,7 +251,7 @@ impl Sim {
             None => "first run".to_string(),
             Some(_) if b.setting.is_some() => format!("with {}", self.settings(i).join(", ")),
             Some((_, at)) => {
-                // Actions of the parent lie before the fork; the first one from there on is what made it another story.
+                // The parent's actions precede the fork, so name the branch after the first action from the fork on.
                 let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| said(action));
                 let mut own = own.unwrap_or_else(|| "no actions yet".into());
                 if let Some((end, _)) = own.char_indices().nth(LONGEST_ACT) {
@@ -258,14 +264,14 @@ impl Sim {
             name: name(i, b),
             current: i == current,
             parent: b.parent,
-            // Another setting begins another run, which is told from where the lesson began.
+            // A changed setting starts a separate run, which is reported from the start of the lesson.
             seen: if b.setting.is_some() { u64::MAX } else { b.seen },
             head: b.head,
         };
         self.timeline.branches().iter().enumerate().map(branch).collect()
     }
 
-    /// All settings by which a branch differs from the first run, in the order in which they were made.
+    /// Returns the settings by which a branch differs from the first run, in the order in which they were changed.
     fn settings(&self, branch: usize) -> Vec<&str> {
         let branch = &self.timeline.branches()[branch];
         let mut settings = branch.parent.map_or_else(Vec::new, |(parent, _)| self.settings(parent));
@@ -326,7 +332,7 @@ impl Sim {
     }
 }
 
-/// An action in a few words: `kill 1`, `produce key you`.
+/// Returns a short label for an action, such as `kill 1` or `produce key you`.
 fn said(action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
@@ -337,7 +343,7 @@ fn said(action: &Action) -> String {
 
 #[cfg(test)]
 impl Sim {
-    /// A scenario after lines of the console, a second after each.
+    /// Opens a scenario and runs console commands, advancing one second after each.
     pub fn after(scenario: &str, lines: &[&str]) -> Self {
         let mut sim = Self::scenario(scenario, 1).expect("a scenario");
         for line in lines {

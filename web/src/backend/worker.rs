@@ -1,4 +1,4 @@
-//! The page's program in a worker of the browser: it runs seeds there while the page plays on.
+//! Runs seeds in a web worker, with the page's own WebAssembly module, while the page keeps playing.
 
 use gloo::events::EventListener;
 use js_sys::Array;
@@ -9,19 +9,19 @@ use web_sys::{
     Blob, BlobPropertyBag, DedicatedWorkerGlobalScope, MessageEvent, Url, Worker, WorkerOptions, WorkerType,
 };
 
-/// What a worker is to do: the session with each of these seeds, as it is and with the setting.
+/// A worker's task: run the session with each of these seeds, both unchanged and with the setting.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Task {
-    /// As in a link.
+    /// The session in link form.
     pub session: String,
     pub setting: String,
     pub seeds: Vec<u64>,
 }
 
-/// How a seed ended, as it is and with the setting.
+/// A seed and its two outcomes: unchanged and with the setting.
 pub type Ended = (u64, [Outcome; 2]);
 
-/// Works as a worker if this is one.
+/// Installs the worker's message handler if this code runs in a web worker. Returns whether it does.
 pub fn work() -> bool {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return false };
     let tell = scope.clone();
@@ -32,15 +32,15 @@ pub fn work() -> bool {
             Ok(what_if) => task.seeds.iter().try_for_each(|seed| send(&Ok((*seed, what_if.run(*seed))), &tell)),
             Err(why) => send(&Err(why), &tell),
         };
-        told.expect("a worker can tell its page");
+        told.expect("a worker can post a message to its page");
     })
     .forget();
-    // It hears from now on.
+    // Signal that the worker is ready for a task.
     scope.post_message(&JsValue::NULL).is_ok()
 }
 
 fn send(told: &Result<Ended, String>, to: &DedicatedWorkerGlobalScope) -> Result<(), JsValue> {
-    to.post_message(&serde_json::to_string(told).expect("figures are JSON").into())
+    to.post_message(&serde_json::to_string(told).expect("outcomes serialize to JSON").into())
 }
 
 fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
@@ -48,14 +48,14 @@ fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
     serde_json::from_str(&text).ok()
 }
 
-/// A worker that does its task. Dropped, it stops at once.
+/// A running worker. Dropping it terminates the worker immediately.
 pub struct Working {
     worker: Worker,
     _listener: EventListener,
 }
 
 impl Working {
-    /// Calls `told` with each seed's end as it comes, or with what is wrong.
+    /// Starts a worker for `task`. Calls `told` with each seed's result as it arrives, or with an error.
     pub fn begin(task: &Task, told: impl Fn(Result<Ended, String>) + 'static) -> Result<Self, String> {
         let worker = start().ok_or("this browser does not allow the page to start a web worker")?;
         let (to, task) = (worker.clone(), serde_json::to_string(task).expect("a task is JSON"));
@@ -73,7 +73,8 @@ impl Drop for Working {
     }
 }
 
-/// A worker with the program of this page, whose files have names that only the page's own script knows.
+/// Starts a worker with the page's module. The module's file names are read from the page's script tag, the only place
+/// that has them.
 fn start() -> Option<Worker> {
     let window = web_sys::window()?;
     let script = window.document()?.query_selector("script[type=module]").ok()??.text_content()?;

@@ -1,5 +1,5 @@
-//! Building a cluster of one's own: a form whose fields are the words of a scenario, and its text beside them. What is
-//! built is tried out before it is shown, and has an address.
+//! The cluster builder: a form with a field for each scenario key, next to the scenario text. A scenario is validated
+//! with a trial run before it is shown, and gets its own URL.
 
 mod part;
 
@@ -18,7 +18,7 @@ use crate::{
     ui::{Choose, Dialog, Dock},
 };
 
-/// Parts of the form: what its lines begin with, its title, and what can be added there.
+/// The form's sections: the kinds of scenario line in each, its title, and the kinds that can be added.
 const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
@@ -50,14 +50,14 @@ pub fn Builder(props: &BuilderProps) -> Html {
             draft.set(changed);
         })
     };
-    // What serves is shown: by itself, or beside the cluster that is there.
+    // Validates the scenario, then shows it alone or next to the current cluster.
     let try_out = |show: Callback<(String, String), Result<(), String>>| {
         let (text, seed) = (draft.text().to_owned(), props.seed);
         let (trying, refused) = (trying.setter(), refused.setter());
         Callback::from(move |_: MouseEvent| {
             trying.set(true);
             let (text, trying, refused, show) = (text.clone(), trying.clone(), refused.clone(), show.clone());
-            // What is said of it is drawn first: trying it out takes all of the browser for a moment.
+            // Let the status message render first, because the trial run briefly blocks the browser.
             Timeout::new(30, move || {
                 if let Err(why) = begin(&text, seed).and_then(|address| show.emit((text, address))) {
                     refused.set(Some(why));
@@ -115,7 +115,7 @@ fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     })
 }
 
-/// A change of the draft.
+/// A callback that applies an edit to the draft.
 type Change = Callback<Box<dyn Fn(&mut Draft)>>;
 
 fn section(
@@ -154,7 +154,7 @@ struct StartsProps {
     onpick: Change,
 }
 
-/// Scenarios to begin with.
+/// Buttons for the preset scenarios.
 #[component]
 fn Starts(props: &StartsProps) -> Html {
     let start = |(name, text): (&'static str, &'static str)| {
@@ -164,7 +164,7 @@ fn Starts(props: &StartsProps) -> Html {
         title[..1].make_ascii_uppercase();
         html! { <button key={name} type="button" class="btn low" aria-pressed={chosen.to_string()} {onclick}>{ title }</button> }
     };
-    // True of a start as it is; who changes it knows better.
+    // The description applies only to an unedited preset.
     let is_start = starts().any(|(_, text)| text == props.text);
     let about = props.text.lines().next().and_then(|line| line.strip_prefix("# ")).filter(|_| is_start);
     html! {

@@ -1,4 +1,4 @@
-//! The socket of a real cluster: opening it, and what each message of the server changes.
+//! The WebSocket to a live cluster: opens it and applies each server message to the shared state.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -15,7 +15,7 @@ use web_sys::{MessageEvent, WebSocket};
 
 use super::{FLYING_MOST, KEPT_EVENTS, LiveState, SHOWN_MS, Shared};
 
-/// Asks for the token of the run and opens the socket with it.
+/// Fetches the session token and opens the socket with it.
 pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> Result<(), String> {
     let none = "There is no running cluster behind this page. Start one with: kafka-lab up";
     let window = web_sys::window().ok_or("no window")?;
@@ -66,7 +66,7 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
     });
     socket.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
     socket.set_onclose(Some(on_close.as_ref().unchecked_ref()));
-    // They live as long as the page's one socket: JavaScript owns them from here.
+    // The closures must live as long as the page's only socket, so hand their ownership to JavaScript.
     on_message.forget();
     on_close.forget();
 }
@@ -94,7 +94,7 @@ fn take(shared: &mut Shared, message: ServerMessage) {
             let now = shared.now();
             for event in &events {
                 if let EventKind::Sent(facts) = &event.kind {
-                    // What comes late begins its flight now, or nobody would see it.
+                    // Start the animation of a late event near the current time, or it would never be visible.
                     let sent_at = event.at.max(Time(now.0.saturating_sub(SHOWN_MS * 250)));
                     let mut facts = (**facts).clone();
                     facts.arrives_at = sent_at.plus_ms(SHOWN_MS);
@@ -113,7 +113,7 @@ fn take(shared: &mut Shared, message: ServerMessage) {
             shared.lesson_begun = Some(error.map_or(Ok(()), Err));
         }
         ServerMessage::Done { id, error } => match shared.waiting.remove(&id) {
-            // It is told to whoever waits for it, and to nobody else.
+            // If a callback is waiting, only the callback receives the error.
             Some(done) => done(error.map_or(Ok(()), Err)),
             None => shared.refused.extend(error),
         },
