@@ -1,4 +1,5 @@
-//! ListOffsets: first, last, or by time (KIP-79, KIP-734). What is not yet safe is not listed to clients.
+//! ListOffsets: finds the earliest or latest offset, or one by timestamp (KIP-79, KIP-734). Clients see only committed
+//! offsets.
 
 use super::{Broker, api::Api, once::Once};
 use crate::{
@@ -22,12 +23,13 @@ const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
-/// There is no tiered storage: everything is local.
+/// There is no tiered storage, so all data is local.
 const EARLIEST_LOCAL: i64 = -4;
 const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
-/// The version from which on a negative timestamp means something (`ListOffsetsRequest`).
+/// Returns the first request version that supports `timestamp`. Negative timestamps are special values
+/// (`ListOffsetsRequest`).
 fn known_since(timestamp: i64) -> i16 {
     match timestamp {
         EARLIEST_PENDING_UPLOAD => 11,
@@ -42,7 +44,7 @@ fn known_since(timestamp: i64) -> i16 {
 impl Api for ListOffsetsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         if !(0..=1).contains(&self.isolation_level) {
-            // `IsolationLevel.forId` knows no other, and the whole request fails.
+            // `IsolationLevel.forId` throws on an unknown level, which fails the whole request.
             return broker.conns.answer::<Self>(ctx, &reply, &refused_whole(self.topics));
         }
         let (replica, read_committed) = (self.replica_id, self.isolation_level == 1);
@@ -80,7 +82,7 @@ impl Api for ListOffsetsRequest {
 }
 
 impl Broker {
-    /// `Partition.fetchOffsetForTimestamp`.
+    /// Looks up the offset in one partition (`Partition.fetchOffsetForTimestamp`).
     fn list_one(
         &self,
         disk: &dyn Disk,
@@ -94,7 +96,7 @@ impl Broker {
         }
         let topic_id = self.image.topic_id(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let partition = self.replicas.find(&self.image, PartitionKey { topic_id, partition: asked.partition_index })?;
-        // Whoever asks as a debugging replica is told by any replica of its own log (`ReplicaManager.fetchOffset`).
+        // With the debugging replica ID, any replica responds from its own log (`ReplicaManager.fetchOffset`).
         let epoch_start = if replica_id == DEBUGGING_REPLICA {
             partition.check_local(asked.current_leader_epoch)?;
             -1
@@ -108,7 +110,8 @@ impl Broker {
             true => partition.high_watermark(),
             false => log.log_end_offset(),
         };
-        // A new leader does not know yet how much of what came before it is safe (KIP-207).
+        // A new leader's high watermark may lag the previous leader's until it reaches the start of the leader epoch
+        // (KIP-207).
         let unsettled = from_client && epoch_start > partition.high_watermark();
         let not_yet = if version >= 5 { ErrorCode::OffsetNotAvailable } else { ErrorCode::LeaderNotAvailable };
         let at = |offset: i64, leader_epoch: i32| Some(TimestampOffset { timestamp: -1, offset, leader_epoch });
@@ -122,7 +125,7 @@ impl Broker {
             }
             LATEST_TIERED | EARLIEST_PENDING_UPLOAD => return Ok(None),
             MAX_TIMESTAMP => log.offset_of_max_timestamp(disk).map_err(broken)?,
-            ..0 => unreachable!("its version was looked at"),
+            ..0 => unreachable!("the version check rejects other negative timestamps"),
             timestamp => log.offset_for_timestamp(disk, timestamp).map_err(broken)?,
         };
         match found.filter(|f| f.offset < readable) {
@@ -145,7 +148,7 @@ fn refused_whole(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
     ListOffsetsResponse { topics: asked.into_iter().map(topic).collect(), ..Default::default() }
 }
 
-/// Each partition once, and whether the request names it more often: then it is refused
+/// Deduplicates the partitions and flags those that were repeated, which are rejected
 /// (`ListOffsetsRequest.duplicatePartitions`).
 fn by_partition(asked: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
     let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Once::default());

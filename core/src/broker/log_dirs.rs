@@ -1,5 +1,5 @@
-//! DescribeLogDirs and AlterReplicaLogDirs on the one log directory that a broker of the lab has
-//! (KIP-113, KIP-827; Kafka: `ReplicaManager.describeLogDirs`, `alterReplicaLogDirs`).
+//! DescribeLogDirs and AlterReplicaLogDirs for a broker with a single log directory (KIP-113, KIP-827; Kafka:
+//! `ReplicaManager.describeLogDirs`, `alterReplicaLogDirs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,8 +25,8 @@ use crate::{
     },
 };
 
-/// Of `topic-partition`: the folder of a log on its way has an id and an ending behind it, and a file system's 255
-/// characters must do (`ReplicaManager.alterReplicaLogDirs`).
+/// The maximum length of `topic-partition`. A future log's directory name adds an ID and a suffix, and must fit in 255
+/// characters (`ReplicaManager.alterReplicaLogDirs`).
 const LONGEST_NAME: usize = 215;
 
 impl Api for DescribeLogDirsRequest {
@@ -35,7 +35,7 @@ impl Api for DescribeLogDirsRequest {
             None => broker.replicas.partitions().filter(|p| p.offline.is_none()).collect(),
             Some(topics) => broker.asked_for(topics),
         };
-        // How large the volume is, the core is not told: what it does depends on its inputs alone.
+        // The volume size is not reported, because the core's behavior must depend only on its inputs.
         let dir = DescribeLogDirsResult {
             log_dir: broker.config.log_dir.clone(),
             topics: by_topic(described),
@@ -59,7 +59,7 @@ impl Guarded for DescribeLogDirsRequest {
 impl Api for AlterReplicaLogDirsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let allowed = broker.may(&reply, Resource::Cluster);
-        // Of two directories for one replica the last counts.
+        // If a replica is listed under two directories, the last one wins.
         let mut wanted: BTreeMap<String, BTreeMap<i32, bool>> = BTreeMap::new();
         for dir in self.dirs {
             let here = dir.path == broker.config.log_dir;
@@ -77,7 +77,7 @@ impl Api for AlterReplicaLogDirsRequest {
             } else if !here {
                 ErrorCode::LogDirNotFound
             } else if let Some(topic_id) = broker.image.topic_id(topic) {
-                // Where it should be, it is already.
+                // The replica is already in the requested directory.
                 let found = broker.replicas.find(&broker.image, PartitionKey { topic_id, partition });
                 found.err().unwrap_or(ErrorCode::None)
             } else {
@@ -98,7 +98,7 @@ impl Api for AlterReplicaLogDirsRequest {
 }
 
 impl Broker {
-    /// Those that are here, each once.
+    /// Returns the requested partitions that this broker hosts, without duplicates.
     fn asked_for(&self, topics: &[DescribableLogDirTopic]) -> Vec<&Partition> {
         let keys: BTreeSet<PartitionKey> = topics
             .iter()
@@ -117,7 +117,7 @@ fn by_topic(described: Vec<&Partition>) -> Vec<DescribeLogDirsTopic> {
             partition_index: partition.key.partition,
             partition_size: i64::try_from(partition.log.size()).unwrap_or(i64::MAX),
             offset_lag: lag.max(0),
-            // Only a log on its way to another directory is one.
+            // Only a log that is moving to another directory is a future log.
             is_future_key: false,
         });
     }

@@ -1,5 +1,5 @@
-//! Metadata: who is there, and who leads what. Also what creates topics by being asked for them
-//! (`KRaftMetadataCache`, `AutoTopicCreationManager`).
+//! Metadata: lists the brokers, topics and partition leaders, and auto-creates missing topics (`KRaftMetadataCache`,
+//! `AutoTopicCreationManager`).
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -24,11 +24,11 @@ use crate::{
     },
 };
 
-/// Topics by id from here on; before, the field is there and must be empty.
+/// The first version that supports topic IDs. In earlier versions the field must be zero.
 const BY_ID_SINCE: i16 = 12;
 /// From this version on, a leader without the client's listener has its own error (`KafkaApis.handleTopicMetadataRequest`).
 const LISTENER_NOT_FOUND_SINCE: i16 = 6;
-/// At most so many topics are on their way of being created because somebody asked for them.
+/// The maximum number of topics with an auto-creation request in flight.
 const AUTO_CREATED_MAX: usize = 1000;
 
 impl Api for MetadataRequest {
@@ -50,7 +50,7 @@ impl Api for MetadataRequest {
             Some(Ok(asked)) => asked.iter().map(|t| broker.one_topic(&reply, t, &mut missing)).collect::<Vec<_>>(),
         };
         if creates {
-            // Who may not create it is told so, and not that there is none.
+            // A client that may not create the topic gets an authorization error instead of UNKNOWN_TOPIC_OR_PARTITION.
             missing.retain(|name| broker.may_create(&reply, name));
             let unknown = ErrorCode::UnknownTopicOrPartition.code();
             for topic in topics.iter_mut().filter(|topic| topic.error_code == unknown) {
@@ -60,7 +60,7 @@ impl Api for MetadataRequest {
             }
         }
         if self.include_topic_authorized_operations {
-            // Also of a topic that is not there; an id alone names none, and who may not see it learns nothing.
+            // This includes topics that do not exist, but not unknown topic IDs or unauthorized topics.
             let denied = ErrorCode::TopicAuthorizationFailed.code();
             for topic in topics.iter_mut().filter(|topic| topic.error_code != denied) {
                 if let Some(name) = &topic.name {
@@ -121,14 +121,14 @@ impl Broker {
         refused(Some(name.clone()), ErrorCode::UnknownTopicOrPartition)
     }
 
-    /// Whoever asks for a topic that is not there needs to be allowed what CreateTopics demands.
+    /// Whether the principal may auto-create the topic, which requires the same permission as CreateTopics.
     fn may_create(&self, reply: &Reply, name: &str) -> bool {
         let may = |resource| self.may_have(reply, ApiKey::CreateTopics, resource);
         may(Resource::Cluster) || may(Resource::Topic(name))
     }
 
-    /// Asks the controller to create topics that somebody wanted. The client is told that they are unknown and asks
-    /// again, as in Kafka since KRaft.
+    /// Requests the auto-creation of missing topics. The client gets UNKNOWN_TOPIC_OR_PARTITION and retries, as in
+    /// Kafka since KRaft.
     fn auto_create(&mut self, ctx: &mut Ctx, missing: Vec<String>) {
         let config = Arc::clone(&self.config);
         let topic = |name: String| CreatableTopic {
@@ -140,7 +140,7 @@ impl Broker {
         self.create_topics(ctx, missing.into_iter().map(topic).collect());
     }
 
-    /// Asks the controller for topics that this broker needs, or that somebody asked it for.
+    /// Sends CreateTopics to the controller, for internal or auto-created topics.
     pub(super) fn create_topics(&mut self, ctx: &mut Ctx, mut wanted: Vec<CreatableTopic>) {
         wanted.retain(|topic| !self.creating.contains(&topic.name));
         wanted.truncate(AUTO_CREATED_MAX.saturating_sub(self.creating.len()));
@@ -158,7 +158,8 @@ impl Broker {
         self.forwarding.ask(ctx, &request, Purpose::AutoCreate(names), deadline);
     }
 
-    /// Clients send to "the controller" what any broker forwards, so any will do: this one, if it is in service.
+    /// Returns the ID to report as the controller's. Every broker forwards admin requests, so any unfenced one will do,
+    /// preferably this one.
     pub(super) fn any_alive_broker(&self) -> i32 {
         let me = self.image.broker(self.config.node_id).filter(|b| !b.fenced);
         me.or_else(|| self.image.brokers().find(|b| !b.fenced)).map_or(-1, |b| b.id.0)
@@ -169,8 +170,8 @@ pub(super) fn is_internal(topic: &str) -> bool {
     matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
 }
 
-/// Each topic once. Where ids are given, they alone count (`KafkaApis.handleTopicMetadataRequest`); `Err`: the request as a
-/// whole is refused.
+/// Validates and deduplicates the requested topics. If any topic ID is given, names are ignored
+/// (`KafkaApis.handleTopicMetadataRequest`). `Err` rejects the whole request.
 fn asked(
     topics: Vec<MetadataRequestTopic>,
     version: i16,
@@ -180,7 +181,7 @@ fn asked(
     }
     let by_id = topics.iter().any(|t| !t.topic_id.is_zero());
     if !by_id && topics.iter().any(|t| t.name.is_none()) {
-        // Neither name nor id is something that Kafka itself stumbles over.
+        // Kafka fails with an unexpected exception on a topic with neither name nor ID.
         return Err((ErrorCode::UnknownServerError, topics));
     }
     let topics = topics.into_iter().filter(|t| !by_id || !t.topic_id.is_zero());
@@ -189,7 +190,7 @@ fn asked(
     Ok(by_one.filter(|t| seen.insert((t.name.clone(), t.topic_id))).collect())
 }
 
-/// Nothing but the error, for each topic that was asked for.
+/// Builds a response with `error` for each requested topic.
 fn refused_whole(error: ErrorCode, topics: Vec<MetadataRequestTopic>) -> MetadataResponse {
     let topic = |asked: MetadataRequestTopic| MetadataResponseTopic {
         error_code: error.code(),
@@ -238,7 +239,7 @@ fn describe_partition(
         Some(_) if version >= LISTENER_NOT_FOUND_SINCE => ErrorCode::ListenerNotFound,
         _ => ErrorCode::LeaderNotAvailable,
     };
-    // Version 0 lists only replicas that can be reached.
+    // Version 0 lists only live replicas.
     let list = |ids: &[crate::id::NodeId]| numbers(ids).into_iter().filter(|&id| version > 0 || is_alive(id)).collect();
     MetadataResponsePartition {
         error_code: error.code(),

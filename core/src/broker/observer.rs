@@ -1,4 +1,4 @@
-//! The metadata log as this broker replays it, and what its replicas have to do about it (Kafka: `MetadataLoader`,
+//! Replays the metadata log on the broker and publishes the changes to its replicas (Kafka: `MetadataLoader`,
 //! `BrokerMetadataPublisher`).
 
 use std::collections::BTreeSet;
@@ -20,14 +20,14 @@ use crate::{
     transaction,
 };
 
-/// What a batch of records touched.
+/// The parts of the metadata that replayed records changed.
 #[derive(Debug, Default)]
 struct Delta {
     partitions: BTreeSet<PartitionKey>,
     brokers: BTreeSet<NodeId>,
     /// Topics whose configuration changed.
     configured: BTreeSet<String>,
-    /// Some broker's configuration changed, and with it what topics inherit.
+    /// Whether a broker config changed, which may change the defaults that topics inherit.
     brokers_configured: bool,
     deleted: Vec<(String, Uuid)>,
 }
@@ -42,10 +42,10 @@ impl Delta {
             Change::Nothing
             | Change::TopicCreated(_)
             | Change::Feature(_)
-            // Kept and shown: nothing is held back by quotas yet.
+            // Quotas are stored and described, but not enforced yet.
             | Change::Quota { .. }
             | Change::ProducerIds => {}
-            // Their partition epochs have grown, and leaders ask with them.
+            // The partition epochs were bumped, and leaders need them for AlterPartition.
             Change::ElrCleared(partitions) => {
                 let key = |(topic_id, partition)| PartitionKey { topic_id, partition };
                 self.partitions.extend(partitions.into_iter().map(key));
@@ -77,7 +77,7 @@ impl Delta {
         self.partitions.extend(partitions.map(|&partition| PartitionKey { topic_id, partition }));
     }
 
-    /// Everything in either image: after a snapshot nobody knows what changed on the way.
+    /// Marks everything in either image as changed, because a snapshot does not show what changed.
     fn between(old: &MetadataImage, new: &MetadataImage) -> Self {
         let mut delta = Self { brokers_configured: true, ..Self::default() };
         for image in [old, new] {
@@ -89,10 +89,10 @@ impl Delta {
 }
 
 impl Broker {
-    /// Takes what the quorum told.
+    /// Handles the Raft client's events: replays committed records and snapshots, and publishes the changes.
     pub(super) fn observe(&mut self, ctx: &mut Ctx) {
-        // What became committed at once is published at once, as by `MetadataLoader`: after one record of several a leader
-        // would act on an ISR that is out of date already.
+        // Publish records that were committed together in one step, as `MetadataLoader` does. Publishing them one by
+        // one would let a leader act on a stale ISR.
         let mut delta = Delta::default();
         for event in self.raft.take_events() {
             match event {
@@ -114,7 +114,7 @@ impl Broker {
                     self.bytes_since_snapshot = 0;
                     delta = Delta::between(&old, &self.image);
                 }
-                // An observer never leads; who does is asked of `raft.leader()` whenever it matters.
+                // An observer never leads, and reads the current leader from `raft.leader()` when needed.
                 RaftEvent::LeaderChanged { .. } | RaftEvent::BecameLeader { .. } | RaftEvent::LostLeadership { .. } => {
                 }
             }
@@ -129,14 +129,14 @@ impl Broker {
             .and_then(|record| self.image.apply(&record, offset).map_err(|error| error.to_string()));
         match applied {
             Ok(change) => delta.add(change),
-            // As Kafka's brokers: the record is left out, and the fault is shown to whoever looks.
+            // As in Kafka, the broker skips the record and reports the fault.
             Err(why) => self.metadata_fault = Some(format!("offset {offset}: {why}")),
         }
     }
 
-    /// Gives the replicas all that was replayed so far, when this process has read its own registration. Until then it
-    /// may only watch: what the log says of this broker was said to its former life, which may have led with records
-    /// that did not survive (Kafka: `BrokerServer` installs its publishers after the initial catch-up).
+    /// Starts publishing metadata to the replicas, once this process has replayed its own registration. Earlier records
+    /// refer to its previous incarnation, which may have led with data that has since been lost (Kafka: `BrokerServer`
+    /// installs its publishers after the initial catch-up).
     pub(super) fn begin_publishing(&mut self, ctx: &mut Ctx) {
         if !self.publishing {
             self.publishing = true;
@@ -167,7 +167,7 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    /// Lets the replicas do the next of what the metadata log said, and the coordinator see what they lead now.
+    /// Applies the next metadata changes to the replicas, then updates which partitions the coordinators lead.
     pub(super) fn catch_up(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);
@@ -176,7 +176,8 @@ impl Broker {
         self.coordinate::<transaction::Shard>(ctx);
     }
 
-    /// Keeps this broker's copy of the metadata log short (KIP-630).
+    /// Snapshots the metadata once enough bytes have been replayed, to bound the size of the local metadata log
+    /// (KIP-630).
     fn maybe_snapshot(&mut self, ctx: &mut Ctx) {
         if self.bytes_since_snapshot < self.config.metadata_log_max_record_bytes_between_snapshots {
             return;

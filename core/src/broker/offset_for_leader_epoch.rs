@@ -1,4 +1,5 @@
-//! OffsetForLeaderEpoch: where an epoch ended, by which consumers notice that what they read was cut off (KIP-320).
+//! OffsetForLeaderEpoch: returns the end offset of a leader epoch, which consumers use to detect log truncation
+//! (KIP-320).
 
 use super::{Broker, api::Api};
 use crate::{

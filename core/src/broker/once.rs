@@ -1,15 +1,15 @@
-//! Topics and partitions that a request says twice. Kafka collects most requests in maps, so that each stands in the answer
-//! once; what becomes of the other word differs from API to API.
+//! Deduplicates the topics and partitions of a request. Kafka collects most requests into maps, so each entry appears
+//! once in the response. Each API decides what happens to a duplicate.
 
 use std::collections::BTreeMap;
 
-/// Places of topics and of their partitions, in the order in which they were first named.
+/// Assigns indexes to topics and their partitions in order of first appearance.
 #[derive(Debug)]
 pub struct Once<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// Where a partition stands. A place as long as what is there so far is a new one.
+/// The indexes of a topic and its partition. An index equal to the number of entries so far denotes a new entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
     pub topic: usize,

@@ -1,4 +1,5 @@
-//! Produce: checks the frame, lets compressed records be opened in a job, then hands the batches to the replicas.
+//! Produce: validates the request, decompresses records in a background job, and passes the batches to the replica
+//! manager.
 
 use bytes::Bytes;
 
@@ -26,17 +27,18 @@ use crate::{
     },
 };
 
-/// Topics by id from here on.
+/// The first version that identifies topics by ID.
 const BY_ID_SINCE: i16 = 13;
 
-/// A produce whose records are being opened: which of its partitions, in the order of the job.
+/// A Produce request that is waiting for a validation job. `opened` holds the topic and partition index of each batch,
+/// in the job's order.
 #[derive(Clone, Debug)]
 pub struct Validating {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches whose records have to be opened before they are appended, and the place of each in the request.
+/// The batches to validate in a background job before they are appended, and their positions in the request.
 #[derive(Default)]
 struct LongWork {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -49,14 +51,15 @@ impl Api for ProduceRequest {
         let refuse_all = broker.refuse_whole(&self, &reply);
         let bad_acks = (!(-1..=1).contains(&self.acks))
             .then(|| Refusal::new(ErrorCode::InvalidRequiredAcks, "acks must be -1 (all), 0 or 1"));
-        // The state of coordinators is theirs to write (`ReplicaManager.appendRecordsToLeader`, `AdminUtils`).
+        // Only the coordinators and the admin client may write to internal topics
+        // (`ReplicaManager.appendRecordsToLeader`, `AdminUtils`).
         let may_write_internal = reply.client_id.as_deref() == Some("__admin_client");
         let mut merged = Merged::default();
         for topic in self.topic_data {
             let id = if version >= BY_ID_SINCE { Some(topic.topic_id) } else { broker.image.topic_id(&topic.name) };
             let known = id.and_then(|id| broker.image.topic_by_id(id));
             let name = known.map_or(topic.name.as_str(), |topic| &topic.name).to_owned();
-            // An id that nobody knows names no topic.
+            // An unknown topic ID has no name to authorize.
             let allowed = name.is_empty() || broker.may(&reply, Resource::Topic(&name));
             for data in topic.partition_data {
                 let key = id.map(|topic_id| PartitionKey { topic_id, partition: data.index });
@@ -96,7 +99,7 @@ impl Api for ProduceRequest {
 }
 
 impl Broker {
-    /// What of a request is long work. What is not led here is refused now.
+    /// Collects the batches that need a background job, and rejects partitions that this broker does not lead.
     fn long_work(&self, ctx: &mut Ctx, topics: &mut [PlannedTopic]) -> LongWork {
         let LongWork { mut jobs, mut opened } = LongWork::default();
         for (topic_index, topic) in topics.iter_mut().enumerate() {
@@ -124,8 +127,8 @@ impl Broker {
         LongWork { jobs, opened }
     }
 
-    /// What is looked at before anything is appended: whether there is such a partition, and whether these are records. Ones
-    /// that are null pass, as a batch without bytes.
+    /// Checks that the partition exists and the records form a batch, before anything is appended. Null records pass,
+    /// as an empty batch.
     fn check_request(
         &self,
         version: i16,
@@ -147,7 +150,7 @@ impl Broker {
         Ok(PlannedBatch { bytes, checked: None, guard: None })
     }
 
-    /// What makes the whole request fail, whatever its other partitions hold (`KafkaApis.handleProduceRequest`).
+    /// Returns the error that fails the whole request, if there is one (`KafkaApis.handleProduceRequest`).
     fn refuse_whole(&self, request: &ProduceRequest, reply: &Reply) -> Option<Refusal> {
         let version = reply.version;
         let named = request.transactional_id.as_ref().map(|id| Resource::TransactionalId(id));
@@ -156,7 +159,7 @@ impl Broker {
         for batch in batches() {
             match is_transactional(&batch) {
                 Ok(false) => {}
-                // Who may write in the name of a transaction is asked, and there is no name.
+                // A transactional batch needs a transactional ID that the principal may write to.
                 Ok(true) if !named.is_some_and(|id| self.may(reply, id)) => {
                     let error = ErrorCode::TransactionalIdAuthorizationFailed;
                     return Some(Refusal::new(error, error.message()));
@@ -165,7 +168,7 @@ impl Broker {
                 Err(refusal) => return Some(Refusal { whole: true, ..refusal }),
             }
         }
-        // These are looked at where the partition is there.
+        // These checks apply only to partitions that exist.
         let mut known = request.topic_data.iter().flat_map(|topic| {
             let image = self.topic_of(topic, version);
             let is_there = move |data: &&PartitionProduceData| {
@@ -181,25 +184,27 @@ impl Broker {
         self.image.topic_by_id(id?)
     }
 
-    /// The records have been opened. Who leads, and all else, may have changed meanwhile, and is looked at again.
+    /// Resumes a Produce request after its validation job. Leadership and other state may have changed, so they are
+    /// checked again.
     pub(super) fn validated(&mut self, ctx: &mut Ctx, validating: Validating, result: JobResult) {
         let Validating { mut plan, opened } = validating;
         ctx.out.because(plan.reply.cause);
-        let JobResult::Validated(verdicts) = result else { unreachable!("a produce asks for nothing else") };
+        let JobResult::Validated(verdicts) = result else { unreachable!("a Produce request starts only validation jobs") };
         for ((topic, partition), verdict) in opened.into_iter().zip(verdicts) {
             let planned = &mut plan.topics[topic].partitions[partition].batch;
-            planned.as_mut().expect("only what passed the first checks is opened").checked = Some(verdict);
+            planned.as_mut().expect("only batches that passed the first checks are validated").checked = Some(verdict);
         }
         self.verify_produce(ctx, plan, 0);
     }
 
-    /// All that there was to ask has been asked.
+    /// Appends the batches, once validation and transaction verification are complete.
     pub(super) fn store(&mut self, ctx: &mut Ctx, plan: ProducePlan) {
         match self.replicas.produce(ctx, &self.image, plan) {
             Produced::Answered(reply, response) => self.answer_produce(ctx, &reply, &response),
             Produced::Parked => {}
             Produced::Silent(reply, false) => self.conns.done(ctx, reply.conn),
-            // The only way to tell a client that wants no answers (`KafkaApis.handleProduceRequest`).
+            // Closing the connection is the only way to signal an error with `acks=0`
+            // (`KafkaApis.handleProduceRequest`).
             Produced::Silent(reply, true) => self.close(ctx, reply.conn),
         }
     }
@@ -212,8 +217,9 @@ impl Broker {
     }
 }
 
-/// Records that are null where others would be appended: Kafka looks into the batches of all partitions before it appends the
-/// first, and fails (`ReplicaManager.handleProduceAppend`). It then gives no answer at all; here each partition gets one.
+/// Rejects every partition if any appendable one has null records. Kafka inspects all batches before the first append
+/// and throws (`ReplicaManager.handleProduceAppend`). It then sends no response, whereas this broker returns an error
+/// for each partition.
 fn refuse_all_for_null(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
     if partitions.any(|planned| planned.batch.as_ref().is_ok_and(|batch| batch.bytes.is_empty())) {
@@ -224,7 +230,7 @@ fn refuse_all_for_null(topics: &mut [PlannedTopic]) {
     }
 }
 
-/// Each partition once: of what a request says twice the last word counts (`KafkaApis.handleProduceRequest`).
+/// The request's partitions, deduplicated. The last entry for a partition wins (`KafkaApis.handleProduceRequest`).
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
@@ -232,7 +238,8 @@ struct Merged {
 }
 
 impl Merged {
-    /// `refused`: what is in order as a request, and will be refused by the replicas.
+    /// Adds one partition. `refused` is an error that Kafka raises in the replica manager, after the request-level
+    /// checks pass.
     fn add(
         &mut self,
         name: &str,
@@ -251,7 +258,7 @@ impl Merged {
         let batch = refused.map_or(checked, Err);
         match partitions.get_mut(place.partition) {
             None => partitions.push(PlannedAppend { index, key, batch, answer_instead }),
-            // A refusal of the request is what is answered, and what else was said is done all the same.
+            // The response carries the request-level error, but the other entry is still appended.
             Some(before) if answer_instead.is_some() => before.answer_instead = answer_instead,
             Some(before) => before.batch = batch,
         }

@@ -1,5 +1,5 @@
-//! DescribeClientQuotas and DescribeUserScramCredentials: what the metadata log keeps
-//! (Kafka: `KafkaApis.handleDescribeClientQuotasRequest`, `handleDescribeUserScramCredentialsRequest`).
+//! DescribeClientQuotas and DescribeUserScramCredentials, served from the metadata image (Kafka:
+//! `KafkaApis.handleDescribeClientQuotasRequest`, `handleDescribeUserScramCredentialsRequest`).
 
 use super::{
     Broker,

@@ -1,7 +1,7 @@
-//! A clean end (KIP-291, KIP-631): hand over leadership, sync the logs, leave the marker that nothing needs recovery.
+//! Controlled shutdown (KIP-291, KIP-631): hand over leadership, flush the logs, and write the clean shutdown marker.
 //!
-//! Every wait has a bound. Kafka's broker waits for the controller for as long as it takes, and hangs when the quorum is
-//! gone before it; this one goes after a few seconds, and its partitions are then moved when its session ends.
+//! Every wait is bounded. Kafka's broker waits for the controller indefinitely, and hangs if the quorum stopped first.
+//! This one exits after a few seconds, and its partitions get new leaders when its broker session expires.
 
 use super::Broker;
 use crate::{
@@ -9,9 +9,9 @@ use crate::{
     seam::{Ctx, Output, Time},
 };
 
-/// The controller must say something this often while it hands our partitions over.
+/// The longest wait for a controller response during the leadership handover.
 const SILENCE_MAX_MS: u64 = 2000;
-/// And must be done by then.
+/// The time limit for the whole handover.
 const HAND_OVER_MAX_MS: u64 = 5000;
 const FLUSH_MAX_MS: u64 = 2500;
 
@@ -42,7 +42,7 @@ impl Broker {
             let given_up = now >= self.hand_over_ends(since);
             if pointless || given_up || self.lifecycle.may_shut_down {
                 self.shutdown = Some(Shutdown::Flushing { until: now.plus_ms(FLUSH_MAX_MS) });
-                // What came after the sync would not be covered by it.
+                // Close all connections first, because the flush would not cover later appends.
                 for conn in self.conns.all() {
                     self.close(ctx, conn);
                 }
@@ -56,7 +56,8 @@ impl Broker {
             if flushed || now >= until {
                 let in_order = self.replicas.close(ctx.disk);
                 if in_order && flushed {
-                    // Written last: it vouches for all the rest. If it cannot be written, the next start recovers.
+                    // Written last, because it certifies everything else. If the write fails, the next startup runs
+                    // recovery.
                     let _ = checkpoint::write_clean_shutdown(ctx.disk, self.lifecycle.broker_epoch);
                 }
                 self.shutdown = Some(Shutdown::Done);
@@ -65,7 +66,7 @@ impl Broker {
         }
     }
 
-    /// The logs are being closed, or are.
+    /// Whether the logs are being closed or are already closed.
     pub(super) fn is_closing(&self) -> bool {
         matches!(self.shutdown, Some(Shutdown::Flushing { .. } | Shutdown::Done))
     }

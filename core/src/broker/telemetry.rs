@@ -1,5 +1,6 @@
-//! GetTelemetrySubscriptions and PushTelemetry while nobody wants metrics (KIP-714; Kafka: `ClientMetricsManager` without a
-//! plug-in). Like Kafka's, this broker does not advertise them, so that no client asks; who asks all the same is answered.
+//! GetTelemetrySubscriptions and PushTelemetry with no metrics subscribed (KIP-714; Kafka: `ClientMetricsManager`
+//! without a plug-in). As in Kafka, the broker does not advertise these APIs, but responds if a client calls them
+//! anyway.
 
 use super::{Broker, api::Api};
 use crate::{
@@ -16,9 +17,9 @@ use crate::{
 const PUSH_INTERVAL_MS: i32 = 300_000;
 /// `telemetry.max.bytes`.
 const MAX_BYTES: i32 = 1 << 20;
-/// zstd, lz4, gzip, snappy; none is always taken.
+/// zstd, lz4, gzip and snappy. Uncompressed data is always accepted.
 const COMPRESSION_TYPES: [i8; 4] = [4, 3, 1, 2];
-/// Checksum of a subscription to nothing at that interval.
+/// The checksum of an empty subscription with the push interval above.
 const NOTHING: u32 = 0xd4c7_5bde;
 
 impl Api for GetTelemetrySubscriptionsRequest {
@@ -57,7 +58,7 @@ impl Api for PushTelemetryRequest {
     }
 }
 
-/// Of version 4, as Java draws them.
+/// Generates a version 4 UUID, as Java does.
 fn random_uuid(rng: &mut fastrand::Rng) -> Uuid {
     let mut bytes = rng.u128(..).to_be_bytes();
     bytes[6] = bytes[6] & 0x0f | 0x40;

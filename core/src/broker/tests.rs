@@ -1,4 +1,4 @@
-//! One broker driven by hand, with nobody else there: what it owes its clients in any case. Clusters are in `sim`.
+//! Tests of a single broker with no controller or peers. Cluster tests are in `sim`.
 
 use bytes::Bytes;
 
@@ -58,7 +58,7 @@ impl Bench {
         let now = Now { mono: self.now, wall_ms: self.now.as_ms() as i64 };
         self.broker.handle(&mut Ctx { now, disk: &mut self.disk, out: &mut self.out }, input);
         let mut outputs: Vec<Output> = self.out.drain().collect();
-        // Nobody is at home: whatever it opens is refused.
+        // No other node exists, so every outbound connection is refused.
         let opens = |o: &Output| if let Output::Open { conn, .. } = o { Some(*conn) } else { None };
         let refused: Vec<ConnId> = outputs.iter().filter_map(opens).collect();
         for conn in refused {
@@ -75,7 +75,7 @@ impl Bench {
         self.frame(whole(&frame::request_parts(version, correlation_id, "bench", request)))
     }
 
-    /// Lets time pass, waking the broker whenever it wants.
+    /// Advances time, waking the broker at each of its deadlines.
     fn run_for(&mut self, ms: u64) -> Vec<Output> {
         let (end, mut outputs, mut wakes) = (self.now.plus_ms(ms), Vec::new(), 0);
         while let Some(at) = self.broker.deadline().filter(|&at| at <= end) {
@@ -127,7 +127,7 @@ fn says_what_it_speaks_in_any_version() {
     let produce = response.api_keys.iter().find(|k| k.api_key == ApiKey::Produce.code()).unwrap();
     assert_eq!((produce.min_version, produce.max_version), (0, 13), "librdkafka looks for version 0");
 
-    // Key 18, version 99, correlation 8, and a body nobody can read: answered in version 0 (KIP-511).
+    // Key 18, version 99, correlation ID 8 and a malformed body. The response uses version 0 (KIP-511).
     let outputs = bench.frame(vec![0, 18, 0, 99, 0, 0, 0, 8, 0xff, 0xff, 0, 9, 9, 9]);
     let (id, response) = frame::parse_response::<ApiVersionsRequest>(0, &sent(&outputs)[0]).unwrap();
     let ApiVersionsResponse { error_code, api_keys, .. } = response;
@@ -138,7 +138,7 @@ fn says_what_it_speaks_in_any_version() {
 fn closes_what_it_does_not_understand_and_lives() {
     let produce_2 = vec![0, 0, 0, 2, 0, 0, 0, 1, 0xff, 0xff, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0];
     let unknown_key = vec![0x7f, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
-    // Metadata 12 with an array of two thousand million topics.
+    // Metadata v12 with an array length of two billion topics.
     let liar = vec![0, 3, 0, 12, 0, 0, 0, 1, 0xff, 0xff, 0, 0xff, 0xff, 0xff, 0xff, 0x07];
     for hostile in [produce_2, unknown_key, liar, vec![], vec![0], vec![0xff; 1000]] {
         let mut bench = Bench::new();
@@ -160,10 +160,10 @@ fn closes_what_it_does_not_understand_and_lives() {
 #[test]
 fn one_request_at_a_time() {
     let mut bench = Bench::new();
-    // Needs the controller, and there is none: the connection is not read until there is an answer.
+    // The request needs a controller and there is none, so the connection is muted until the response is sent.
     let outputs = bench.ask(7, 1, &create_topics());
     assert!(has(&outputs, &Output::Mute { conn: CONN }) && sent(&outputs).is_empty());
-    // What the driver had already read waits.
+    // A request that the driver had already read is queued.
     assert!(sent(&bench.ask(12, 2, &MetadataRequest { topics: None, ..Default::default() })).is_empty());
     let outputs = bench.run_for(31_000);
     assert!(has(&outputs, &Output::Unmute { conn: CONN }));

@@ -1,4 +1,5 @@
-//! The transaction coordinator in its broker: what producers ask of it, and its answers, each by its API (`KafkaApis`).
+//! Connects the transaction coordinator to the broker: handles transactional requests and sends their responses
+//! (`KafkaApis`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,10 +33,10 @@ use crate::{
     },
 };
 
-/// Before these versions clients do not know `PRODUCER_FENCED`, and are told of an old epoch.
+/// The first versions that support `PRODUCER_FENCED`. Older clients get `INVALID_PRODUCER_EPOCH`.
 const FENCED_SINCE: i16 = 2;
 const FENCED_SINCE_OF_INIT: i16 = 4;
-/// Who speaks it has a new epoch after each end (KIP-890).
+/// The first EndTxn version that bumps the producer epoch after each transaction (KIP-890).
 const EPOCH_BUMP_SINCE: i16 = 5;
 
 impl Coordinator for Shard {
@@ -112,7 +113,7 @@ impl Guarded for EndTxnRequest {
     }
 }
 
-/// The offsets of a group are records of `__consumer_offsets`, whose partition is added like any other.
+/// A group's offsets are records in `__consumer_offsets`, so its partition is added to the transaction like any other.
 impl Api for AddOffsetsToTxnRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let group = Resource::Group(&self.group_id);
@@ -154,7 +155,7 @@ impl Api for DescribeTransactionsRequest {
         let describe = |transactional_id: String| {
             if broker.may(&reply, Resource::TransactionalId(&transactional_id)) {
                 let mut described = broker.transactions.describe(&broker.image, transactional_id);
-                // Of topics that whoever asks may not know he is told nothing.
+                // Omit topics that the principal may not describe.
                 described.topics.retain(|topic| broker.may(&reply, Resource::Topic(&topic.topic)));
                 return described;
             }

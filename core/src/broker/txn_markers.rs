@@ -1,4 +1,4 @@
-//! The ends of transactions on their way to the leaders of their partitions (`TransactionMarkerChannelManager`,
+//! Sends transaction markers to partition leaders (`TransactionMarkerChannelManager`,
 //! `TransactionMarkerRequestCompletionHandler`).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,22 +20,22 @@ use crate::{
     },
 };
 
-/// Before a leader that could not take a marker is told again.
+/// The backoff before a marker is resent.
 const RETRY_MS: u64 = 50;
-/// The first that says of which version a transaction is (KIP-1228).
+/// The first WriteTxnMarkers version that carries the transaction version (KIP-1228).
 const REQUEST_VERSION: i16 = 2;
 
 #[derive(Clone, Debug)]
 pub struct MarkerChannel {
     channel: BrokerChannel<Addressed>,
-    /// Whose leaders are to be found.
+    /// Markers whose partition leaders have yet to be looked up.
     unaddressed: Vec<Markers>,
-    /// The same, after a while.
+    /// Markers to retry at `retry_at`.
     later: Vec<Markers>,
     retry_at: Time,
 }
 
-/// For partitions that one broker leads.
+/// Markers for the partitions that one broker leads.
 #[derive(Clone, Debug)]
 struct Addressed {
     markers: Markers,
@@ -52,7 +52,7 @@ impl MarkerChannel {
         self.unaddressed.push(markers);
     }
 
-    /// Takes what happens to its connections. Returns whether it was about one.
+    /// Handles a connection event. Returns whether the connection belongs to this channel.
     pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
         self.channel.handle(ctx, input)
     }
@@ -71,7 +71,8 @@ impl MarkerChannel {
 }
 
 impl Broker {
-    /// Sends what is to be sent. Returns whether the coordinator has learned something.
+    /// Sends pending markers and handles the responses. Returns whether the coordinator was notified of any completed
+    /// marker.
     pub(super) fn drive_markers(&mut self, ctx: &mut Ctx) -> bool {
         let now = ctx.now.mono;
         if !self.markers.later.is_empty() && self.markers.retry_at <= now {
@@ -89,7 +90,8 @@ impl Broker {
         learned
     }
 
-    /// Finds the leaders. A partition that is no more needs no marker.
+    /// Queues markers by partition leader. A deleted partition needs no marker and counts as completed. Returns whether
+    /// there was one.
     fn address(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
         let Some(coordinator_epoch) = self.transactions.epoch(&self.image, &markers.transactional_id) else {
             return false;
@@ -130,7 +132,7 @@ impl Broker {
                     Some(ErrorCode::None | ErrorCode::UnsupportedForMessageFormat | ErrorCode::UnsupportedVersion) => {
                         known.insert(partition.clone())
                     }
-                    // Another coordinator has said how it ends, or another transaction has begun.
+                    // A newer coordinator has taken over, or a newer transaction has started.
                     Some(ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced) => {
                         is_over = true;
                         false
@@ -171,7 +173,7 @@ fn request(all: &[Addressed]) -> WriteTxnMarkersRequest {
     WriteTxnMarkersRequest { markers: all.iter().map(marker).collect() }
 }
 
-/// By producer and partition.
+/// Returns the error codes by producer ID and partition.
 fn errors(response: WriteTxnMarkersResponse) -> BTreeMap<(i64, TopicPartition), ErrorCode> {
     let mut errors = BTreeMap::new();
     for marker in response.markers {

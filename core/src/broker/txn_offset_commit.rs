@@ -1,4 +1,4 @@
-//! TxnOffsetCommit: offsets of a group, in a transaction of its producer (`KafkaApis.handleTxnOffsetCommitRequest`).
+//! TxnOffsetCommit: commits a group's offsets as part of a transaction (`KafkaApis.handleTxnOffsetCommitRequest`).
 
 use super::{
     Broker,
@@ -66,8 +66,9 @@ impl Guarded for TxnOffsetCommitRequest {
 }
 
 impl TxnOffsetCommitRequest {
-    /// A topic without partitions is answered only if there is none of its name. What is not there is answered first, and then a topic
-    /// that stands there twice is answered once (`KafkaApis.handleTxnOffsetCommitRequest`).
+    /// Normalizes the topics as Kafka's response does (`KafkaApis.handleTxnOffsetCommitRequest`). A topic without
+    /// partitions is kept only if it is unknown. If any topic or partition is unknown, repeated topics are merged and
+    /// unknown partitions come first.
     fn name_topics_once(&mut self, image: &MetadataImage) {
         self.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
         let is_there = |topic: &TxnOffsetCommitRequestTopic| {
@@ -108,8 +109,8 @@ impl TxnOffsetCommitRequest {
 }
 
 impl Broker {
-    /// Whether the transaction begins in the group's partition with this commit, so that its coordinator is to be asked: as for any
-    /// batch ([`Self::verify_produce`]).
+    /// Returns a verification guard if this commit is the transaction's first write to the group's partition, and so
+    /// must be verified like any batch ([`Self::verify_produce`]).
     fn verify_offsets(
         &mut self,
         group_id: &str,
@@ -137,14 +138,15 @@ impl Broker {
             Some(error) => error,
             None if !self.may(reply, Resource::Topic(topic)) => ErrorCode::TopicAuthorizationFailed,
             None if self.image.topic(topic).is_some_and(|topic| topic.partitions.contains_key(&partition)) => {
-                // Whoever would coordinate it.
+                // An empty group ID is rejected whichever broker is its coordinator.
                 if request.group_id.is_empty() { ErrorCode::InvalidGroupId } else { ErrorCode::None }
             }
             None => ErrorCode::UnknownTopicOrPartition,
         })
     }
 
-    /// The coordinator of the transaction knows that it has offsets of this group, or has refused.
+    /// Resumes a commit after the transaction coordinator has confirmed or denied that the group's partition is in the
+    /// transaction.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,
@@ -159,7 +161,7 @@ impl Broker {
                 self.groups.txn_offset_commit(ctx, &self.image, reply, request, response, Some(guard));
             }
             Err(error) => {
-                // Older clients try this again, and need not look for another coordinator (`GroupCoordinatorService`).
+                // Older clients retry this error without looking up the coordinator again (`GroupCoordinatorService`).
                 let error =
                     if error == ErrorCode::NetworkException { ErrorCode::CoordinatorLoadInProgress } else { error };
                 let mut response = self.check_offsets(&reply, request);

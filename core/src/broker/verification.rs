@@ -1,5 +1,6 @@
-//! Before a partition takes the first batch of a transaction, its leader asks the coordinator whether the transaction has it; or,
-//! for clients that need not say so themselves, adds it (KIP-890; `AddPartitionsToTxnManager`, `ReplicaManager.handleProduceAppend`).
+//! Transaction verification (KIP-890; `AddPartitionsToTxnManager`, `ReplicaManager.handleProduceAppend`). Before
+//! appending a transaction's first batch to a partition, the leader checks with the coordinator that the partition is
+//! in the transaction. For clients that do not add partitions themselves, the leader adds it.
 
 use std::collections::BTreeMap;
 
@@ -25,27 +26,27 @@ use crate::{
 };
 
 const REQUEST_VERSION: i16 = 5;
-/// The transaction before may still be ending: for records it is asked again, and the client knows nothing of it
-/// (`AddPartitionsToTxnConfig`).
+/// The backoff before verifying a Produce request again while the previous transaction is still completing. The client
+/// does not see these retries (`AddPartitionsToTxnConfig`).
 const RETRY_MS: u64 = 20;
 const RETRIES: u32 = 5;
 
-/// What a client's version of a request lets it be told (`TransactionSupportedOperation`).
+/// The transaction features that the client's request version supports (`TransactionSupportedOperation`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Supports {
     Neither,
-    /// `TRANSACTION_ABORTABLE`.
+    /// The client understands `TRANSACTION_ABORTABLE`.
     AbortableErrors,
-    /// Its partitions are added for it.
+    /// The broker also adds partitions to the transaction for the client.
     ImplicitPartitions,
 }
 
-/// What goes on when the coordinator has answered.
+/// The request to resume when the coordinator responds.
 #[derive(Clone, Debug)]
 pub enum Verified {
-    /// Asked again so many times.
+    /// A Produce request and its retry count.
     Produce(ProducePlan, u32),
-    /// With what its records have to show.
+    /// A TxnOffsetCommit request and its verification guard.
     OffsetCommit(Reply, Box<TxnOffsetCommitRequest>, u64),
 }
 
@@ -69,7 +70,7 @@ impl Verifier {
         Self { channel: BrokerChannel::new(config, "txn-verification"), later: Vec::new() }
     }
 
-    /// Takes what happens to its connections. Returns whether it was about one.
+    /// Handles a connection event. Returns whether the connection belongs to this verifier.
     pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
         self.channel.handle(ctx, input)
     }
@@ -83,7 +84,7 @@ impl Verifier {
 type Errors = BTreeMap<TopicPartition, ErrorCode>;
 
 impl Broker {
-    /// Asks about the partitions in which the transaction begins with this request, and stores it when all is said.
+    /// Verifies the partitions that this request is the transaction's first to write to, then appends the request.
     pub(super) fn verify_produce(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, retries: u32) {
         let Some(transactional_id) = plan.transactional_id.clone() else { return self.store(ctx, plan) };
         let supports = match plan.version {
@@ -118,7 +119,8 @@ impl Broker {
         self.verify(ctx, Verification { transactional_id, producer, supports, partitions, then });
     }
 
-    /// Who relies on the broker to add partitions needs it whatever is configured.
+    /// Whether verification is required. Clients that rely on the broker to add partitions need it regardless of the
+    /// config.
     pub(super) fn asks(&self, supports: Supports) -> bool {
         supports == Supports::ImplicitPartitions || self.image.verifies_transactions(&self.config)
     }
@@ -135,7 +137,7 @@ impl Broker {
         }
     }
 
-    /// Asks what waits to be asked, and goes on with what was answered.
+    /// Sends pending verifications, and resumes the requests whose verification has completed.
     pub(super) fn drive_verifier(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         if self.verifier.later.iter().any(|&(at, ..)| at <= now) {
@@ -143,7 +145,7 @@ impl Broker {
             self.verifier.later = later;
             let due: Vec<(Time, ProducePlan, u32)> = due;
             for (_, plan, retries) in due {
-                // From the beginning: what was appended meanwhile may have made the guards void.
+                // Start over, because appends in the meantime may have invalidated the guards.
                 ctx.out.because(plan.reply.cause);
                 self.verify_produce(ctx, plan, retries);
             }
@@ -209,7 +211,7 @@ impl Broker {
     }
 }
 
-/// What older clients would not try again is told as an error that they do (`ReplicaManager.handleProduceAppend`).
+/// Maps errors that older clients would not retry to one that they do (`ReplicaManager.handleProduceAppend`).
 fn refusal(error: ErrorCode, supports: Supports) -> Refusal {
     match error {
         ErrorCode::InvalidTxnState => Refusal::new(error, "Partition was not added to the transaction"),
@@ -231,7 +233,7 @@ fn refusal(error: ErrorCode, supports: Supports) -> Refusal {
     }
 }
 
-/// The newest producer of each transactional id: an older one is not asked about.
+/// Returns the producer with the highest epoch for each transactional ID. Older ones are not sent for verification.
 fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     let mut newest: BTreeMap<String, Producer> = BTreeMap::new();
     for Verification { transactional_id, producer, .. } in items {
@@ -243,7 +245,7 @@ fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     newest
 }
 
-/// Each transactional id once.
+/// Builds a request with one entry per transactional ID.
 fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     let transactions = newest(items).into_iter().map(|(transactional_id, producer)| {
         let of_it = items.iter().filter(|item| item.transactional_id == transactional_id && item.producer == producer);
@@ -271,12 +273,12 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     AddPartitionsToTxnRequest { transactions: transactions.collect(), ..Default::default() }
 }
 
-/// By transactional id; or what became of the whole.
+/// Returns the partition errors by transactional ID, or the top-level error.
 fn read(answer: &Answer<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
     let response = answer.read::<AddPartitionsToTxnRequest>().ok_or(ErrorCode::NetworkException)?;
     match ErrorCode::from_code(response.error_code) {
         ErrorCode::None => {}
-        // What brokers may do is none of the client's business.
+        // Do not expose an inter-broker authorization failure to the client.
         ErrorCode::ClusterAuthorizationFailed => return Err(ErrorCode::InvalidTxnState),
         error => return Err(error),
     }

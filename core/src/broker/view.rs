@@ -1,10 +1,10 @@
-//! What a broker believes, for people to see.
+//! Snapshots of a broker's state, for display.
 
 use super::Broker;
 use crate::{disk::Disk, seam::Now, view::BrokerView};
 
 impl Broker {
-    /// What this broker believes. It may be wrong: a deposed leader does not know it yet.
+    /// Returns the broker's full local state. It may be stale: a deposed leader still reports itself as leader.
     pub fn view(&self, disk: &dyn Disk, now: Now) -> BrokerView {
         BrokerView {
             groups: self.groups.views(self.config.node_id),
@@ -16,7 +16,8 @@ impl Broker {
         }
     }
 
-    /// The same without what only people look at and what has to be read from the disk: records, clients, who waits.
+    /// Returns the state without the parts that are only displayed or need disk reads: records, clients and delayed
+    /// requests.
     pub fn brief_view(&self, now: Now) -> BrokerView {
         BrokerView {
             groups: self.groups.views(self.config.node_id),
@@ -26,7 +27,7 @@ impl Broker {
         }
     }
 
-    /// What says that it is alive and how it is, and takes as long whatever it holds.
+    /// Returns only the broker's liveness and health, in constant time.
     pub fn bare_view(&self) -> BrokerView {
         BrokerView {
             broker_epoch: self.lifecycle.broker_epoch,
