@@ -1,4 +1,4 @@
-//! The small files beside the logs: offset checkpoints, the topic id of a partition, the marker of a clean stop.
+//! Checkpoint files in a data directory: offset checkpoints, each partition's topic id, and the clean shutdown marker.
 
 use std::{collections::BTreeMap, fmt::Write};
 
@@ -9,16 +9,16 @@ use crate::{
 
 /// High watermarks of all partitions of a data directory.
 pub const REPLICATION_OFFSET: &str = "replication-offset-checkpoint";
-/// Recovery points: everything before them is on the platter.
+/// Recovery points: the offset before which each log is synced to disk.
 pub const RECOVERY_POINT: &str = "recovery-point-offset-checkpoint";
-/// Log starts that do not coincide with a segment.
+/// Log start offsets that differ from the first segment's base offset.
 pub const LOG_START_OFFSET: &str = "log-start-offset-checkpoint";
-/// How far each compacted log was cleaned.
+/// The offset up to which each compacted log has been cleaned.
 pub const CLEANER_OFFSET: &str = "cleaner-offset-checkpoint";
-/// Written last in a clean stop, removed first in a start.
+/// The marker written as the last step of a clean shutdown and removed as the first step of startup.
 pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 
-/// Reads an offset checkpoint (`OffsetCheckpointFile`). A missing file is empty, a damaged one an error.
+/// Reads an offset checkpoint (`OffsetCheckpointFile`). A missing file counts as empty; a corrupt file is an error.
 pub fn read_offsets(disk: &dyn Disk, path: &str) -> DiskResult<BTreeMap<TopicPartition, i64>> {
     match disk.read(path) {
         Ok(bytes) => parse_offsets(&bytes).ok_or_else(|| DiskError::Broken(format!("{path} is damaged"))),
@@ -27,8 +27,8 @@ pub fn read_offsets(disk: &dyn Disk, path: &str) -> DiskResult<BTreeMap<TopicPar
     }
 }
 
-/// Writes an offset checkpoint: version 0, number of lines, then `topic partition offset`. Not `durable`, a loss of power
-/// may damage it. No partition may come twice.
+/// Writes an offset checkpoint: version 0, the entry count, then one `topic partition offset` line per entry. Unless
+/// `durable` is set, a power loss may corrupt the file. Partitions must be unique.
 pub fn write_offsets<'a>(
     disk: &mut dyn Disk,
     path: &str,
@@ -60,17 +60,18 @@ fn parse_offsets(bytes: &[u8]) -> Option<BTreeMap<TopicPartition, i64>> {
     (offsets.len() == count).then_some(offsets)
 }
 
-/// Path of the file that says which topic the directory belongs to, whatever the topic's name means by now.
+/// Returns the path of `partition.metadata`, which records the directory's topic id. Unlike a topic name, the id is
+/// never reused.
 pub fn partition_metadata(dir: &str) -> String {
     format!("{dir}/partition.metadata")
 }
 
-/// Writes that file. It is as durable as the records beside it: synced when they are.
+/// Writes `partition.metadata`. The file is synced later, together with the log's records.
 pub fn write_partition_metadata(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) -> DiskResult<()> {
     disk.replace(&partition_metadata(dir), format!("version: 0\ntopic_id: {topic_id}").as_bytes(), false)
 }
 
-/// The topic id in it. `None`: missing or damaged.
+/// Reads the topic id from `partition.metadata`. Returns `None` if the file is missing or corrupt.
 pub fn read_partition_metadata(disk: &dyn Disk, dir: &str) -> Option<Uuid> {
     let bytes = disk.read(&partition_metadata(dir)).ok()?;
     let mut lines = std::str::from_utf8(&bytes).ok()?.lines();
@@ -80,13 +81,14 @@ pub fn read_partition_metadata(disk: &dyn Disk, dir: &str) -> Option<Uuid> {
     Uuid::parse(lines.next()?.strip_prefix("topic_id: ")?)
 }
 
-/// Marks a clean stop. `broker_epoch` goes into the next registration, so that the controller knows (KIP-966).
+/// Writes the clean shutdown marker. The broker sends `broker_epoch` in its next registration, so that the controller
+/// knows that the shutdown was clean (KIP-966).
 pub fn write_clean_shutdown(disk: &mut dyn Disk, broker_epoch: i64) -> DiskResult<()> {
     disk.replace(CLEAN_SHUTDOWN, format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}").as_bytes(), true)
 }
 
-/// Was the last stop clean? Then the broker epoch it had (-1 when the marker does not tell). Removes the marker: until
-/// the next clean stop, a stop is not clean.
+/// Reads and removes the clean shutdown marker. Returns the broker epoch that it holds (-1 if unreadable), or `None` if
+/// the last shutdown was unclean.
 pub fn take_clean_shutdown(disk: &mut dyn Disk) -> DiskResult<Option<i64>> {
     let bytes = match disk.read(CLEAN_SHUTDOWN) {
         Ok(bytes) => bytes,

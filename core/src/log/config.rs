@@ -1,4 +1,4 @@
-//! What a log needs to know of the configuration of its topic and broker.
+//! The topic and broker settings that apply to a log.
 
 use crate::{config::NodeConfig, wire::batch::Compression};
 
@@ -8,7 +8,7 @@ pub struct LogConfig {
     pub segment_bytes: u32,
     /// `segment.ms`: a segment older than this is rolled at the next append.
     pub segment_ms: u64,
-    /// Up to so much is taken off that, for each segment another time, so that partitions do not all roll at once.
+    /// Maximum random jitter subtracted from `segment_ms` for each segment, so that partitions do not all roll at once.
     pub segment_jitter_ms: u64,
     /// -1: no limit.
     pub retention_ms: i64,
@@ -16,20 +16,20 @@ pub struct LogConfig {
     pub retention_bytes: i64,
     pub index_interval_bytes: u32,
     pub segment_index_bytes: u32,
-    /// The file of the active segment is `segment_bytes` long from its first batch on (KIP-20).
+    /// Whether to preallocate `segment_bytes` for the active segment's file at its first append (KIP-20).
     pub preallocate: bool,
     pub max_message_bytes: u32,
     pub file_delete_delay_ms: u64,
     pub producer_id_expiration_ms: u64,
-    /// Of each key the newest value stays. Records need keys.
+    /// Whether the log is compacted, retaining the latest value of each key. Records must have keys.
     pub compacted: bool,
-    /// How much of a log has to be dirty before it is cleaned, 0 to 1.
+    /// Minimum dirty ratio at which the log is cleaned, from 0 to 1.
     pub min_cleanable_dirty_ratio: f64,
-    /// Younger records are not cleaned.
+    /// Minimum age of a record before it can be compacted.
     pub min_compaction_lag_ms: u64,
-    /// Older ones are, however clean the log is.
+    /// Age at which a dirty record triggers cleaning, regardless of the dirty ratio.
     pub max_compaction_lag_ms: u64,
-    /// So long a tombstone can be read after the first cleaning that met it.
+    /// Time for which a tombstone stays readable after the first cleaning pass that sees it.
     pub delete_retention_ms: u64,
     /// `compression.type`, with its level; `None` is `producer`.
     pub compression: Option<Compression>,

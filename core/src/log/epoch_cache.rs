@@ -1,22 +1,22 @@
-//! `leader-epoch-checkpoint`: which leader epoch begins at which offset (KIP-101, `LeaderEpochFileCache`).
+//! The `leader-epoch-checkpoint` file: the start offset of each leader epoch (KIP-101, `LeaderEpochFileCache`).
 //!
-//! It is what followers truncate by: two logs agree up to the end of the last epoch they share.
+//! Followers use it to find their truncation point: two logs agree up to the end of the last epoch that they share.
 
 use std::fmt::Write;
 
 use crate::disk::{Disk, DiskResult};
 
-/// No epoch at all.
+/// The undefined leader epoch.
 const NO_EPOCH: i32 = -1;
 
-/// Leader epochs and their start offsets, both growing.
+/// Leader epochs and their start offsets, both in increasing order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EpochCache {
     path: String,
     entries: Vec<(i32, i64)>,
-    /// Changed since the last flush.
+    /// Whether the file has changed since the last flush.
     pub(super) dirty: bool,
-    /// The log has no files yet.
+    /// Whether changes stay in memory because the log has no files yet.
     in_memory: bool,
     /// The file is out of date because the disk was full. It is written before the next record.
     deferred: bool,
@@ -27,12 +27,12 @@ impl EpochCache {
         Self { path: format!("{dir}/leader-epoch-checkpoint"), ..Self::default() }
     }
 
-    /// Writes nothing until [`Self::write`].
+    /// Keeps all changes in memory until [`Self::write`] is called.
     pub(super) fn in_memory(self) -> Self {
         Self { in_memory: true, ..self }
     }
 
-    /// The log gets its files.
+    /// Writes the file when the log's files are created, and persists all later changes.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if !self.entries.is_empty() {
             disk.replace(&self.path, format(&self.entries).as_bytes(), false)?;
@@ -42,7 +42,7 @@ impl EpochCache {
         Ok(())
     }
 
-    /// Reads the file in `dir`; `false` when it is missing or unreadable.
+    /// Loads the checkpoint file. Returns `false` if it is missing or unreadable.
     pub(super) fn load(&mut self, disk: &dyn Disk) -> bool {
         let Ok(bytes) = disk.read(&self.path) else { return false };
         match parse(&bytes) {
@@ -73,7 +73,7 @@ impl EpochCache {
         Some(self.entries[at.checked_sub(1)?].0)
     }
 
-    /// Notes that `epoch` begins at `start`. What contradicts it (an epoch as high, a start as far) goes.
+    /// Records that `epoch` starts at `start`, removing any entry whose epoch or start offset is not lower.
     pub(super) fn assign(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         if epoch < 0 || self.entries.last().is_some_and(|&(last, from)| last == epoch && start >= from) {
             return Ok(());
@@ -108,7 +108,8 @@ impl EpochCache {
         }
     }
 
-    /// A batch of `epoch` was found at `offset`. What the file says otherwise is older or newer than the log: the log wins.
+    /// Corrects the cache after recovery finds a batch of `epoch` at `offset`. The file can be older or newer than the
+    /// log, so the log takes precedence.
     pub(super) fn correct(&mut self, disk: &mut dyn Disk, epoch: i32, offset: i64) -> DiskResult<()> {
         if epoch < 0 || self.epoch_at(offset) == Some(epoch) {
             return Ok(());
@@ -121,9 +122,9 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
-    /// Where `epoch` ends, for a log that ends at `log_end_offset`: the largest known epoch not above it, and the start
-    /// of the one after that. An epoch before all that is known answers itself and the first start; `None` for one
-    /// that is above all, for none (-1), or for an empty cache.
+    /// Returns the largest known epoch not above `epoch`, and its end offset: the next epoch's start, or
+    /// `log_end_offset` for the latest epoch. If `epoch` precedes all known epochs, returns `epoch` itself and the
+    /// first start offset. Returns `None` if `epoch` is -1 or above all known epochs, or if the cache is empty.
     pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<(i32, i64)> {
         let last = self.last_epoch()?;
         if epoch == last {
@@ -137,7 +138,7 @@ impl EpochCache {
         Some((if at == 0 { epoch } else { self.entries[at - 1].0 }, end))
     }
 
-    /// Forgets epochs that begin at `end` or later: the log was cut there.
+    /// Removes the epochs that start at or after `end`, after the log is truncated there.
     pub(super) fn truncate_from_end(&mut self, disk: &mut dyn Disk, end: i64) -> DiskResult<()> {
         if self.entries.last().is_none_or(|&(_, start)| start < end) {
             return Ok(());
@@ -146,7 +147,7 @@ impl EpochCache {
         self.change_or_defer(|epochs| epochs.store(disk, entries.clone()))
     }
 
-    /// Forgets what lies before `start`: the epoch in force there now begins there.
+    /// Removes the epochs that end at or before `start`, and moves the start of the epoch containing it to `start`.
     pub(super) fn truncate_from_start(&mut self, disk: &mut dyn Disk, start: i64) -> DiskResult<()> {
         let at = self.entries.partition_point(|&(_, from)| from <= start);
         if at == 0 || (at == 1 && self.entries[0].1 == start) {
@@ -171,7 +172,7 @@ impl EpochCache {
     }
 }
 
-/// Version 0, number of entries, and a line for each.
+/// Formats the file: version 0, the entry count, then one line per entry.
 fn format(entries: &[(i32, i64)]) -> String {
     let mut text = format!("0\n{}\n", entries.len());
     for (epoch, start) in entries {

@@ -1,18 +1,18 @@
-//! Why a log refuses, with Kafka's error codes.
+//! Log errors and their Kafka error codes.
 
 use thiserror::Error;
 
 use super::validator::BadRecords;
 use crate::{disk::DiskError, wire::batch::BatchError};
 
-/// Bad records that the message of their batch names.
+/// Maximum number of invalid records listed in a batch's error message.
 const NAMED_IN_MESSAGE: usize = 3;
 
-/// Why a batch was not appended. After any of these the log is as it was.
+/// The reason that a batch was not appended. The log is unchanged after any of these errors.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum AppendError {
-    /// One of the producer's last five batches came again (KIP-98). It is answered as a success, with the offsets it
-    /// got the first time.
+    /// A retry of one of the producer's last five batches (KIP-98). The response reports success with the original
+    /// offsets.
     #[error("duplicate of the batch at offsets {base_offset} to {last_offset}")]
     Duplicate { base_offset: i64, last_offset: i64, timestamp: i64 },
     #[error("producer {producer_id} sent sequence {found}, the next one is {expected}")]
@@ -31,18 +31,18 @@ pub enum AppendError {
     UnpacksTooLarge { limit: usize },
     #[error("{}", describe(.0))]
     BadRecords(BadRecords),
-    /// What Kafka has no error of its own for: its reader throws.
+    /// The batch cannot be decoded. Kafka has no specific error code for this: its reader throws an exception.
     #[error("unreadable batch: {0}")]
     Unreadable(BatchError),
-    /// Wrong bytes: checksum, length, header.
+    /// The checksum, length or header is corrupt.
     #[error("corrupt batch: {0}")]
     Corrupt(BatchError),
-    /// Right bytes that break a rule.
+    /// The batch is well-formed but violates a validation rule.
     #[error("invalid batch: {0}")]
     Invalid(BatchError),
     #[error("expected one record batch, found {0}")]
     NotOneBatch(usize),
-    /// Followers: the fetched batch does not continue the log.
+    /// The batch that a follower fetched does not continue its log.
     #[error("batch at offset {found} does not follow the log end {log_end_offset}")]
     OffsetsOutOfOrder { log_end_offset: i64, found: i64 },
     #[error(transparent)]
@@ -50,7 +50,7 @@ pub enum AppendError {
 }
 
 impl AppendError {
-    /// The error code that a client gets.
+    /// Returns the error code for the client.
     pub fn code(&self) -> i16 {
         match self {
             Self::Duplicate { .. } => 0,
@@ -75,7 +75,7 @@ impl AppendError {
     }
 }
 
-/// One message for all that is wrong with single records (`LogValidator.processRecordErrors`).
+/// Builds one message for all of a batch's record errors (`LogValidator.processRecordErrors`).
 fn describe(bad: &BadRecords) -> String {
     let named = bad.records.iter().take(NAMED_IN_MESSAGE);
     let named: Vec<String> = named.map(|(index, why)| format!("record {index}: {why}")).collect();
@@ -96,7 +96,7 @@ impl From<BatchError> for AppendError {
     }
 }
 
-/// Why nothing was read.
+/// The reason that a read failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReadError {
     /// `OFFSET_OUT_OF_RANGE` (1).
@@ -115,10 +115,11 @@ impl ReadError {
     }
 }
 
-/// Why no offset was found for a time.
+/// The reason that a lookup by timestamp failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LookupError {
-    /// Of packed records Kafka skips what it need not know when they are written, and reads it when it looks for a time.
+    /// A batch cannot be decoded. Kafka skips parts of compressed records when it validates them on append, but reads
+    /// them in full in a timestamp lookup.
     #[error("unreadable batch: {0}")]
     Unreadable(#[from] BatchError),
     #[error(transparent)]

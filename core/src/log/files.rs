@@ -1,38 +1,38 @@
-//! The files of a segment, one table: whatever makes, finds, renames or removes them goes by it (`LogFileUtils`).
+//! Segment file names, defined once for all code that creates, finds, renames or removes them (`LogFileUtils`).
 
 use super::cleaner::swap;
 use crate::disk::{Disk, DiskError, DiskResult};
 
-/// Its batches. Where this file is, there is a segment.
+/// The record batches. A segment exists if this file does.
 pub(super) const LOG: &str = "log";
 pub(super) const OFFSET_INDEX: &str = "index";
 pub(super) const TIME_INDEX: &str = "timeindex";
 
-/// Its aborted transactions, where there are any.
+/// The index of aborted transactions, present only if there are any.
 pub(super) const ABORTED: &str = "txnindex";
 
-/// What producers had written up to its offset. It may be there without a segment, and a segment without it.
+/// Producer state as of the file's offset. A snapshot can exist without a segment, and vice versa.
 pub(super) const PRODUCER_SNAPSHOT: &str = "snapshot";
 
-/// All that every segment has. What comes after the first can be made again from it.
+/// The files that every segment has. The indexes can be rebuilt from the log file.
 const ALL: [&str; 3] = [LOG, OFFSET_INDEX, TIME_INDEX];
 
-/// Twenty digits, so that names sort like offsets.
+/// Returns a segment file's path. The offset is padded to 20 digits, so that names sort in offset order.
 pub(super) fn path(dir: &str, base_offset: i64, kind: &str) -> String {
     format!("{dir}/{base_offset:020}.{kind}")
 }
 
-/// Removes the files of a segment, as many as there are.
+/// Removes those of a segment's files that exist.
 pub(super) fn remove(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<()> {
     remove_as(disk, dir, base_offset, "")
 }
 
-/// The same of a segment that is not in its place yet: its files end so.
+/// Like `remove`, for files whose names end with `suffix`.
 pub(super) fn remove_as(disk: &mut dyn Disk, dir: &str, base_offset: i64, suffix: &str) -> DiskResult<()> {
     of_segment(dir, base_offset).try_for_each(|path| disk.remove(&format!("{path}{suffix}")))
 }
 
-/// Gives them another ending, the log first. The index of aborted transactions need not be there.
+/// Changes the suffix of a segment's files, starting with the log file. The transaction index may be missing.
 pub(super) fn rename(disk: &mut dyn Disk, dir: &str, base_offset: i64, from: &str, to: &str) -> DiskResult<()> {
     of_segment(dir, base_offset).try_for_each(|path| {
         match disk.rename(&format!("{path}{from}"), &format!("{path}{to}")) {
@@ -46,7 +46,8 @@ fn of_segment(dir: &str, base_offset: i64) -> impl Iterator<Item = String> {
     ALL.into_iter().chain([ABORTED]).map(move |kind| path(dir, base_offset, kind))
 }
 
-/// Renames them, so that nobody takes them for a segment any more. Returns where they are until they are removed.
+/// Renames a segment's files to `.deleted`, so that they are no longer loaded. Returns the new paths, to be removed
+/// later.
 pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<Vec<String>> {
     disk.remove(&path(dir, base_offset, ABORTED))?;
     let mark = |kind| {
@@ -58,8 +59,8 @@ pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> 
     ALL.into_iter().map(mark).collect()
 }
 
-/// Base offsets of the segments in `dir`, smallest first, and whether each has its indexes.
-/// Removes what an interrupted deletion left, and finishes with an interrupted cleaning.
+/// Returns the base offsets of the segments in `dir` in ascending order, and whether each has its indexes. Also cleans
+/// up after an interrupted deletion or cleaning pass.
 pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<(i64, bool)>> {
     swap::finish_or_undo(disk, dir)?;
     let names = disk.list(dir)?;
@@ -74,7 +75,7 @@ pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<(i64, bool)
     Ok(bases.into_iter().map(|base| (base, is_whole(base))).collect())
 }
 
-/// Base offset and kind, if it is a segment's file.
+/// Parses a segment file's name into its base offset and extension.
 pub(super) fn parse(name: &str) -> Option<(i64, &str)> {
     let (base, kind) = name.split_once('.')?;
     let base = base.parse().ok().filter(|&base| base >= 0)?;

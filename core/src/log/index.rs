@@ -1,7 +1,7 @@
-//! A sorted array of fixed-size entries in a file: what the offset index and the time index have in common.
+//! A file of sorted, fixed-size entries: the common part of the offset index and the time index.
 //!
-//! New entries are kept in memory and written a page at a time. An index is a hint: what a crash takes is made again
-//! from the segment, so no append waits for one or fails because of one.
+//! New entries are buffered in memory and written a page at a time. Entries lost in a crash are rebuilt from the
+//! segment, so an append never waits for an index or fails because of one.
 
 use crate::disk::{Disk, DiskResult, FileId};
 
@@ -13,7 +13,7 @@ pub(super) trait Entry: Copy + std::fmt::Debug {
     fn decode(bytes: &[u8]) -> Self;
 }
 
-/// Entries written to the file in one go.
+/// Number of entries buffered before they are written to the file.
 const PAGE: usize = 512;
 
 #[derive(Clone, Debug)]
@@ -26,7 +26,7 @@ pub(super) struct Index<E> {
 }
 
 impl<E: Entry> Index<E> {
-    /// Opens the index at `path`, made when missing. A last entry that is cut short is cut off.
+    /// Opens or creates the index at `path`, truncating a partial last entry.
     pub(super) fn open(disk: &mut dyn Disk, path: String) -> DiskResult<Self> {
         let file = disk.open(&path)?;
         let len = disk.len(file)?;
@@ -63,12 +63,13 @@ impl<E: Entry> Index<E> {
         self.pending.push(entry);
         self.last = Some(entry);
         if self.pending.len() >= PAGE {
-            // A full disk stops appends, not lookups: the entries stay here and are tried again later.
+            // If the disk is full, the entries stay in memory, where lookups still find them, and the write is retried
+            // later.
             let _ = self.write(disk);
         }
     }
 
-    /// Writes what is pending.
+    /// Writes the buffered entries.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.pending.is_empty() {
             return Ok(());
@@ -87,12 +88,12 @@ impl<E: Entry> Index<E> {
         }
         let bytes = disk.read_at(self.file, (at * E::LEN) as u64, E::LEN)?;
         if bytes.len() != E::LEN {
-            return Err(crate::disk::DiskError::Broken(format!("{} is shorter than it was", self.path)));
+            return Err(crate::disk::DiskError::Broken(format!("{} was truncated unexpectedly", self.path)));
         }
         Ok(E::decode(&bytes))
     }
 
-    /// Number of entries, from the first, for which `before` holds; it must hold for a prefix.
+    /// Returns the number of leading entries that satisfy `before`, which must be true for a prefix and false after it.
     pub(super) fn partition_point(&self, disk: &dyn Disk, before: impl Fn(&E) -> bool) -> DiskResult<usize> {
         if self.last.is_none_or(|last| before(&last)) {
             return Ok(self.len());
@@ -109,7 +110,7 @@ impl<E: Entry> Index<E> {
         Ok(low)
     }
 
-    /// The last of the entries for which `before` holds.
+    /// Returns the last entry that satisfies `before`.
     pub(super) fn last_before(&self, disk: &dyn Disk, before: impl Fn(&E) -> bool) -> DiskResult<Option<E>> {
         match self.partition_point(disk, before)? {
             0 => Ok(None),

@@ -1,4 +1,4 @@
-//! `.index`: from offsets to positions, one entry after every `index.interval.bytes` (`OffsetIndex`).
+//! The `.index` file: maps offsets to file positions, with one entry per `index.interval.bytes` (`OffsetIndex`).
 
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
@@ -29,7 +29,7 @@ impl Entry for OffsetEntry {
 pub(super) type OffsetIndex = Index<OffsetEntry>;
 
 impl OffsetIndex {
-    /// Where to begin to look for the batch with `offset` (relative): at or before it.
+    /// Returns a position at or before the batch that contains the relative `offset`, from which to scan.
     pub(super) fn position_before(&self, disk: &dyn Disk, offset: u32) -> DiskResult<u64> {
         let entry = self.last_before(disk, |entry| entry.last_offset <= offset + u32::from(bug!(IndexOneLate)))?;
         Ok(entry.map_or(0, |entry| u64::from(entry.position)))
@@ -41,7 +41,7 @@ impl OffsetIndex {
         Ok(entry.map_or(0, |entry| u64::from(entry.position)))
     }
 
-    /// Entries grow in both fields and stay inside the segment.
+    /// Whether the entries increase in both fields and point inside the segment.
     pub(super) fn is_sane(&self, disk: &dyn Disk, segment_size: u64) -> DiskResult<bool> {
         let entries = self.entries(disk)?;
         let growing = entries.windows(2).all(|w| w[0].last_offset < w[1].last_offset && w[0].position < w[1].position);

@@ -1,4 +1,4 @@
-//! The log itself: its segments, where it starts and ends, how it rolls, is flushed and closed.
+//! The `Log` type: its segments and offset range, and rolling, flushing and closing.
 
 use super::{
     checkpoint,
@@ -15,31 +15,31 @@ use crate::{
     wire::batch::BatchHeader,
 };
 
-/// The log of one partition. It owns no disk: whoever calls hands one in, always the same.
+/// The log of one partition. It does not own a disk: the caller passes the same one to every method.
 #[derive(Clone, Debug)]
 pub struct Log {
     pub(super) dir: String,
     pub(super) config: LogConfig,
-    /// Oldest first, never empty. The last one is active: appends go there.
+    /// The segments, oldest first. Never empty; the last is the active segment, which receives appends.
     pub(super) segments: Vec<Segment>,
     pub(super) log_start_offset: i64,
     pub(super) recovery_point: i64,
-    /// Before it no key has an older value than its last one there.
+    /// The offset before which the log is compacted, with at most one value per key.
     pub(super) cleaned_to: Option<i64>,
     pub(super) epochs: EpochCache,
     pub(super) producers: ProducerStates,
     pub(super) doomed: Vec<Doomed>,
-    /// Counts truncations, so that a flush from before one is not believed after it.
+    /// Counts truncations, so that a flush started before a truncation is ignored when it completes.
     pub(super) truncations: u32,
-    /// Whose log it is: `partition.metadata` beside the segments says so. `None`: no topic's.
+    /// The topic id stored in `partition.metadata`. `None` if the log does not belong to a topic.
     pub(super) topic_id: Option<Uuid>,
     pub(super) topic_id_synced: bool,
-    /// Its files are there.
+    /// Whether the log's files have been created.
     pub(super) has_files: bool,
 }
 
-/// What to sync so that everything before `up_to` survives a power loss. When all of it is synced, tell the log with
-/// [`Log::flushed`].
+/// The files to sync so that all offsets before `up_to` survive a power loss. Call [`Log::flushed`] once they are all
+/// synced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Flush {
     pub up_to: i64,
@@ -48,9 +48,8 @@ pub struct Flush {
 }
 
 impl Log {
-    /// The empty log of a new partition, whose files are made when there is something to write: ten thousand partitions that
-    /// nobody uses cost the disk nothing. (Kafka makes the files with the partition.) Should the process end before, the next
-    /// one begins it anew, and nothing is different.
+    /// Creates the empty log of a new partition. Unlike Kafka, it creates files only at the first write, so unused
+    /// partitions cost no disk I/O. If the process exits before then, the next one creates an identical empty log.
     pub fn of_new_partition(dir: &str, config: LogConfig, topic_id: Uuid) -> Self {
         Self {
             dir: dir.into(),
@@ -69,12 +68,12 @@ impl Log {
         }
     }
 
-    /// Before the first write. When it fails, the next one tries again.
+    /// Creates the log's files before the first write. On failure, the next write retries.
     pub(super) fn make_files(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.has_files {
             return self.epochs.write_deferred(disk);
         }
-        // First of all: a folder without it belongs to nobody.
+        // Write the topic id first, because a directory without one is treated as stray.
         if let Some(topic_id) = self.topic_id {
             checkpoint::write_partition_metadata(disk, &self.dir, topic_id)?;
         }
@@ -88,7 +87,7 @@ impl Log {
         self.has_files
     }
 
-    /// Directory on the disk, for a topic's partition also its name: `orders-0`.
+    /// Returns the log's directory, which for a topic partition is also its name, such as `orders-0`.
     pub fn dir(&self) -> &str {
         &self.dir
     }
@@ -111,7 +110,8 @@ impl Log {
         self.active().next_offset
     }
 
-    /// Leader epoch of the newest batch or of the newest leader that announced itself; `None` while there is none.
+    /// Returns the latest leader epoch, from a batch or from a leader that has not appended yet, or `None` if there is
+    /// none.
     pub fn last_epoch(&self) -> Option<i32> {
         self.epochs.last_epoch()
     }
@@ -120,12 +120,12 @@ impl Log {
         &self.epochs
     }
 
-    /// Where `epoch` ends in this log: see [`EpochCache::end_offset_for`].
+    /// Returns the end offset of `epoch` in this log: see [`EpochCache::end_offset_for`].
     pub fn end_offset_for_epoch(&self, epoch: i32) -> Option<(i32, i64)> {
         self.epochs.end_offset_for(epoch, self.log_end_offset())
     }
 
-    /// A leader writes its epoch down before it has appended anything (KIP-101).
+    /// Records a new leader's epoch before it appends any records (KIP-101).
     pub fn assign_epoch(&mut self, disk: &mut dyn Disk, epoch: i32, start_offset: i64) -> DiskResult<()> {
         self.epochs.announce(disk, epoch, start_offset)
     }
@@ -134,20 +134,20 @@ impl Log {
         &self.producers
     }
 
-    /// How far everything is decided: up to the first transaction that is open, or whose end is not safe yet
-    /// (`UnifiedLog.lastStableOffset`).
+    /// Returns the last stable offset: the high watermark or, if lower, the first offset of a transaction that is open
+    /// or whose marker is not yet replicated (`UnifiedLog.lastStableOffset`).
     pub fn last_stable_offset(&self, high_watermark: i64) -> i64 {
         let unstable =
             self.producers.transactions.first_unstable(high_watermark).filter(|_| !bug!(OpenTransactionRead));
         unstable.map_or(high_watermark, |first| first.max(self.log_start_offset).min(high_watermark))
     }
 
-    /// Every in-sync replica has what is before it.
+    /// Records that every in-sync replica has all offsets before `high_watermark`.
     pub fn replicated_to(&mut self, high_watermark: i64) {
         self.producers.transactions.replicated_to(high_watermark);
     }
 
-    /// Whether the producer's transaction has begun here.
+    /// Whether the producer has an open transaction in this partition at this epoch.
     pub fn has_ongoing_transaction(&self, producer_id: i64, producer_epoch: i16) -> bool {
         let entry = self.producers.get(producer_id).filter(|entry| entry.producer_epoch == producer_epoch);
         entry.is_some_and(|entry| entry.current_txn_first_offset.is_some())
@@ -158,8 +158,8 @@ impl Log {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 
-    /// A coordinator is about to be asked whether this partition is in the transaction that begins with such a batch (KIP-890). What
-    /// is returned is to be shown to [`Self::is_verified`] before it is appended.
+    /// Starts verifying with the coordinator that this partition is in the producer's transaction (KIP-890). Returns a
+    /// guard to pass to [`Self::is_verified`] before the batch is appended.
     pub fn verify_transaction(
         &mut self,
         producer_id: i64,
@@ -170,14 +170,14 @@ impl Log {
         self.producers.transactions.verify(producer_id, producer_epoch, base_sequence, epoch_bump)
     }
 
-    /// Whether nothing has ended the transaction since it was asked for.
+    /// Whether the batch's transaction is already open here, or has not ended since `guard` was issued.
     pub fn is_verified(&self, batch: &BatchHeader, guard: Option<u64>) -> bool {
         self.has_ongoing_transaction(batch.producer_id, batch.producer_epoch)
             || (guard.is_some()
                 && self.producers.transactions.verification(batch.producer_id).map(|v| v.guard) == guard)
     }
 
-    /// Everything before it is on the platter: recovery after an unclean stop begins here.
+    /// Returns the offset before which the log is synced to disk. Recovery after an unclean shutdown starts here.
     pub fn recovery_point(&self) -> i64 {
         self.recovery_point
     }
@@ -200,12 +200,12 @@ impl Log {
         self.segments.last_mut().expect("a log has at least one segment")
     }
 
-    /// Number of the segment whose base offset is the largest not above `offset`.
+    /// Returns the index of the segment with the largest base offset not above `offset`.
     pub(super) fn segment_at(&self, offset: i64) -> usize {
         self.segments.partition_point(|segment| segment.base_offset <= offset).saturating_sub(1)
     }
 
-    /// Begins a new segment at the log end. Nothing happens while the active one is empty.
+    /// Starts a new segment at the log end offset. Does nothing if the active segment is empty.
     pub fn roll(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.active().size == 0 {
             return Ok(());
@@ -220,23 +220,23 @@ impl Log {
         Ok(())
     }
 
-    /// What has to be synced to make the whole log durable. Usually one file.
+    /// Returns the files to sync to make the whole log durable: usually just one.
     pub fn flush(&self) -> Flush {
         let mut targets = Vec::new();
         if !self.has_files {
             return Flush { up_to: 0, targets, truncations: self.truncations };
         }
-        // Without it the log would be nobody's, and be removed.
+        // Without its topic id, the log would be removed as stray after a restart.
         if self.topic_id.is_some() && !self.topic_id_synced {
             targets.push(SyncTarget::Path(checkpoint::partition_metadata(&self.dir)));
         }
-        // The epochs come first: a durable log with older epochs would truncate wrongly.
+        // Sync the epochs first: a durable log with a stale epoch cache would be truncated at the wrong offset.
         if self.epochs.dirty {
             targets.push(SyncTarget::Path(self.epochs.path().into()));
         }
         let from = self.recovery_point;
         for (i, segment) in self.segments.iter().enumerate() {
-            // Recovery trusts the indexes of a segment once something behind it is durable.
+            // Recovery trusts a segment's indexes once any later offset is durable.
             if i + 1 < self.segments.len() && !segment.indexes_synced {
                 targets.push(SyncTarget::File(segment.offsets.file()));
                 targets.push(SyncTarget::File(segment.times.file()));
@@ -253,7 +253,8 @@ impl Log {
         Flush { up_to: self.log_end_offset(), targets, truncations: self.truncations }
     }
 
-    /// All targets of `flush` are synced. Forgotten if the log was truncated meanwhile.
+    /// Advances the recovery point after all targets of `flush` are synced. Does nothing if the log was truncated in
+    /// the meantime.
     pub fn flushed(&mut self, flush: &Flush) {
         let truncated = flush.truncations != self.truncations && !bug!(FlushOutlivesTruncation);
         if truncated || flush.targets.is_empty() {
@@ -269,7 +270,7 @@ impl Log {
         }
     }
 
-    /// A clean end: indexes and producer state are written, so that the next start has nothing to recover.
+    /// Closes the log cleanly, writing indexes and producer state so that the next startup needs no recovery.
     pub fn close(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if !self.has_files {
             return Ok(());
@@ -285,7 +286,7 @@ impl Log {
         Ok(())
     }
 
-    /// Closes the files and leaves everything as it is: the log is about to be deleted, or the disk has failed.
+    /// Closes the files without writing anything. Used when the log is about to be deleted or the disk has failed.
     pub fn close_files(&mut self, disk: &mut dyn Disk) {
         self.segments.iter().for_each(|segment| segment.close(disk));
         self.doomed.iter().for_each(|doomed| doomed.close(disk));

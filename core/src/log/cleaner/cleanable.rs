@@ -1,4 +1,4 @@
-//! How dirty a log is, and which part of it may be cleaned (`LogCleanerManager.cleanableOffsets`, `LogToClean`).
+//! Computes a log's cleanable range and dirty ratio (`LogCleanerManager.cleanableOffsets`, `LogToClean`).
 
 use crate::{
     disk::{Disk, MemDisk},
@@ -8,18 +8,18 @@ use crate::{
 /// The part of a log that may be cleaned now.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Cleanable {
-    /// Everything before it was cleaned already.
+    /// Start of the dirty section. All earlier offsets have been cleaned.
     pub first_dirty_offset: i64,
-    /// Where the first segment begins that may not be touched.
+    /// Base offset of the first segment that must not be cleaned.
     pub first_uncleanable_offset: i64,
-    /// `max.compaction.lag.ms` has passed for a record (KIP-354).
+    /// Whether a dirty record is older than `max.compaction.lag.ms` (KIP-354).
     pub is_overdue: bool,
     pub clean_bytes: u64,
     pub dirty_bytes: u64,
 }
 
 impl Cleanable {
-    /// How much of it is dirty, 0 to 1.
+    /// Returns the fraction of bytes that are dirty, from 0 to 1.
     pub fn dirty_ratio(&self) -> f64 {
         let total = self.clean_bytes + self.dirty_bytes;
         if total == 0 { 0.0 } else { self.dirty_bytes as f64 / total as f64 }
@@ -27,12 +27,13 @@ impl Cleanable {
 }
 
 impl Log {
-    /// Up to where it was cleaned (`cleaner-offset-checkpoint`). `None`: never.
+    /// Returns the offset up to which the log has been cleaned (`cleaner-offset-checkpoint`), or `None` if it never
+    /// was.
     pub fn cleaned_to(&self) -> Option<i64> {
         self.cleaned_to
     }
 
-    /// What the checkpoint says of a log that was just opened.
+    /// Restores the cleaner offset from the checkpoint after the log is opened.
     pub fn set_cleaned_to(&mut self, offset: Option<i64>) {
         self.cleaned_to = offset;
     }
@@ -43,13 +44,13 @@ impl Log {
         self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)
     }
 
-    /// What may be cleaned, if that is worth it: never the active segment, nothing behind the last stable offset, and nothing
-    /// that is younger than `min.compaction.lag.ms`.
+    /// Returns the range to clean, if the log is dirty enough or overdue. The range excludes the active segment,
+    /// offsets beyond the last stable offset, and segments younger than `min.compaction.lag.ms`.
     pub fn cleanable_range(&self, disk: &dyn Disk, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         if !self.config.compacted || self.segments.len() < 2 {
             return None;
         }
-        // A checkpoint that does not fit the log any more says nothing (KAFKA-8764).
+        // Ignore a checkpoint that is outside the log's offset range (KAFKA-8764).
         let known = self.cleaned_to.filter(|offset| (self.log_start_offset..=self.log_end_offset()).contains(offset));
         let first_dirty_offset = known.unwrap_or(self.log_start_offset);
         let first_uncleanable_offset = self.first_uncleanable(disk, first_dirty_offset, last_stable_offset, now_ms);
@@ -70,7 +71,7 @@ impl Log {
         (is_due || cleanable.dirty_ratio() > self.config.min_cleanable_dirty_ratio).then_some(cleanable)
     }
 
-    /// Where the segment begins that holds the first offset that may not be cleaned.
+    /// Returns the base offset of the segment that contains the first uncleanable offset.
     fn first_uncleanable(&self, disk: &dyn Disk, first_dirty_offset: i64, last_stable_offset: i64, now_ms: i64) -> i64 {
         let active = self.active().base_offset;
         let lag_ms = i64::try_from(self.config.min_compaction_lag_ms).unwrap_or(i64::MAX);
@@ -83,7 +84,8 @@ impl Log {
         self.segments[self.segment_at(offset.max(first_dirty_offset))].base_offset
     }
 
-    /// The segments from the one that holds `from` to the last one that begins before `to` (`LogSegments.values`).
+    /// Returns the segments from the one containing `from` to the last one that starts before `to`
+    /// (`LogSegments.values`).
     pub(super) fn between(&self, from: i64, to: i64) -> &[Segment] {
         let end = self.segments.partition_point(|segment| segment.base_offset < to);
         if from >= to { &[] } else { &self.segments[self.segment_at(from).min(end)..end] }

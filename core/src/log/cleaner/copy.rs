@@ -1,4 +1,4 @@
-//! Copying a group of segments into one, without the records that go (`Cleaner.cleanSegments`).
+//! Copies a group of segments into one, omitting the records that compaction removes (`Cleaner.cleanSegments`).
 
 use std::collections::BTreeMap;
 
@@ -16,22 +16,22 @@ use crate::{
     wire::batch::{Batch, BatchHeader, batches},
 };
 
-/// A segment in the making.
+/// A cleaned segment that is being written.
 #[derive(Clone, Debug)]
 pub(super) struct Copying {
     sources: Vec<Source>,
-    /// The one that is read, and where its next batch begins.
+    /// Index of the source being read; `position` is that of its next batch.
     at: usize,
     position: u64,
     into: Segment,
-    /// What each producer wrote last: the last offset of its records, and its epoch.
+    /// Each producer's last data offset and epoch, by producer id.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
 impl Copying {
     pub fn begin(log: &Log, disk: &mut dyn Disk, sources: Vec<Source>) -> DiskResult<Self> {
         let base_offset = sources[0].base_offset;
-        // What an earlier try left there.
+        // Remove files left by an earlier attempt.
         files::remove_as(disk, &log.dir, base_offset, CLEANED)?;
         let last_offset = |entry: &ProducerEntry| entry.batches.back().map(|batch| batch.last_offset);
         let producers = log.producers.iter().map(|(id, entry)| (id, (last_offset(entry), entry.producer_epoch)));
@@ -44,7 +44,7 @@ impl Copying {
         })
     }
 
-    /// The next batches, and what is known of each. `None`: all were read.
+    /// Reads the next batches and classifies each for retention. Returns `None` once all sources have been read.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -72,7 +72,8 @@ impl Copying {
         Ok(None)
     }
 
-    /// Whether a control batch ends a transaction that has no records left. `None`: it is none.
+    /// Returns whether a control batch ends a transaction with no remaining records, or `None` if `batch` is not a
+    /// control batch.
     fn judge_end(
         &mut self,
         disk: &mut dyn Disk,
@@ -89,7 +90,8 @@ impl Copying {
         Some(ends_nothing)
     }
 
-    /// A producer's newest batch tells a future leader which sequence comes next (KAFKA-5793): its header stays.
+    /// Whether this is a producer's last batch. Its header is retained so that a future leader knows the next sequence
+    /// number (KAFKA-5793).
     fn is_last(&self, header: &BatchHeader) -> bool {
         let last = self.producers.get(&header.producer_id).filter(|_| !bug!(CleanedProducersForgotten));
         last.is_some_and(|&(last_offset, epoch)| match last_offset {
@@ -98,7 +100,7 @@ impl Copying {
         })
     }
 
-    /// Writes what is left of the last batches.
+    /// Appends the retained batches to the new segment.
     pub fn append(&mut self, disk: &mut dyn Disk, left: &Bytes, index_interval: u32) -> DiskResult<()> {
         if left.is_empty() {
             return Ok(());
@@ -107,10 +109,10 @@ impl Copying {
         self.into.append(disk, &[left], &headers, index_interval)
     }
 
-    /// Completes the segment, and says what of it has to be durable.
+    /// Seals the segment and returns the files to sync.
     pub fn finish(&mut self, disk: &mut dyn Disk) -> DiskResult<Vec<SyncTarget>> {
         self.into.seal(disk)?;
-        // Cleaning must not make a segment younger (`Cleaner.cleanSegments`).
+        // Keep the modification time, so that cleaning does not reset the segment's age (`Cleaner.cleanSegments`).
         if let Some(modified_ms) = self.sources.last().and_then(|last| disk.modified_ms(last.file)) {
             disk.set_modified_ms(self.into.file, modified_ms);
         }
@@ -119,7 +121,7 @@ impl Copying {
         Ok(files.into_iter().chain(aborted.map(|aborted| SyncTarget::Path(aborted.path().into()))).collect())
     }
 
-    /// Puts it in the place of the old ones.
+    /// Replaces the source segments with the new segment.
     pub fn swap(self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         self.into.close(disk);
         log.replace_segments(disk, &self.sources, now_ms)
@@ -130,7 +132,7 @@ impl Copying {
         files::remove_as(disk, &log.dir, self.into.base_offset, CLEANED)
     }
 
-    /// All that it is made of is there still.
+    /// Whether all source segments are still in `log`, unchanged.
     pub fn is_of(&self, log: &Log) -> bool {
         self.sources.iter().all(|source| source.is_in(log))
     }

@@ -1,5 +1,5 @@
-//! Drawn logs with transactions, cleaned with small maps and on disks that fill up meanwhile. From whichever offset somebody reads
-//! what is committed: nothing aborted comes, and of each key the newest value that counts.
+//! Randomized tests that compact transactional logs with small offset maps and disks that fill up. From any start
+//! offset, a `read_committed` fetch must return no aborted records and the latest committed value of each key.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,7 @@ struct Drawn {
     disk: Dying,
     log: Log,
     sequences: [i32; PRODUCERS],
-    /// Keys by offset: of each producer's open transaction, and of all that were committed.
+    /// Keys by offset, for each producer's open transaction and for all committed transactions.
     open: [BTreeMap<i64, u8>; PRODUCERS],
     committed: BTreeMap<i64, u8>,
 }
@@ -57,7 +57,7 @@ impl Drawn {
         Self { rng, disk, log, sequences: [0; PRODUCERS], open: Default::default(), committed: BTreeMap::new() }
     }
 
-    /// Somebody writes a record, or ends a transaction.
+    /// Appends a record for a random producer, or ends its transaction.
     fn write(&mut self) {
         let producer = crate::random::index(&mut self.rng, PRODUCERS);
         let batch = BatchBuilder::new().transactional();
@@ -77,7 +77,7 @@ impl Drawn {
         self.log.append_internal(&mut self.disk, &marker.build(), 0).unwrap();
     }
 
-    /// Returns whether the disk was full before the end.
+    /// Runs a cleaning pass. Returns whether it failed on a full disk.
     fn clean(&mut self) -> bool {
         let capacity = self.disk.disk.used() + self.rng.u64(..5000);
         self.disk.disk.set_capacity(Some(capacity));
@@ -96,7 +96,7 @@ impl Drawn {
         by_key.into_values().collect()
     }
 
-    /// The offsets that one fetch gives a consumer with `read_committed`, and where it goes on.
+    /// Returns the offsets that one fetch delivers to a `read_committed` consumer, and the next fetch offset.
     fn fetch(&self, from: i64) -> (Vec<i64>, i64) {
         let fetched = self.log.read(&self.disk, from, usize::MAX, self.stable(), true).unwrap();
         let aborted = self.log.aborted_transactions(&self.disk, from, &fetched).unwrap();

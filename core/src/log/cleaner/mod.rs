@@ -1,19 +1,19 @@
-//! Compaction: of each key the newest value stays, and what is older goes. Offsets and order stay as they were
+//! Log compaction: keeps the latest value of each key and removes older ones, preserving offsets and order
 //! (`LogCleaner`, `Cleaner`).
 //!
-//! One cleaning goes through the dirty part of a log to learn where the newest record of each key lies, and then copies all
-//! segments up to there, several small ones into one, without what is older. It takes as many steps as there are megabytes,
-//! between which everybody else gets a turn: a [`Step`] says what has to be done before the next.
+//! A cleaning pass scans the dirty section to map each key to its latest offset. It then copies all segments up to that
+//! point without the superseded records, merging small segments. The pass advances about one megabyte per step, so that
+//! other work can run in between. Each [`Step`] names the work required before the next.
 
-// What the log is asked first.
+// Selecting the range to clean.
 mod cleanable;
 
-// What a cleaning knows and does.
+// State and jobs of a cleaning pass.
 mod offset_map;
 mod transactions;
 pub mod work;
 
-// What becomes of the segments.
+// Writing and swapping in the cleaned segments.
 mod copy;
 pub(super) mod swap;
 
@@ -43,25 +43,26 @@ use crate::{
     wire::batch::Batch,
 };
 
-/// Bytes that are worked on in one step, or one batch.
+/// Bytes processed per step. A step always processes at least one batch.
 const STEP_BYTES: usize = 1 << 20;
 
-/// What a cleaning needs before it can go on.
+/// The outcome of one step: the work that the caller must do before the pass can continue, or the end of the pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// Its result is for [`Cleaning::worked`].
+    /// Run this job and pass its result to [`Cleaning::worked`].
     Work(Work),
-    /// All of it has to be durable before the old segments may go: then [`Cleaning::synced`].
+    /// Sync these targets, then call [`Cleaning::synced`]. The old segments can be deleted only once the new one is
+    /// durable.
     Sync(Vec<SyncTarget>),
     Done,
-    /// The log is no longer the one that was looked at: what was done so far is undone.
+    /// The log was truncated or lost a segment, so the pass was aborted and its unfinished segment discarded.
     GivenUp,
 }
 
-/// What a cleaning came to.
+/// Statistics of a completed cleaning pass.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cleaned {
-    /// The part that was dirty.
+    /// The dirty range that was cleaned, `from..to`.
     pub from: i64,
     pub to: i64,
     pub records_before: u64,
@@ -70,18 +71,18 @@ pub struct Cleaned {
     pub bytes_after: u64,
 }
 
-/// A cleaning that is under way.
+/// A cleaning pass in progress.
 #[derive(Clone, Debug)]
 pub struct Cleaning {
     cleanable: Cleanable,
     now_ms: i64,
     map: Arc<OffsetMap>,
     transactions: CleanedTransactions,
-    /// Segments whose keys were not looked at yet.
+    /// Segments whose keys are not in the offset map yet.
     unread: VecDeque<Source>,
-    /// In the first of them: where the next batch begins.
+    /// Position of the next batch in the first unread segment.
     position: u64,
-    /// Segments that are to become one each time. `None`: the keys are not all known yet.
+    /// Groups of segments, each to be merged into one. `None` while the offset map is being built.
     groups: Option<VecDeque<Vec<Source>>>,
     copying: Option<Copying>,
     truncations: u32,
@@ -89,7 +90,7 @@ pub struct Cleaning {
 }
 
 impl Cleaning {
-    /// Begins to clean what [`Log::cleanable`] found.
+    /// Starts a pass over the range that [`Log::cleanable_range`] returned.
     pub fn new(log: &Log, cleanable: Cleanable, map: OffsetMap, now_ms: i64) -> Self {
         let Cleanable { first_dirty_offset: from, first_uncleanable_offset: to, .. } = cleanable;
         Self {
@@ -106,12 +107,12 @@ impl Cleaning {
         }
     }
 
-    /// What it came to, once it is done.
+    /// Returns the statistics, which are complete once the pass is done.
     pub fn outcome(&self) -> Cleaned {
         self.cleaned
     }
 
-    /// Goes on. An error leaves files behind that the next start removes, or finishes with.
+    /// Advances the pass by one step. An error may leave temporary files, which the next startup removes or swaps in.
     pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
         if !self.is_of(log) {
             self.give_up(log, disk)?;
@@ -126,7 +127,8 @@ impl Cleaning {
             {
                 return Ok(Step::Work(work));
             }
-            // A segment was read to its end, where its last records may have been compacted away.
+            // The segment is fully read. Advance to its end offset, because its last records may have been compacted
+            // away.
             let end = self.unread.get(1).map_or(self.cleanable.first_uncleanable_offset, |next| next.base_offset);
             Arc::make_mut(&mut self.map).looked_to(end - 1);
             self.unread.pop_front();
@@ -146,13 +148,13 @@ impl Cleaning {
             self.cleaned.bytes_before += group.iter().map(|source| source.size).sum::<u64>();
             self.copying = Some(Copying::begin(log, disk, group)?);
         }
-        // What the map had no room for is dirty still.
+        // Records that did not fit in the offset map remain dirty.
         self.cleaned.to = self.map.latest_offset() + 1;
         log.cleaned_to = Some(self.cleaned.to);
         Ok(Step::Done)
     }
 
-    /// The last stretch is done.
+    /// Applies the result of the last job.
     pub fn worked(&mut self, log: &Log, disk: &mut dyn Disk, worked: &Worked) -> DiskResult<()> {
         match worked {
             Worked::Found(found) => {
@@ -163,7 +165,7 @@ impl Cleaning {
         }
     }
 
-    /// The keys of the last stretch. The map may be full before all are in it.
+    /// Adds a job's keys to the offset map. Ends the scan if the map fills up.
     fn found(&mut self, found: &[Keys]) {
         let map = Arc::make_mut(&mut self.map);
         for batch in found {
@@ -176,7 +178,7 @@ impl Cleaning {
         }
     }
 
-    /// What is left of the last stretch.
+    /// Appends the records that a filter job retained to the new segment.
     fn filtered(&mut self, log: &Log, disk: &mut dyn Disk, filtered: &Filtered) -> DiskResult<()> {
         self.cleaned.records_before += filtered.records_read;
         self.cleaned.records_after += filtered.records_kept;
@@ -185,7 +187,7 @@ impl Cleaning {
         copying.append(disk, &filtered.bytes, log.config.index_interval_bytes)
     }
 
-    /// The cleaned segment is durable and takes the place of the old ones.
+    /// Replaces the old segments with the cleaned segment, which is now durable.
     pub fn synced(&mut self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         match self.copying.take() {
             Some(copying) if self.is_of(log) && copying.is_of(log) => copying.swap(log, disk, now_ms),
@@ -196,12 +198,12 @@ impl Cleaning {
         }
     }
 
-    /// Removes what was written and is in nobody's place yet.
+    /// Aborts the pass and removes the segment that was being written.
     pub fn give_up(&mut self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
         self.copying.take().map_or(Ok(()), |copying| copying.discard(log, disk))
     }
 
-    /// Nothing was cut off, and no segment that is still to be cleaned is gone.
+    /// Whether the pass is still valid: the log was not truncated, and all remaining source segments still exist.
     fn is_of(&self, log: &Log) -> bool {
         let to_come = self.groups.iter().flatten().flatten().chain(&self.unread);
         self.truncations == log.truncations
@@ -212,14 +214,15 @@ impl Cleaning {
     fn plan_copies(&mut self, log: &Log) {
         let to = self.map.latest_offset() + 1;
         let end = self.cleanable.first_uncleanable_offset;
-        // The last segment is copied whole, also where the map was full within it, and with it its index of what was aborted.
+        // The last segment and its transaction index are copied in full, even if the offset map filled up partway
+        // through it.
         self.transactions =
             CleanedTransactions::new(log.aborted_between(0, if bug!(AbortedBeyondMap) { to } else { end }));
         self.groups = Some(log.groups(to, end));
     }
 }
 
-/// The next stretch of a segment for the map of keys. `None`: there is no more.
+/// Reads the next chunk of a segment and returns a job that hashes its keys, or `None` at the end of the segment.
 fn read_keys(
     source: &Source,
     position: &mut u64,
@@ -241,12 +244,12 @@ fn read_keys(
     Ok((!batches.is_empty()).then_some(Work::FindKeys { batches, from }))
 }
 
-/// The next batches of a segment, a megabyte or one.
+/// Reads about one megabyte of batches from a segment, and at least one batch if any remain.
 fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<Batch>> {
     let (mut batches, mut bytes) = (Vec::new(), 0);
     let mut scan = Scan::new(source.file, *position, source.size, LONG);
     while bytes < STEP_BYTES {
-        let Some((_, batch)) = scan.batch(disk).map_err(|error| error.broken("a segment that is cleaned"))? else {
+        let Some((_, batch)) = scan.batch(disk).map_err(|error| error.broken("a segment being compacted"))? else {
             break;
         };
         bytes += batch.bytes.len();
@@ -256,7 +259,7 @@ fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<
     Ok(batches)
 }
 
-/// What a job could not read is damage of the disk.
+/// Converts a job's read error into a disk corruption error.
 pub fn unreadable(error: &str) -> DiskError {
-    DiskError::Broken(format!("a segment that is cleaned: {error}"))
+    DiskError::Broken(format!("a segment being compacted: {error}"))
 }

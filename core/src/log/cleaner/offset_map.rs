@@ -1,15 +1,16 @@
-//! Where the newest record of each key lies (`SkimpyOffsetMap`). It knows hashes, not keys, and so takes 24 bytes for each,
-//! whatever the keys are; and when its memory is full, the rest of the log waits for the next cleaning.
+//! Maps each key to the offset of its latest record (`SkimpyOffsetMap`). It stores hashes instead of keys, so every
+//! entry counts as 24 bytes. Once the map is full, the rest of the log waits for the next cleaning pass.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-/// Of a hash and an offset: by this `log.cleaner.dedupe.buffer.size` is counted in keys.
+/// Size of a hash plus an offset. Converts `log.cleaner.dedupe.buffer.size` into a number of keys.
 const BYTES_PER_KEY: u64 = 24;
 
-/// Kafka takes MD5. Two keys with one hash would cost the older one its value: nobody may be able to find such a pair.
+/// A key's SHA-256 hash, truncated to 16 bytes (Kafka uses MD5). It must be collision resistant, because a collision
+/// would delete the older key's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct KeyHash([u8; 16]);
 
@@ -23,21 +24,21 @@ impl KeyHash {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetMap {
     offsets: BTreeMap<KeyHash, i64>,
-    /// So many keys have room.
+    /// Maximum number of keys.
     keys_max: usize,
-    /// Records behind it were not looked at.
+    /// The last offset scanned. Later records are not in the map.
     latest_offset: i64,
 }
 
 impl OffsetMap {
-    /// `load_factor`: how full it may be (`log.cleaner.io.buffer.load.factor`).
+    /// Creates a map that may fill `load_factor` of its buffer (`log.cleaner.io.buffer.load.factor`).
     pub fn new(buffer_bytes: u64, load_factor: f64) -> Self {
         let keys_max = (buffer_bytes.min(i32::MAX as u64) / BYTES_PER_KEY) as f64 * load_factor;
-        // Kafka does not start with a map that holds no key.
+        // Hold at least one key: Kafka does not start with a map that can hold none.
         Self { offsets: BTreeMap::new(), keys_max: (keys_max as usize).max(1), latest_offset: -1 }
     }
 
-    /// `false`: there is no room, not even for a key that is known.
+    /// Records the latest offset of `key`. Returns `false` if the map is full, even if it already contains the key.
     pub(super) fn put(&mut self, key: KeyHash, offset: i64) -> bool {
         let has_room = self.offsets.len() < self.keys_max;
         if has_room {

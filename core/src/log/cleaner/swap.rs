@@ -1,7 +1,8 @@
-//! Putting a cleaned segment in the place of the old ones, so that a crash at any step leaves either them or it
+//! Replaces old segments with a cleaned segment, so that a crash at any step leaves either the old or the new data
 //! (`LocalLog.replaceSegments`, `LogLoader.load`).
 //!
-//! Its files are named `.cleaned` while it is written, and `.swap` once it is complete and the old ones may go.
+//! The new files have the suffix `.cleaned` while they are written, and `.swap` once they are complete and the old
+//! segments can be deleted.
 
 use std::collections::VecDeque;
 
@@ -16,18 +17,18 @@ use crate::{
     },
 };
 
-/// How the files of a segment end that is being written.
+/// File suffix of a cleaned segment that is still being written.
 pub(super) const CLEANED: &str = ".cleaned";
-/// How those of a complete one end that has no place yet.
+/// File suffix of a complete cleaned segment that has not replaced the old segments yet.
 const SWAP: &str = ".swap";
 
-/// A segment as it was when the cleaning began.
+/// A source segment's state at the start of the cleaning pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Source {
     pub base_offset: i64,
     pub file: FileId,
     pub size: u64,
-    /// Of the offset index and of the time index.
+    /// Sizes of the offset index and the time index.
     index_bytes: [usize; 2],
 }
 
@@ -48,7 +49,7 @@ impl Log {
         self.between(from, to).iter().map(Source::of).collect()
     }
 
-    /// Segments before `to` that together are no larger than one may be (`Cleaner.groupSegmentsBySize`).
+    /// Groups the segments before `to` so that each group fits in one segment (`Cleaner.groupSegmentsBySize`).
     pub(super) fn groups(&self, to: i64, first_uncleanable_offset: i64) -> VecDeque<Vec<Source>> {
         let sources = self.sources(0, to);
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();
@@ -72,12 +73,12 @@ impl Log {
         size <= u64::from(self.config.segment_bytes) && index_fits(0) && index_fits(1) && is_near
     }
 
-    /// The cleaned segment is complete and durable, and its files are closed.
+    /// Replaces `old` with the cleaned segment, which must be complete, durable and closed.
     pub(super) fn replace_segments(&mut self, disk: &mut dyn Disk, old: &[Source], now_ms: i64) -> DiskResult<()> {
         let base_offset = old[0].base_offset;
         files::rename(disk, &self.dir, base_offset, CLEANED, SWAP)?;
         let at = self.segment_at(base_offset);
-        // The oldest first: should this end half way, no older value is left without the newer one.
+        // Delete oldest first, so that an interruption never leaves an older value without the newer one.
         for source in old {
             if source.base_offset != base_offset {
                 disk.remove(&snapshot_path(&self.dir, source.base_offset))?;
@@ -93,7 +94,7 @@ impl Log {
     }
 }
 
-/// Ends what a crash interrupted: a cleaned segment that was complete takes its place, any other goes.
+/// Recovers from a crash during cleaning: swaps in complete cleaned segments and removes incomplete ones.
 pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResult<()> {
     let names = disk.list(dir)?;
     let base = |name: &str| name.split_once('.')?.0.parse::<i64>().ok();
@@ -101,7 +102,7 @@ pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResu
     let is_unfinished = |name: &str| base(name).is_some_and(|base| unfinished.is_some_and(|from| base >= from));
     let (swaps, others): (Vec<&String>, Vec<&String>) = names.iter().partition(|name| name.ends_with(SWAP));
     let (undone, swaps): (Vec<&String>, Vec<&String>) = swaps.into_iter().partition(|name| is_unfinished(name));
-    // These first: without the others they would be taken for complete.
+    // Remove the incomplete `.swap` files first: without the `.cleaned` files they would look complete.
     let cleaned = others.iter().copied().filter(|name| name.ends_with(CLEANED));
     undone.into_iter().chain(cleaned).try_for_each(|name| disk.remove(&format!("{dir}/{name}")))?;
     let swaps: Vec<&str> = swaps.into_iter().filter_map(|name| name.strip_suffix(SWAP)).collect();
@@ -117,7 +118,7 @@ pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResu
     swaps.iter().try_for_each(|place| disk.rename(&format!("{dir}/{place}{SWAP}"), &format!("{dir}/{place}")))
 }
 
-/// The offset after the last record of a segment's file. `None`: it has none.
+/// Returns the offset after the last record in a segment file, or `None` if it has no records.
 fn end_of(disk: &mut dyn Disk, path: &str) -> DiskResult<Option<i64>> {
     let file = disk.open(path)?;
     let mut scan = Scan::new(file, 0, disk.len(file)?, SHORT);

@@ -1,4 +1,4 @@
-//! Cleaning without a broker, and what a crash at any of its steps leaves.
+//! Tests of the cleaner without a broker, including a crash at every step.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::{
     wire::batch::BatchBuilder,
 };
 
-/// A disk on which only so many changes succeed: the process dies with the next.
+/// A disk that simulates a process crash: every write fails after `left` successful ones.
 pub struct Dying {
     pub disk: MemDisk,
     pub left: usize,
@@ -112,7 +112,7 @@ pub fn clean(
 const DIR: &str = "t-0";
 const NOW_MS: i64 = 1_000_000;
 
-/// A log that was cleaned before, so that its segments are small enough to become one, and is dirty again.
+/// Builds a dirty log that was cleaned once before, so that its segments are small enough to merge.
 fn dirty() -> (MemDisk, Log, LogConfig) {
     let config = LogConfig { compacted: true, segment_bytes: 300, delete_retention_ms: 0, ..LogConfig::default() };
     let mut disk = MemDisk::new();
@@ -126,7 +126,7 @@ fn dirty() -> (MemDisk, Log, LogConfig) {
     (disk, log, config)
 }
 
-/// Three keys over and over, one of which is deleted in the end; in segments of a few records, all durable.
+/// Repeatedly writes three keys, one of which ends as a tombstone, in segments of a few records. Then syncs the log.
 fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
     for round in rounds {
         let mut batch = BatchBuilder::new();
@@ -136,7 +136,7 @@ fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
             batch.push(NOW_MS, Some(key.as_bytes()), (!is_deleted).then_some(value.as_bytes()), &[]);
         }
         if round % 3 == 0 {
-            // Something stays of each segment.
+            // A unique key, so that part of each segment survives compaction.
             batch.push(NOW_MS, Some(&[round as u8]), Some(b""), &[]);
         }
         log.validate_and_append(disk, &batch.build(), 0, NOW_MS).unwrap();
@@ -146,7 +146,7 @@ fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
     log.flushed(&flush);
 }
 
-/// Of each key the last value, and the offsets of all records that are there.
+/// Returns the latest value of each key, and the offsets of all records in the log.
 fn content(log: &Log, disk: &MemDisk) -> (BTreeMap<Bytes, Bytes>, Vec<i64>) {
     let (mut values, mut offsets) = (BTreeMap::new(), Vec::new());
     for record in log.read_batches(disk, 0, usize::MAX).unwrap().iter().flat_map(|batch| batch.records()) {
@@ -185,7 +185,7 @@ fn a_crash_at_any_step_costs_nothing() {
             let names = disk.list(DIR).unwrap();
             let is_left_over = |name: &String| [".cleaned", ".swap", ".deleted"].iter().any(|end| name.ends_with(end));
             assert!(!names.iter().any(is_left_over), "after {steps} steps: {names:?}");
-            // And it can be cleaned again.
+            // The recovered log can be cleaned again.
             let mut disk = Dying { disk, left: usize::MAX };
             clean(&mut log, &mut disk, end, map(), NOW_MS).unwrap();
             assert_eq!(content(&log, &disk.disk).0, values);

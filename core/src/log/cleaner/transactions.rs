@@ -1,5 +1,5 @@
-//! Which transactions the cleaner is in while it walks through a log (`CleanedTransactionMetadata`). Records of one that was
-//! aborted go at once. Its marker, and that of a committed one, may go when no record of the transaction is left.
+//! Tracks open transactions while the cleaner scans a log (`CleanedTransactionMetadata`). Aborted records are removed
+//! immediately. A commit or abort marker can be removed once none of its transaction's records remain.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,11 +12,11 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct CleanedTransactions {
-    /// Those that were aborted and begin further on.
+    /// Aborted transactions that start after the scan position.
     ahead: VecDeque<AbortedTxn>,
-    /// By producer, and whether a record of it was met.
+    /// Ongoing aborted transactions by producer id, and whether a record of each has been seen.
     aborted: BTreeMap<i64, (AbortedTxn, bool)>,
-    /// Producers of which records were met that are not aborted.
+    /// Producers with records seen in an ongoing transaction that was not aborted.
     committed: BTreeSet<i64>,
 }
 
@@ -26,7 +26,7 @@ impl CleanedTransactions {
         Self { ahead: aborted.into(), ..Self::default() }
     }
 
-    /// Whether the records of this batch are those of an aborted transaction.
+    /// Returns whether the batch belongs to an aborted transaction, and records that the transaction has data.
     pub fn is_aborted(&mut self, header: &BatchHeader) -> bool {
         self.come_to(header.last_offset());
         if !header.is_transactional() {
@@ -41,8 +41,8 @@ impl CleanedTransactions {
         self.aborted.contains_key(&header.producer_id)
     }
 
-    /// A control batch. Whether nothing needs it any more; and if it ends an aborted transaction that still has records, that
-    /// one, for the index of the cleaned segment.
+    /// Handles a control batch. Returns whether it can be discarded and, if it aborts a transaction that still has
+    /// records, the entry for the cleaned segment's transaction index.
     pub fn ended(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
         self.come_to(header.last_offset());
         if header.record_count == 0 {

@@ -1,5 +1,4 @@
-//! The long work of cleaning, as jobs: finding the keys of a stretch of the log, and leaving out the records that a later one of
-//! the same key replaces.
+//! The cleaner's background jobs: hashing the keys in a chunk of the log, and filtering out superseded records.
 
 use std::sync::Arc;
 
@@ -9,24 +8,25 @@ use serde::{Deserialize, Serialize};
 use super::offset_map::{KeyHash, OffsetMap};
 use crate::wire::batch::{Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, Kept, emptied, retained};
 
-/// What a cleaning wants done.
+/// A job of a cleaning pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Work {
-    /// Hash the keys of a stretch, from an offset on. Batches whose records do not count are `None` beside their last offset.
+    /// Hashes the keys at or after offset `from`. Each entry is a last offset and its batch, or `None` if the batch is
+    /// to be skipped.
     FindKeys { batches: Vec<(i64, Option<Batch>)>, from: i64 },
-    /// Leave out of a stretch what compaction leaves out.
+    /// Removes the records that compaction discards from a chunk of batches.
     FilterRecords(Filter),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Worked {
-    /// For each batch its keys.
+    /// The keys of each batch.
     Found(Vec<Keys>),
     Filtered(Filtered),
 }
 
 impl Work {
-    /// Does it. The error says why a batch cannot be read.
+    /// Runs the job. Returns an error message if a batch cannot be read.
     pub fn run(&self) -> Result<Worked, String> {
         let worked = match self {
             Self::FindKeys { batches, from } => find_keys(batches, *from).map(Worked::Found),
@@ -35,7 +35,7 @@ impl Work {
         worked.map_err(|error| error.to_string())
     }
 
-    /// Bytes to be worked through.
+    /// Returns the number of bytes to process.
     pub fn size(&self) -> usize {
         match self {
             Self::FindKeys { batches, .. } => batches.iter().flat_map(|(_, batch)| batch).map(|b| b.bytes.len()).sum(),
@@ -66,19 +66,19 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
     batches.iter().map(found).collect()
 }
 
-/// A batch, and what is known of it without looking at its records (`RecordFilter.checkBatchRetention`).
+/// A batch with the retention decisions that do not depend on its records (`RecordFilter.checkBatchRetention`).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Judged {
     pub batch: Batch,
-    /// Its records go: their transaction was aborted, or it is a marker that nothing needs any more.
+    /// Whether to discard all its records: their transaction was aborted, or the batch is an expired marker.
     pub is_void: bool,
-    /// Its header stays whatever becomes of its records.
+    /// Whether to retain its header even if all its records are removed.
     pub is_last: bool,
-    /// It ends a transaction that has no records left, and may go after `delete.retention.ms`.
+    /// Whether it is the marker of a transaction with no remaining records, removable after `delete.retention.ms`.
     pub ends_nothing: bool,
 }
 
-/// What is to be left out of these batches.
+/// The input of a filter job.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Filter {
     pub batches: Vec<Judged>,
@@ -87,7 +87,7 @@ pub struct Filter {
     pub delete_retention_ms: i64,
 }
 
-/// What is left of them, one after another.
+/// The output of a filter job: the retained batches, concatenated.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Filtered {
     pub bytes: Bytes,
@@ -108,7 +108,8 @@ impl Filter {
         Ok(Filtered { bytes: out.into(), ..filtered })
     }
 
-    /// What is left of one batch (`MemoryRecords.filterTo`), and the number of its records. `None`: nothing.
+    /// Filters one batch (`MemoryRecords.filterTo`). Returns the retained bytes, if any, and the number of retained
+    /// records.
     fn one(&self, judged: &Judged) -> Result<(Option<Bytes>, u64), BatchError> {
         let Judged { batch, is_void, is_last, ends_nothing } = judged;
         let header = &batch.header;
@@ -128,7 +129,7 @@ impl Filter {
         if kept.is_empty() {
             return empty();
         }
-        // The first cleaning that meets a tombstone sets the time from which it may go: everybody can read it until then.
+        // The first pass that sees a tombstone sets its delete horizon. Consumers can read it until then.
         let begins = horizon.is_none() && (has_tombstone || *ends_nothing);
         let is_whole = kept.len() as i64 == i64::from(header.record_count);
         if is_whole && !begins {
@@ -143,20 +144,20 @@ impl Filter {
         if offset > self.map.latest_offset() {
             return true;
         }
-        // The topic was not always compacted.
+        // A record without a key was written before compaction was enabled.
         let Some(key) = record.key else { return false };
         let may_go = horizon.is_some_and(|horizon| horizon <= self.now_ms) || bug!(TombstoneGoesAtOnce);
         self.map.is_newest(key, offset) && (record.value.is_some() || !may_go)
     }
 }
 
-/// Offset, timestamp and content of each record.
+/// Calls `visit` with the offset, timestamp and content of each record.
 fn each_record(batch: &Batch, mut visit: impl FnMut(i64, i64, &BorrowedRecord<'_>)) -> Result<(), BatchError> {
     let body = batch.header.codec()?.decompress(&batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
     each_record_of(batch, &body, |offset, timestamp, _, record| visit(offset, timestamp, record))
 }
 
-/// The same with the bytes of each, in a body that is unpacked.
+/// Like `each_record`, but reads an already decompressed `body` and also passes each record's raw bytes.
 fn each_record_of<'a>(
     batch: &Batch,
     body: &'a [u8],
