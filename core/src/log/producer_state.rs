@@ -1,7 +1,7 @@
-//! What each idempotent producer last wrote to this partition (KIP-98, `ProducerStateManager`).
+//! The state of each idempotent producer in one partition (KIP-98, `ProducerStateManager`).
 //!
-//! The last five batches a producer wrote are remembered, so that a retry is recognized and answered with the offsets
-//! of the first time. Followers remember too: the promise survives a failover.
+//! Each producer's last five batches are cached, so that a retry is detected and acknowledged with the original
+//! offsets. Followers keep the same state, so the guarantee survives a failover.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -19,11 +19,11 @@ use crate::{
     wire::batch::{BatchHeader, EndMarker, NO_PRODUCER_EPOCH, NO_SEQUENCE},
 };
 
-/// A client may have five requests in flight; so many batches may come again.
+/// Batches cached per producer. A client can have five requests in flight, and may retry any of them.
 const BATCHES_KEPT: usize = 5;
 const SNAPSHOT_VERSION: i16 = 1;
 
-/// One batch a producer wrote.
+/// Metadata of one batch that a producer appended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchMetadata {
     pub last_sequence: i32,
@@ -45,16 +45,16 @@ impl BatchMetadata {
     }
 }
 
-/// What is known of one producer.
+/// The state of one producer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub producer_epoch: i16,
     /// At most five, oldest first.
     pub batches: VecDeque<BatchMetadata>,
-    /// Of the last coordinator that ended one of its transactions here; -1: none.
+    /// Epoch of the last coordinator that wrote a marker for this producer, or -1 if none has.
     pub coordinator_epoch: i32,
     pub last_timestamp: i64,
-    /// First offset of the transaction that is open here.
+    /// First offset of the producer's open transaction in this partition.
     pub current_txn_first_offset: Option<i64>,
 }
 
@@ -73,8 +73,8 @@ impl ProducerEntry {
         self.batches.back().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
     }
 
-    /// `ProducerAppendInfo.appendEndTxnMarker`. Where each transaction has an epoch of its own, a marker's is newer than that of the
-    /// records; or it has come again, and there is nothing more to end.
+    /// Validates a transaction marker (`ProducerAppendInfo.appendEndTxnMarker`). From transaction version 2, a marker's
+    /// epoch must be higher than that of its records, unless it is a retry for a transaction that has already ended.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -105,7 +105,8 @@ pub struct ProducerStates {
     pub(super) transactions: Transactions,
 }
 
-/// What is open follows from the entries; what else is known of transactions is forgotten in time.
+/// Compares only the producer entries. Open transactions are derived from them, and the other transaction state is
+/// transient.
 impl PartialEq for ProducerStates {
     fn eq(&self, other: &Self) -> bool {
         self.entries == other.entries
@@ -127,8 +128,9 @@ impl ProducerStates {
         self.entries.is_empty()
     }
 
-    /// May a leader append this batch? The rules of `ProducerAppendInfo` and `UnifiedLog.analyzeAndValidateProducerState`
-    /// of 4.3.1: a batch older than the five is out of order there, not a `DUPLICATE_SEQUENCE_NUMBER` as it once was.
+    /// Checks whether a leader may append this batch, following `ProducerAppendInfo` and
+    /// `UnifiedLog.analyzeAndValidateProducerState` in Kafka 4.3.1. A batch older than the five cached ones is out of
+    /// order, not `DUPLICATE_SEQUENCE_NUMBER` as in early Kafka versions.
     pub(super) fn check(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         if !header.has_producer_id() {
             return Ok(());
@@ -162,10 +164,10 @@ impl ProducerStates {
             return Err(AppendError::InvalidProducerEpoch { producer_id, current, found });
         }
         self.check_verified(header, entry.last_sequence(), origin)?;
-        // A new epoch begins at 0; so does an epoch that a marker brought and that has written nothing.
+        // A new epoch starts at sequence 0, as does an epoch that was set by a marker and has no records yet.
         let last = if found == current { entry.last_sequence() } else { NO_SEQUENCE };
         let expected = if last == i32::MAX { 0 } else { last + 1 };
-        // Of a producer that has written without an epoch nothing is expected.
+        // Accept any sequence from a producer whose earlier writes had no epoch.
         if has_sequence && current != NO_PRODUCER_EPOCH && header.base_sequence != expected && !bug!(AnySequence) {
             return Err(AppendError::OutOfOrderSequence { producer_id, expected, found: header.base_sequence });
         }
@@ -175,8 +177,9 @@ impl ProducerStates {
         }
     }
 
-    /// While it was asked whether a partition is in a transaction, an earlier batch may have come over another connection; and who
-    /// begins each transaction at sequence 0 begins with that (`ProducerAppendInfo.checkSequence`).
+    /// Checks the sequence against a pending transaction verification (`ProducerAppendInfo.checkSequence`). An earlier
+    /// batch may have arrived on another connection during verification, and a producer that bumps its epoch for each
+    /// transaction must start at sequence 0.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
@@ -190,8 +193,8 @@ impl ProducerStates {
         }
     }
 
-    /// Takes an appended batch into account. Followers and replays come here without a check: the leader made it. Returns the
-    /// transaction that it ends.
+    /// Updates the state for an appended batch, and returns the transaction that it completes, if any. Followers and
+    /// log replay call this without validation, because the leader has already validated the batch.
     pub(super) fn update(&mut self, header: &BatchHeader, records: &Bytes) -> Option<CompletedTxn> {
         if !header.has_producer_id() {
             return None;
@@ -227,7 +230,7 @@ impl ProducerStates {
         entry.last_timestamp = header.max_timestamp;
         let completed = CompletedTxn {
             producer_id: header.producer_id,
-            // A marker without records before it ends nothing.
+            // A marker with no preceding records completes no transaction.
             first_offset: entry.current_txn_first_offset.take()?,
             last_offset: header.last_offset(),
             is_aborted: !committed,
@@ -236,14 +239,15 @@ impl ProducerStates {
         Some(completed)
     }
 
-    /// What the index keeps of a transaction that has just ended (`ProducerStateManager.lastStableOffset`).
+    /// Returns the transaction index entry for a just completed transaction, if it was aborted
+    /// (`ProducerStateManager.lastStableOffset`).
     pub(super) fn aborted(&self, completed: &CompletedTxn) -> Option<AbortedTxn> {
         let CompletedTxn { producer_id, first_offset, last_offset, is_aborted } = *completed;
         let last_stable_offset = self.transactions.first_ongoing().unwrap_or(last_offset + 1);
         is_aborted.then_some(AbortedTxn { producer_id, first_offset, last_offset, last_stable_offset })
     }
 
-    /// Needs the records to be understood, not only the header.
+    /// Whether `update` needs the batch's records as well as its header.
     pub(super) fn wants_body(header: &BatchHeader) -> bool {
         header.has_producer_id() && header.is_control()
     }
@@ -253,7 +257,7 @@ impl ProducerStates {
         self.transactions = Transactions::default();
     }
 
-    /// Forgets producers that have been silent for `expiration_ms` and have no transaction open.
+    /// Expires producers that have been inactive for `expiration_ms` and have no open transaction.
     pub(super) fn remove_expired(&mut self, now_ms: i64, expiration_ms: u64) {
         self.transactions.forget_old();
         let expiration_ms = i64::try_from(expiration_ms).unwrap_or(i64::MAX);
@@ -267,12 +271,12 @@ impl ProducerStates {
         disk.replace(&snapshot_path(dir, offset), &self.encode(), false)
     }
 
-    /// Reads `<offset>.snapshot`. `None`: it is missing, torn or of another version.
+    /// Reads `<offset>.snapshot`. Returns `None` if it is missing, corrupt or has an unsupported version.
     pub(super) fn read_snapshot(disk: &dyn Disk, dir: &str, offset: i64) -> Option<Self> {
         Self::decode(&disk.read(&snapshot_path(dir, offset)).ok()?)
     }
 
-    /// The fields of Kafka's `ProducerSnapshot` schema, version 1. The checksum covers what follows it.
+    /// Encodes the state in Kafka's `ProducerSnapshot` schema, version 1. The checksum covers the bytes after it.
     fn encode(&self) -> Vec<u8> {
         let mut body = (self.entries.len() as i32).to_be_bytes().to_vec();
         for (producer_id, entry) in &self.entries {

@@ -1,4 +1,4 @@
-//! What must hold for every log, tried on random ones.
+//! Property tests: log invariants checked on random sequences of operations.
 
 use bytes::Bytes;
 
@@ -17,19 +17,20 @@ fn small() -> LogConfig {
     LogConfig { segment_bytes: 1500, index_interval_bytes: 200, ..LogConfig::default() }
 }
 
-/// A log and all that it should hold.
+/// A log under test and a model of its expected contents.
 struct Run {
     rng: fastrand::Rng,
     disk: MemDisk,
     log: Log,
     epoch: i32,
     sequences: [i32; 3],
-    /// Every batch appended and not cut off, as stored.
+    /// Every batch that was appended and not truncated, as stored.
     model: Vec<Bytes>,
     flushed: i64,
-    /// Since the last flush, so that a power loss may bring back what was cut off.
+    /// Whether the log was truncated since the last flush, in which case a power loss may restore truncated data.
     truncated: bool,
-    /// All batches of all producers were seen, none only in a snapshot, which holds the last one of each.
+    /// Whether producer state was built from every batch, rather than from a snapshot, which holds only each producer's
+    /// last batch.
     all_seen: bool,
 }
 
@@ -77,7 +78,7 @@ impl Run {
         let to = self.rng.i64(0..=self.log.log_end_offset());
         self.log.truncate_to(&mut self.disk, to).unwrap();
         self.model.retain(|batch| Batch::parse(batch).unwrap().header.next_offset() <= to);
-        // Whoever wrote what was cut begins where the log knows it.
+        // Producers whose batches were truncated resume from the sequence that the log has.
         self.adopt_sequences();
         self.flushed = self.flushed.min(self.log.log_end_offset());
         self.epoch += 1;
@@ -102,7 +103,7 @@ impl Run {
     fn reopen(&mut self, from: OpenFrom) {
         let topic_id = checkpoint::read_partition_metadata(&self.disk, DIR);
         if topic_id.is_none() {
-            // As a broker does: what is there is nobody's.
+            // Like a broker, remove a directory that has no topic id.
             assert_eq!(self.flushed, 0, "what was synced has an owner");
             self.disk.remove(DIR).unwrap();
             self.log = Log::of_new_partition(DIR, small(), TOPIC);
@@ -119,7 +120,7 @@ impl Run {
         found.into_iter().map(|batch| batch.bytes).collect()
     }
 
-    /// Fetches of every size give what the model holds, and so does each lookup by offset.
+    /// Checks that fetches of any size, and lookups by offset, match the model.
     fn check_reads(&mut self) {
         let end = self.log.log_end_offset();
         let (max, mut offset, mut at) = (self.rng.usize(1..1000), 0, 0);
@@ -133,7 +134,7 @@ impl Run {
                 bytes += read.len();
                 for batch in batches(&read) {
                     let batch = match batch {
-                        // Cut at the limit.
+                        // A partial batch at the size limit.
                         Err(BatchError::Incomplete { .. }) => break,
                         batch => batch.unwrap(),
                     };
@@ -176,7 +177,7 @@ fn crashes_power_losses_and_truncations_leave_a_prefix() {
                 1..3 => run.flush(),
                 3 => run.log.roll(&mut run.disk).unwrap(),
                 4 => {
-                    // kill -9: nothing is lost, and what producers did is known as before.
+                    // kill -9: no data is lost, and producer state is unchanged.
                     let (producers, epochs) = (run.log.producers().clone(), run.log.epochs().entries().to_vec());
                     run.disk.process_crash();
                     run.reopen(OpenFrom::default());
@@ -229,7 +230,7 @@ fn crashes_power_losses_and_truncations_leave_a_prefix() {
     }
 }
 
-/// The last segment is cut at every single byte.
+/// Truncates the last segment at every byte position.
 #[test]
 fn a_crash_at_any_byte_leaves_a_prefix_and_recovery_is_idempotent() {
     let mut run = Run::new(7);
@@ -256,7 +257,7 @@ fn a_crash_at_any_byte_leaves_a_prefix_and_recovery_is_idempotent() {
     }
 }
 
-/// Bytes of any file of a log may be anything: opening, reading and appending end in results, never in a panic.
+/// With arbitrary bytes in any log file, opening, reading and appending may fail but never panic.
 #[test]
 fn hostile_files_never_panic() {
     let mut run = Run::new(11);
@@ -272,7 +273,7 @@ fn hostile_files_never_panic() {
                 let garbage: Vec<u8> = (0..rng.usize(..200)).map(|_| rng.u8(..)).collect();
                 disk.replace(path, &garbage, true).unwrap();
             } else if *len > 0 {
-                // Heads of batches are where the lengths are.
+                // Favor the batch header, which holds the length fields.
                 let at = if rng.bool() { rng.u64(..*len) } else { rng.u64(..(*len).min(61)) };
                 disk.corrupt(path, at, rng.u8(..));
             }
@@ -296,7 +297,7 @@ fn hostile_files_never_panic() {
     }
 }
 
-/// Random and nearly right batches from the network.
+/// Feeds the log random and slightly corrupted batches, as they might arrive from the network.
 #[test]
 fn hostile_batches_never_panic() {
     let mut rng = fastrand::Rng::with_seed(17);
@@ -336,7 +337,7 @@ fn hostile_batches_never_panic() {
     }
 }
 
-/// Clones share what is large and go their own ways.
+/// Clones share their large buffers but change independently.
 #[test]
 fn a_fork_does_not_touch_its_origin() {
     let mut run = Run::new(3);
@@ -348,7 +349,7 @@ fn a_fork_does_not_touch_its_origin() {
     assert_eq!(again, stored);
 }
 
-/// Records a second apart, and how many of them Apache Kafka 4.3.1 puts into a segment.
+/// Appends records one second apart and compares the segment lengths with those of Apache Kafka 4.3.1.
 #[test]
 fn segments_roll_by_every_rule() {
     let lengths = |config: LogConfig| {

@@ -1,4 +1,4 @@
-//! Reading: slices of files for fetches, batches in memory for replays and views, offsets by time.
+//! Log reads: file slices for fetches, in-memory batches for replay and views, and offset lookup by timestamp.
 
 use super::{
     aborted::AbortedTxn,
@@ -12,17 +12,17 @@ use crate::{
     wire::batch::{Batch, BatchError, Codec, DEFAULT_DECOMPRESSED_LIMIT, RecordStream},
 };
 
-/// What a fetch got: batches, the first of which is whole and holds the offset asked for.
+/// The result of a read: batches, of which the first is complete and contains the fetch offset.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fetched {
-    /// Nothing was read from the disk for these.
+    /// References to file ranges. Their bytes have not been read from disk.
     pub parts: Vec<Part>,
     pub bytes: usize,
-    /// Where the next fetch continues, behind the last whole batch; the offset asked for when nothing was found.
+    /// The offset after the last complete batch, or the fetch offset if nothing was read.
     pub next_offset: i64,
 }
 
-/// An answer of ListOffsets.
+/// The result of a ListOffsets lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimestampOffset {
     pub timestamp: i64,
@@ -30,7 +30,7 @@ pub struct TimestampOffset {
     pub leader_epoch: i32,
 }
 
-/// What lies between a waiting fetch and the end of what it may read.
+/// The data between a delayed fetch's position and the end of what it may read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Backlog {
     Bytes(u64),
@@ -39,8 +39,9 @@ pub(crate) enum Backlog {
 }
 
 impl Log {
-    /// Measures the log from `offset` to `end` by position, without reading records (`DelayedFetch.tryComplete`). A fetch that
-    /// `was_at_end` when it began to wait is positioned behind the record before `offset`, even if the log has rolled there.
+    /// Measures the log from `offset` to `end` by position, without reading records (`DelayedFetch.tryComplete`). A
+    /// fetch that `was_at_end` when it began to wait is positioned after the record before `offset`, even if the log
+    /// has rolled there.
     pub(crate) fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
@@ -54,9 +55,10 @@ impl Log {
         Ok(Backlog::Bytes(bound.saturating_sub(start)))
     }
 
-    /// From the batch that holds `offset`, as slices of one segment file: at most `max_bytes`, cut there and not between
-    /// batches, as Kafka does; nothing at or after `upper_bound_offset` (high watermark for consumers, log end for
-    /// followers). With `min_one` the first batch comes whole even when it is larger than `max_bytes` (KIP-74).
+    /// Reads from the batch that contains `offset`, returning a slice of one segment file. As in Kafka, the slice is
+    /// cut at `max_bytes`, even within a batch. It excludes offsets at or after `upper_bound_offset` (the high
+    /// watermark for consumers, the log end offset for followers). With `min_one`, the first batch is returned in full
+    /// even if it exceeds `max_bytes` (KIP-74).
     pub fn read(
         &self,
         disk: &dyn Disk,
@@ -79,7 +81,7 @@ impl Log {
             None => segment.size,
         };
         let limit = bound.min(start.saturating_add(max_bytes as u64));
-        // What fits goes out to the last byte, so that the batch after it may begin; but less than one batch does not.
+        // Fill up to the limit, even if that ends in a partial batch, but only if at least one complete batch fits.
         let (boundary, mut next_offset) = segment.boundary_before(disk, start, limit)?;
         let mut end = if boundary > start { limit } else { start };
         if end == start && min_one && start < bound {
@@ -93,13 +95,14 @@ impl Log {
         Ok(Fetched { parts: vec![Part::File(slice)], bytes: len as usize, next_offset })
     }
 
-    /// The aborted transactions that have records in what a fetch from `offset` got (`UnifiedLog.collectAbortedTransactions`). As
-    /// Kafka finds the end by the index, there may be some that begin behind it.
+    /// Returns the aborted transactions that overlap the data fetched from `offset`
+    /// (`UnifiedLog.collectAbortedTransactions`). As in Kafka, the upper bound comes from the offset index, so the
+    /// result may include transactions that start after the fetched data.
     pub fn aborted_transactions(&self, disk: &dyn Disk, offset: i64, fetched: &Fetched) -> DiskResult<Vec<AbortedTxn>> {
         if self.segments.iter().all(|segment| segment.aborted.entries().is_empty()) {
             return Ok(Vec::new());
         }
-        // After a compaction what was read may lie in a later segment than the offset that was asked for.
+        // After compaction, the fetched data may be in a later segment than the fetch offset.
         let (first, limit) = match self.find(disk, offset)?.filter(|_| !bug!(AbortedBehindGap)) {
             Some((segment, position)) => (self.segment_at(segment.base_offset), position + fetched.bytes as u64),
             None => (self.segment_at(offset), u64::MAX),
@@ -121,14 +124,14 @@ impl Log {
         Ok(found)
     }
 
-    /// Those that have records from `from` on and begin before `to`.
+    /// Returns the aborted transactions that overlap the range `from..to`.
     pub(super) fn aborted_between(&self, from: i64, to: i64) -> Vec<AbortedTxn> {
         let all = self.segments[self.segment_at(from)..].iter().flat_map(|segment| segment.aborted.entries());
         all.filter(|aborted| aborted.last_offset >= from && aborted.first_offset < to).copied().collect()
     }
 
-    /// Batches in memory from the one that holds `offset` to the log end, at least one and then at most `max_bytes`.
-    /// Empty when `offset` is outside of the log.
+    /// Reads batches into memory, starting with the one that contains `offset`: up to `max_bytes`, but at least one
+    /// batch. Starts no earlier than the log start offset, and returns nothing at or after the log end offset.
     pub fn read_batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> DiskResult<Vec<Batch>> {
         let mut found = Vec::new();
         let mut left = max_bytes;
@@ -151,7 +154,7 @@ impl Log {
         Ok(found)
     }
 
-    /// The first record whose timestamp is at least `timestamp`, as ListOffsets answers it. `None`: there is none.
+    /// Returns the first record whose timestamp is at least `timestamp`, if any, for ListOffsets.
     pub fn offset_for_timestamp(
         &self,
         disk: &dyn Disk,
@@ -171,13 +174,13 @@ impl Log {
         Ok(None)
     }
 
-    /// The first record with the newest timestamp (`MAX_TIMESTAMP`, KIP-734). `None`: there is no record. Kafka looks it up in
-    /// the segment that remembers it, so a record that was deleted from the log's head is still named while its segment is
-    /// there (`UnifiedLog.fetchOffsetByTimestamp`).
+    /// Returns the first record with the largest timestamp (`MAX_TIMESTAMP`, KIP-734), or `None` if the log is empty.
+    /// As in Kafka, the lookup uses each segment's maximum, so it can return a record before the log start offset until
+    /// that segment is deleted (`UnifiedLog.fetchOffsetByTimestamp`).
     pub fn offset_of_max_timestamp(&self, disk: &dyn Disk) -> Result<Option<TimestampOffset>, LookupError> {
         let Some(newest) = self.segments.iter().map(|segment| segment.max_timestamp).max() else { return Ok(None) };
-        let segment = self.segments.iter().find(|segment| segment.max_timestamp == newest).expect("it was just seen");
-        // When no record has a time, Kafka answers the first that says so.
+        let segment = self.segments.iter().find(|segment| segment.max_timestamp == newest).expect("the maximum comes from one of the segments");
+        // If no record has a timestamp, Kafka returns the first record without one.
         let before = if newest < 0 { 0 } else { i64::from(segment.times.offset_before(disk, newest)?) };
         self.first_record(disk, segment, segment.base_offset + before, Reading::UpToIt, |time| time == newest)
     }
@@ -192,7 +195,7 @@ impl Log {
         Ok(None)
     }
 
-    /// The first record at or after `from` in `segment` whose timestamp is `wanted`. Control records have none to offer.
+    /// Returns the first record at or after `from` in `segment` whose timestamp satisfies `wanted`.
     fn first_record(
         &self,
         disk: &dyn Disk,
@@ -218,16 +221,16 @@ impl Log {
     }
 }
 
-/// How much of a packed batch is read for one of its records, and so whether it is noticed that others cannot be read.
+/// Selects how much of a compressed batch a lookup decodes, and so whether it detects corruption in later records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reading {
-    /// `DefaultRecordBatch.iterator`.
+    /// Decodes every record (`DefaultRecordBatch.iterator`).
     All,
-    /// `DefaultRecordBatch.streamingIterator`.
+    /// Stops at the first match (`DefaultRecordBatch.streamingIterator`).
     UpToIt,
 }
 
-/// Offset and timestamp of the first record that is wanted.
+/// Returns the offset and timestamp of the first record that satisfies `is_it`.
 fn find_in(
     batch: &Batch,
     reading: Reading,

@@ -1,4 +1,4 @@
-//! Opening a log: trusting a clean stop, or finding out what an unclean one left.
+//! Opening a log, with recovery after an unclean shutdown.
 
 use super::{
     config::LogConfig,
@@ -14,12 +14,12 @@ use crate::{
     id::Uuid,
 };
 
-/// What the checkpoints of the data directory say about a log before it is opened.
+/// The checkpointed state of a log, read from the data directory before the log is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OpenFrom {
-    /// The marker of a clean stop was there.
+    /// Whether the clean shutdown marker was present.
     pub clean_shutdown: bool,
-    /// From `recovery-point-offset-checkpoint`; 0 reads everything again.
+    /// From `recovery-point-offset-checkpoint`; 0 recovers the whole log.
     pub recovery_point: i64,
     /// From `log-start-offset-checkpoint`.
     pub log_start_offset: i64,
@@ -27,19 +27,19 @@ pub struct OpenFrom {
     pub topic_id: Option<Uuid>,
 }
 
-/// What opening a log took.
+/// A summary of the recovery performed when a log was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovery {
-    /// Segments whose every batch was read and checked.
+    /// Number of segments in which every batch was read and validated.
     pub segments_recovered: usize,
-    /// Bytes that were cut off, and why.
+    /// Number of bytes truncated; `reason` gives the cause.
     pub cut_bytes: u64,
     pub reason: Option<String>,
     pub log_end_offset: i64,
 }
 
 impl Log {
-    /// Opens the log in `dir`, made when missing. Unless the last stop was clean, everything is read and checked.
+    /// Opens or creates the log in `dir`. After an unclean shutdown, validates every batch.
     pub fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -49,8 +49,8 @@ impl Log {
         Self::open_from(disk, dir, config, OpenFrom { clean_shutdown, ..OpenFrom::default() })
     }
 
-    /// As [`Self::open`], with what the checkpoints know: after an unclean stop only what lies behind the recovery
-    /// point is read again. The log is cut at the first bad batch, and indexes, epochs and producer state made anew.
+    /// Like [`Self::open`], but uses the checkpoints: after an unclean shutdown, only segments from the recovery point
+    /// on are validated. Truncates the log at the first invalid batch, and rebuilds indexes, epochs and producer state.
     pub fn open_from(
         disk: &mut dyn Disk,
         dir: &str,
@@ -86,29 +86,30 @@ impl Log {
         log.epochs.truncate_from_start(disk, log.log_start_offset)?;
         log.epochs.truncate_from_end(disk, end)?;
         let trusted = if from.clean_shutdown { end } else { from.recovery_point };
-        // A clean stop need not have synced anything: what was not durable before is not durable now.
+        // A clean shutdown does not necessarily sync, so the recovery point does not advance.
         log.recovery_point = from.recovery_point.min(end);
-        // Whoever took a segment's index may have taken that of its aborted transactions too (`LogLoader.recoverSegment`).
+        // A segment that lost its indexes may have lost its transaction index too (`LogLoader.recoverSegment`).
         let unindexed = bases.iter().find(|(_, has_indexes)| !has_indexes).map(|(base, _)| *base);
         let lacking = log.first_lacking_aborted(disk);
         log.rebuild_producers(disk, [unindexed, lacking].into_iter().flatten().fold(trusted.min(end), i64::min))?;
         if lacking.is_some() {
             disk.remove(&log.aborted_checkpoint())?;
-            // A full disk keeps no log closed for this.
+            // Ignore errors: a full disk must not prevent the log from opening.
             let _ = log.checkpoint_aborted(disk);
         }
         recovery.log_end_offset = end;
         Ok((log, recovery))
     }
 
-    /// Segments are trusted as far as they were durable. Of the others every batch is read, and where one is bad the log ends.
+    /// Opens the segments, trusting those that were durable and validating every batch of the others. The log ends at
+    /// the first invalid batch.
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
-        // Set when a segment was cut: what follows it does not continue it.
+        // Set once a segment is truncated, because later segments no longer continue it.
         let mut torn = false;
         for (i, &(base, has_indexes)) in bases.iter().enumerate() {
             let mut segment = Segment::open(disk, &self.dir, base)?;
-            // Behind the recovery point a segment follows the one before without a hole; compaction never works there.
+            // After the recovery point, segments must be contiguous, because compaction never runs there.
             let unsure = !from.clean_shutdown && base > from.recovery_point;
             let misfit = |last: &Segment| last.next_offset > base || (unsure && last.next_offset < base);
             if torn || self.segments.last().is_some_and(misfit) {
@@ -143,7 +144,7 @@ impl Log {
         Ok(recovery)
     }
 
-    /// Epochs from the batches themselves, when the file is lost.
+    /// Rebuilds the epoch cache from the batch headers when its file is lost.
     fn rebuild_epochs(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         for segment in &self.segments {
             let mut scan = Scan::new(segment.file, 0, segment.size, SHORT);
@@ -155,7 +156,8 @@ impl Log {
     }
 }
 
-/// Loads a segment that was synced. `false`: its indexes or its end are not what they should be; recover it.
+/// Loads a segment that was synced. Returns `false` if its indexes or its last batches are invalid and it needs
+/// recovery.
 fn load(segment: &mut Segment, disk: &mut dyn Disk, active: bool, end: Option<i64>, clean: bool) -> DiskResult<bool> {
     let last_fits = segment.offsets.last().is_none_or(|last| u64::from(last.position) < segment.size);
     let times_there = segment.size == 0 || active || segment.times.last().is_some() || clean;
@@ -173,6 +175,6 @@ fn load(segment: &mut Segment, disk: &mut dyn Disk, active: bool, end: Option<i6
     if !active {
         segment.tail.clear();
     }
-    // With no index entry the walk covered it all, and a segment never reaches into the next.
+    // Without index entries the scan covered the whole segment. A segment must not overlap the next one.
     Ok(end.is_none_or(|end| segment.next_offset <= end))
 }

@@ -1,5 +1,5 @@
-//! What a leader checks of a produce request's records before its log looks at them (`ProduceRequest.validateRecords`): that
-//! they are one batch. All else is [`super::validator`]'s.
+//! Checks that a partition's produce data is exactly one batch, before it reaches the log
+//! (`ProduceRequest.validateRecords`). All other checks are in [`super::validator`].
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -13,18 +13,19 @@ use crate::wire::{
 /// First Produce version that may carry zstd (KIP-110).
 const ZSTD_SINCE: i16 = 7;
 
-/// Why nothing was appended.
+/// The reason that a partition's produce data was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refusal {
     pub error: i16,
     pub message: String,
-    /// Index in the batch, and what is wrong with that record.
+    /// The index in the batch and the error message of each invalid record.
     pub records: Vec<(i32, String)>,
-    /// The log refused, so the answer says where it starts. What is refused before, or for its bytes or size, does not
-    /// (`ReplicaManager.appendRecordsToLeader`).
+    /// Whether the log rejected the batch, in which case the response includes the log start offset. It is omitted for
+    /// earlier rejections and for corrupt or oversized batches (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
-    /// The whole request failed, which is answered in words (`ProduceRequest.getErrorResponse`).
+    /// Whether the whole request failed, in which case the response includes an error message
+    /// (`ProduceRequest.getErrorResponse`).
     #[serde(default)]
     pub whole: bool,
 }
@@ -34,12 +35,12 @@ impl Refusal {
         Self { error: error.code(), message: message.into(), records: Vec::new(), by_log: false, whole: false }
     }
 
-    /// Kafka has an exception for it and no error code.
+    /// Creates a rejection for a case where Kafka throws an exception that has no error code.
     fn unknown(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::UnknownServerError, message)
     }
 
-    /// As the log gives it.
+    /// Marks the rejection as coming from the log, unless Kafka omits the log start offset for its error code.
     #[must_use]
     pub fn by_log(self) -> Self {
         let without = [
@@ -62,9 +63,9 @@ impl From<AppendError> for Refusal {
     }
 }
 
-/// The length of the batch with which `bytes` begin. `None`: they end before it does (`ByteBufferLogInputStream`).
+/// Returns the length of the first batch in `bytes`, or `None` if it is incomplete (`ByteBufferLogInputStream`).
 pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Refusal> {
-    /// Of formats 0 and 1, which were a record each.
+    /// The minimum size of a record in message format 0, the smallest valid batch length.
     const LEAST: i32 = 14;
     let corrupt = |why: String| Err(Refusal::new(ErrorCode::CorruptMessage, why));
     let Some(len) = bytes.get(8..LOG_OVERHEAD) else { return Ok(None) };
@@ -83,7 +84,7 @@ pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Refusal> {
     Ok((len <= bytes.len()).then_some(len))
 }
 
-/// Takes the one batch of a partition's produce data. What follows it and is no whole batch is left out.
+/// Extracts the single batch from a partition's produce data. A trailing partial batch is ignored.
 pub fn the_batch(records: &Bytes, version: i16) -> Result<Bytes, Refusal> {
     let invalid = |why: &str| Err(Refusal::new(ErrorCode::InvalidRecord, why));
     let Some(len) = batch_len(records)? else {
@@ -102,15 +103,15 @@ pub fn the_batch(records: &Bytes, version: i16) -> Result<Bytes, Refusal> {
     Ok(records.slice(..len))
 }
 
-/// What is looked at of all partitions before anything else. `Ok(true)`: the batch is part of a transaction
-/// (`RequestUtils.hasTransactionalRecords`).
+/// Returns whether the batch is transactional (`RequestUtils.hasTransactionalRecords`). Runs for every partition before
+/// any other check.
 pub fn is_transactional(records: &Bytes) -> Result<bool, Refusal> {
     const TRANSACTIONAL: u8 = 0x10;
     Ok(batch_len(records)?.is_some() && records[16] as i8 == MAGIC && attributes(records) & TRANSACTIONAL != 0)
 }
 
-/// What Kafka reads of a batch before anybody knows whether it is there, so that the whole request fails: until version 7 the
-/// codec (`ProduceRequest.validateRecords`), and the producer id (`ReplicaManager.handleProduceAppend`).
+/// Returns the rejection for a field that Kafka reads before validating it, which fails the whole request: the codec
+/// before version 7 (`ProduceRequest.validateRecords`), and the producer id (`ReplicaManager.handleProduceAppend`).
 pub fn throws_early(records: &Bytes, version: i16) -> Option<Refusal> {
     const PRODUCER_ID_END: usize = 51;
     let is_batch = matches!(batch_len(records), Ok(Some(_))) && records[16] as i8 == MAGIC;
@@ -121,7 +122,7 @@ pub fn throws_early(records: &Bytes, version: i16) -> Option<Refusal> {
     short.then(|| Refusal::unknown("the batch ends before its producer id does"))
 }
 
-/// The lower byte, which has all of them. The least length of a batch reaches to it.
+/// Returns the low byte of the attributes, which holds all the flags. A batch of minimum length includes it.
 fn attributes(batch: &[u8]) -> u8 {
     batch[22]
 }

@@ -1,10 +1,10 @@
-//! Letting old segments go: by age, by size, and because the log start moved past them.
+//! Log retention: deletes segments by age, by size, or because they precede the log start offset.
 
 use super::{files, partition_log::Log, producer_state::snapshot_path, segment::Segment};
 use crate::disk::{Disk, DiskResult, FileId};
 
-/// A segment that is no longer part of the log. Its files, renamed to `.deleted`, stay for `file.delete.delay.ms`, so
-/// that fetches under way can finish.
+/// A segment that was removed from the log. Its files, renamed to `.deleted`, remain for `file.delete.delay.ms` so that
+/// in-flight fetches can finish.
 #[derive(Clone, Debug)]
 pub(super) struct Doomed {
     due_ms: i64,
@@ -19,8 +19,8 @@ impl Doomed {
 }
 
 impl Log {
-    /// Applies `retention.ms`, `retention.bytes` and the log start, never beyond the high watermark, and forgets
-    /// producers that have been silent for long. Returns how many segments went.
+    /// Deletes segments according to `retention.ms`, `retention.bytes` and the log start offset, but never beyond the
+    /// high watermark. Also expires inactive producers. Returns the number of segments deleted.
     pub fn delete_old_segments(&mut self, disk: &mut dyn Disk, high_watermark: i64, now_ms: i64) -> DiskResult<usize> {
         self.producers.remove_expired(now_ms, self.config.producer_id_expiration_ms);
         let mut size = self.size();
@@ -43,7 +43,7 @@ impl Log {
             }
             size -= segment.size;
             if self.segments.len() == 1 {
-                // The last one goes too; the log goes on in an empty one.
+                // A log needs an active segment, so roll before deleting the last one.
                 self.roll(disk)?;
             }
             self.doom_first(disk, now_ms)?;
@@ -56,18 +56,19 @@ impl Log {
         Ok(gone)
     }
 
-    /// Moves the log start forward (DeleteRecords, or a leader that tells its followers). Segments go at the next check.
+    /// Advances the log start offset, for DeleteRecords or to follow the leader's. The next retention check deletes the
+    /// segments.
     pub fn increment_log_start_offset(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<bool> {
         if offset <= self.log_start_offset || offset > self.log_end_offset() {
             return Ok(false);
         }
-        // What the disk refuses leaves the log as it was.
+        // Write first, so that a disk error leaves the log unchanged.
         self.epochs.truncate_from_start(disk, offset)?;
         self.log_start_offset = offset;
         Ok(true)
     }
 
-    /// Removes the files of segments that went long enough ago.
+    /// Removes the files of deleted segments whose delay has elapsed.
     pub fn remove_deleted(&mut self, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         while let Some(at) = self.doomed.iter().position(|doomed| doomed.due_ms <= now_ms) {
             let doomed = self.doomed.swap_remove(at);
@@ -82,7 +83,7 @@ impl Log {
         self.doom(disk, 0, now_ms)
     }
 
-    /// Takes a segment out of the log.
+    /// Removes a segment from the log and schedules its files for deletion.
     pub(super) fn doom(&mut self, disk: &mut dyn Disk, at: usize, now_ms: i64) -> DiskResult<()> {
         let segment: &Segment = &self.segments[at];
         let paths = files::mark_deleted(disk, &self.dir, segment.base_offset)?;

@@ -7,21 +7,22 @@ use crate::{
     wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN},
 };
 
-/// Window for walks over a few headers.
+/// Read buffer size for scanning a few headers.
 pub(super) const SHORT: usize = 8 << 10;
-/// Window for reading everything.
+/// Read buffer size for scanning a whole segment.
 pub(super) const LONG: usize = 1 << 20;
 
-/// Why a walk ended before the end of the file.
+/// The reason that a scan stopped before the end of the file.
 #[derive(Debug)]
 pub(super) enum ScanError {
     Disk(DiskError),
-    /// The bytes at the current position are no batch.
+    /// The bytes at the current position are not a valid batch.
     Batch(BatchError),
 }
 
 impl ScanError {
-    /// For segments that were found whole when they were opened: damage since then is the disk's.
+    /// Converts this to a disk error. Used for segments that were valid when opened, where an invalid batch means disk
+    /// corruption.
     pub(super) fn broken(self, what: &str) -> DiskError {
         match self {
             Self::Disk(error) => error,
@@ -36,7 +37,7 @@ impl From<DiskError> for ScanError {
     }
 }
 
-/// A walk over `file` from `position`, which is a batch boundary, to `end`.
+/// A sequential scan of `file` from `position`, a batch boundary, to `end`.
 pub(super) struct Scan {
     file: FileId,
     end: u64,
@@ -51,12 +52,12 @@ impl Scan {
         Self { file, end, position, window: Bytes::new(), window_at: position, window_len }
     }
 
-    /// Where the next batch begins.
+    /// Returns the position of the next batch.
     pub(super) fn position(&self) -> u64 {
         self.position
     }
 
-    /// The header of the next batch and where it begins; moves past the batch. `None`: the end.
+    /// Returns the position and header of the next batch and advances past it, or `None` at the end.
     pub(super) fn header(&mut self, disk: &dyn Disk) -> Result<Option<(u64, BatchHeader)>, ScanError> {
         let Some(header) = self.peek(disk)? else { return Ok(None) };
         let at = self.position;
@@ -64,7 +65,7 @@ impl Scan {
         Ok(Some((at, header)))
     }
 
-    /// The next batch whole; moves past it.
+    /// Returns the next batch with its position, and advances past it.
     pub(super) fn batch(&mut self, disk: &dyn Disk) -> Result<Option<(u64, Batch)>, ScanError> {
         let Some(header) = self.peek(disk)? else { return Ok(None) };
         let len = header.total_len();
@@ -74,7 +75,7 @@ impl Scan {
         Ok(Some((at, Batch { header, bytes })))
     }
 
-    /// The header at the current position, whose batch ends within the file.
+    /// Parses the header at the current position, and checks that its batch ends within the file.
     fn peek(&mut self, disk: &dyn Disk) -> Result<Option<BatchHeader>, ScanError> {
         if self.position >= self.end {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! One segment: a file of batches that begins at its base offset, and two indexes into it.
+//! A log segment: a file of record batches starting at a base offset, with an offset index and a time index.
 
 use super::{
     aborted::AbortedTxns,
@@ -26,31 +26,31 @@ pub(super) struct Segment {
     pub(super) times: TimeIndex,
     pub(super) aborted: AbortedTxns,
     pub(super) tail: Tail,
-    /// Newest timestamp, and the last offset of the first batch that has it. -1: no record has a timestamp.
+    /// The largest timestamp, and the last offset of the first batch that has it. -1 if no record has a timestamp.
     pub(super) max_timestamp: i64,
     pub(super) offset_of_max_timestamp: i64,
-    /// Of the first batch: the age of the segment counts from here.
+    /// The first batch's timestamp, from which the segment's age is measured.
     pub(super) first_timestamp: Option<i64>,
     /// The file's modification time when it was opened or emptied. Replaces `first_timestamp` if the first batch has none.
     created_ms: Option<i64>,
     bytes_since_index: u64,
-    /// Its file may be longer than its batches.
+    /// Whether the file was preallocated, and so may extend past the last batch.
     is_preallocated: bool,
-    /// The directory is durable as far as this segment is concerned: its name is there, and what was removed when the log
-    /// was truncated here is not.
+    /// Whether this segment's directory changes are durable: its own entry, and the removal of later segments if the
+    /// log was truncated here.
     pub(super) name_synced: bool,
-    /// The indexes were complete when they were last synced.
+    /// Whether the indexes were complete when they were last synced.
     pub(super) indexes_synced: bool,
 }
 
 impl Segment {
-    /// Opens the files of the segment at `base_offset`, made when missing. What is inside is not looked at:
-    /// [`Self::load`] or [`Self::recover`] come next.
+    /// Opens or creates the files of the segment at `base_offset` without scanning them. Call [`Self::load`] or
+    /// [`Self::recover`] next.
     pub(super) fn open(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<Self> {
         Self::open_as(disk, dir, base_offset, "")
     }
 
-    /// The same for files whose names end with `suffix`.
+    /// Like `open`, for files whose names end with `suffix`.
     pub(super) fn open_as(disk: &mut dyn Disk, dir: &str, base_offset: i64, suffix: &str) -> DiskResult<Self> {
         let path = |kind| format!("{}{suffix}", files::path(dir, base_offset, kind));
         let file = disk.open(&path(files::LOG))?;
@@ -65,7 +65,7 @@ impl Segment {
         })
     }
 
-    /// An empty segment in which nothing can be written: its files come later, with another one.
+    /// Creates an empty placeholder that cannot be written to. It is replaced when the log's files are created.
     pub(super) fn without_files(base_offset: i64) -> Self {
         Self {
             base_offset,
@@ -87,7 +87,7 @@ impl Segment {
         }
     }
 
-    /// A new segment, in place of whatever bears its name. Nothing is left behind when it fails.
+    /// Creates a segment, replacing any files with the same names. Leaves no files behind on failure.
     pub(super) fn create(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<Self> {
         files::remove(disk, dir, base_offset)?;
         let segment = Self::open(disk, dir, base_offset);
@@ -125,28 +125,29 @@ impl Segment {
         }
     }
 
-    /// Whether a batch has to begin a new segment: by size, by age, because an index is full, or because its offset is too far
-    /// from the base (`LogSegment.shouldRoll`).
+    /// Whether `batch` must start a new segment: because of size, age, a full index, or an offset too far from the base
+    /// offset (`LogSegment.shouldRoll`).
     pub(super) fn should_roll(&self, dir: &str, config: &LogConfig, batch: &BatchHeader, now_ms: Option<i64>) -> bool {
         let too_large = self.size + batch.total_len() as u64 > u64::from(config.segment_bytes);
-        // `LogConfig.randomSegmentJitter`, drawn from the segment's name.
+        // `LogConfig.randomSegmentJitter`, derived deterministically from the segment's name.
         let jitter_ms = match config.segment_jitter_ms.min(config.segment_ms) {
             0 => 0,
             most => child_seed(java_hash(dir) as u64, self.base_offset as u64) % most,
         };
-        // What is to be compacted soon must leave the active segment by then (`LogConfig.maxSegmentMs`).
+        // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`
+        // (`LogConfig.maxSegmentMs`).
         let lag_ms = if config.compacted { config.max_compaction_lag_ms } else { u64::MAX };
         // Negative if the jitter exceeds `max.compaction.lag.ms`: then even a batch with the same timestamp rolls the segment.
         let limit_ms = i128::from(config.segment_ms.min(lag_ms)) - i128::from(jitter_ms);
         let too_old = self.time_waited_for_roll(batch, now_ms).is_some_and(|waited| i128::from(waited) > limit_ms);
-        // The time index keeps a place for the entry that is written at the roll (`TimeIndex.isFull`).
+        // The time index reserves a slot for the entry that is written on roll (`TimeIndex.isFull`).
         let index_full = self.offsets.bytes() + 8 > config.segment_index_bytes as usize
             || self.times.bytes() + 2 * 12 > config.segment_index_bytes as usize;
         let too_far = batch.last_offset() - self.base_offset > i64::from(i32::MAX);
         too_large || too_old || index_full || too_far
     }
 
-    /// Before the first batch, where the topic asks for it.
+    /// Preallocates the file. Called before the first append if the topic enables `preallocate`.
     pub(super) fn preallocate(&mut self, disk: &mut dyn Disk, bytes: u32) -> DiskResult<()> {
         self.is_preallocated = true;
         disk.preallocate(self.file, bytes.into())
@@ -158,12 +159,12 @@ impl Segment {
         files::remove(disk, dir, self.base_offset)
     }
 
-    /// `offset` as the indexes count it.
+    /// Returns `offset` relative to the base offset, as the indexes store it.
     pub(super) fn relative(&self, offset: i64) -> u32 {
         (offset - self.base_offset).clamp(0, i64::from(i32::MAX)) as u32
     }
 
-    /// Writes `parts`, which hold `batches` one after another, in one go.
+    /// Appends `parts`, which contain `batches` in order, in a single write.
     pub(super) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -172,7 +173,7 @@ impl Segment {
         index_interval: u32,
     ) -> DiskResult<()> {
         let mut position = disk.append(self.file, parts)?;
-        assert_eq!(position, self.size, "nobody else writes to a segment");
+        assert_eq!(position, self.size, "the segment file was modified by another writer");
         for header in batches {
             self.note(disk, header, position, Some(index_interval));
             position += header.total_len() as u64;
@@ -181,8 +182,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Takes a batch that lies at `position` into account; with an interval, indexes it when that is due (as
-    /// `LogSegment.append` does: the entry points at the batch that came after more than so many bytes).
+    /// Updates the segment's state for the batch at `position`. With `index_interval`, also indexes the batch if more
+    /// than that many bytes precede it since the last entry, as `LogSegment.append` does.
     fn note(&mut self, disk: &mut dyn Disk, header: &BatchHeader, position: u64, index_interval: Option<u32>) {
         let entry = OffsetEntry { last_offset: self.relative(header.last_offset()), position: position as u32 };
         self.first_timestamp.get_or_insert(header.max_timestamp);
@@ -207,9 +208,9 @@ impl Segment {
         self.times.maybe_push(disk, TimeEntry { timestamp: self.max_timestamp, offset });
     }
 
-    /// Completes and writes the indexes: the segment is rolled or the log closed.
+    /// Completes and writes the indexes, when the segment is rolled or the log is closed.
     pub(super) fn seal(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
-        // Recovery would take the zeros for the end of the whole log (`FileRecords.trim`).
+        // Trim the preallocated zeros, which recovery would treat as the end of the whole log (`FileRecords.trim`).
         if self.is_preallocated {
             disk.preallocate(self.file, 0)?;
         }
@@ -220,7 +221,8 @@ impl Segment {
         self.aborted.write(disk)
     }
 
-    /// Trusts the indexes and walks the headers behind the last entry. An error names the first bad batch.
+    /// Loads the segment, trusting its indexes and scanning only the headers from the last index entry on. Fails at the
+    /// first invalid batch.
     pub(super) fn load(&mut self, disk: &mut dyn Disk) -> Result<(), ScanError> {
         if let Some(last) = self.times.last() {
             self.max_timestamp = last.timestamp;
@@ -240,8 +242,9 @@ impl Segment {
         Ok(())
     }
 
-    /// Trusts nothing: reads every batch, checks its checksum and its place, cuts the file at the first bad one and
-    /// makes the indexes anew. Calls `visit` for each good batch; returns the bytes cut and why.
+    /// Recovers the segment: validates each batch's checksum and offsets, truncates the file at the first invalid
+    /// batch, and rebuilds the indexes. Calls `visit` for each valid batch. Returns the number of bytes truncated and
+    /// the cause.
     pub(super) fn recover(
         &mut self,
         disk: &mut dyn Disk,
@@ -290,7 +293,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Start of the batch that holds `offset`, or of the first one after it. `None`: it is not in this segment.
+    /// Returns the position of the batch that contains `offset`, or of the next batch. `None` if `offset` is beyond
+    /// this segment.
     pub(super) fn position_of(&self, disk: &dyn Disk, offset: i64) -> DiskResult<Option<u64>> {
         if offset >= self.next_offset {
             return Ok(None);
@@ -309,15 +313,15 @@ impl Segment {
         Ok(None)
     }
 
-    /// The offset that the index knows of the first batch at or behind `position` (`OffsetIndex.fetchUpperBoundOffset`).
+    /// Returns the offset of the first index entry at or after `position` (`OffsetIndex.fetchUpperBoundOffset`).
     pub(super) fn offset_at(&self, disk: &dyn Disk, position: u64) -> DiskResult<Option<i64>> {
         let before = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         let entry = (before < self.offsets.len()).then(|| self.offsets.get(disk, before)).transpose()?;
         Ok(entry.map(|entry| self.base_offset + i64::from(entry.last_offset)))
     }
 
-    /// The last batch boundary at or before `limit` and not before `from` (itself a boundary), and the offset there
-    /// (which says nothing when the boundary is `from`).
+    /// Returns the last batch boundary between `from` (itself a boundary) and `limit`, inclusive, and the offset at
+    /// that boundary. The offset is meaningless if the boundary is `from`.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, from: u64, limit: u64) -> DiskResult<(u64, i64)> {
         if limit >= self.size {
             return Ok((self.size, self.next_offset));
@@ -335,7 +339,7 @@ impl Segment {
         Ok((self.size, self.next_offset))
     }
 
-    /// Where the batch that begins at `start` ends, and the offset there.
+    /// Returns the end position and next offset of the batch at `start`.
     pub(super) fn end_of_batch(&self, disk: &dyn Disk, start: u64) -> DiskResult<(u64, i64)> {
         if let Some((end, last)) = self.tail.end_of_batch(start) {
             return Ok((end.unwrap_or(self.size), self.base_offset + i64::from(last) + 1));
@@ -347,7 +351,7 @@ impl Segment {
         }
     }
 
-    /// Cuts everything from `position`, the start of a batch whose first offset is `offset`.
+    /// Truncates the segment at `position`, the start of the batch whose base offset is `offset`.
     pub(super) fn truncate(&mut self, disk: &mut dyn Disk, position: u64, offset: i64) -> DiskResult<()> {
         let keep = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         self.offsets.truncate(disk, keep)?;

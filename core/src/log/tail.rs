@@ -1,16 +1,17 @@
-//! Where the newest batches of the active segment lie, so that followers and tailing consumers are served without
-//! reading anything.
+//! A cache of the positions of the active segment's latest batches, so that fetches near the log end need no index
+//! lookup or scan.
 
 use std::{collections::VecDeque, sync::Arc};
 
 use super::offset_index::OffsetEntry;
 
-/// Batches remembered: 8 KiB of memory, and at least the last 100 KiB of a log of tiny batches.
+/// Number of batches cached. This takes 8 KiB of memory and covers at least the last 100 KiB of a log of tiny batches.
 const CAPACITY: usize = 1024;
-/// Each keyframe of a simulated world has a clone of each tail. They share all but so many entries.
+/// Entries per shared chunk. Every simulator keyframe clones every tail, and clones share all but the last partial
+/// chunk.
 const CHUNK: usize = 32;
 
-/// One entry a batch, without holes up to the end of the segment.
+/// One entry per batch, contiguous up to the end of the segment.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tail {
     chunks: VecDeque<Arc<[OffsetEntry; CHUNK]>>,
@@ -33,16 +34,16 @@ impl Tail {
         *self = Self::default();
     }
 
-    /// Start of the batch that holds `offset` (relative), if it is known here.
+    /// Returns the position of the batch that contains the relative `offset`, if it is cached.
     pub(super) fn position_of(&self, offset: u32) -> Option<u64> {
         let at = self.count(|entry| entry.last_offset < offset);
         let position = self.get(at)?.position;
-        // The first entry may hold `offset`, or a forgotten batch before it may.
+        // The first entry is ambiguous: an evicted batch before it may contain `offset`.
         (at > 0 || position == 0).then_some(position.into())
     }
 
-    /// The last batch boundary at or before `limit` (which lies before the end of the segment), with the last offset
-    /// before it, if they are known here.
+    /// Returns the last batch boundary at or before `limit` and the last offset before that boundary, if cached.
+    /// `limit` must be before the end of the segment.
     pub(super) fn boundary_before(&self, limit: u64) -> Option<(u64, u32)> {
         let at = self.count(|entry| u64::from(entry.position) <= limit);
         // `at - 1` is the batch that begins at the boundary; the one before it ends there.
@@ -51,7 +52,8 @@ impl Tail {
         Some((u64::from(boundary.position), before.last_offset))
     }
 
-    /// End of the batch that begins at `start` (`None`: the end of the segment) and its last offset, if known here.
+    /// Returns the end position (`None` for the end of the segment) and last offset of the batch at `start`, if it is
+    /// cached.
     pub(super) fn end_of_batch(&self, start: u64) -> Option<(Option<u64>, u32)> {
         let at = self.count(|entry| u64::from(entry.position) < start);
         let batch = self.get(at).filter(|entry| u64::from(entry.position) == start)?;
@@ -65,9 +67,9 @@ impl Tail {
         }
     }
 
-    /// How many entries come before the first of which `is_before` is false.
+    /// Returns the number of leading entries that satisfy `is_before`.
     fn count(&self, is_before: impl Fn(&OffsetEntry) -> bool) -> usize {
-        // Nearly everybody asks for the last batch, or for what comes after it.
+        // Fast path: almost all lookups are for the last batch or the log end.
         let whole = match self.newest.first() {
             Some(first) if is_before(first) => self.chunks.len(),
             _ => self.chunks.partition_point(|chunk| is_before(&chunk[CHUNK - 1])),
