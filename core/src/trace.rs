@@ -1,5 +1,6 @@
-//! The event log: the one truth for people. Animation, timeline, "Why?", announcements, goals and golden traces are
-//! projections of it. Each kind knows its sentence ([`EventKind::text`]) and the rule of Kafka behind it ([`EventKind::rule`]).
+//! The event log, the single source of everything that users see. The animation, the timeline, "Why?", announcements,
+//! goals and golden traces are projections of it. Each event kind has a description ([`EventKind::text`]) and a
+//! reference to the Kafka code behind it ([`EventKind::rule`]).
 
 mod leaders;
 mod names;
@@ -23,23 +24,23 @@ use crate::{
     time::Time,
 };
 
-/// One thing that happened, as the world recorded it.
+/// A recorded event.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Event {
     pub id: EventId,
     pub at: Time,
     pub node: NodeId,
-    /// The earlier event that led here.
+    /// The earlier event that caused this one.
     pub cause: Option<EventId>,
     #[serde(flatten)]
     pub kind: EventKind,
 }
 
-/// What can happen. Numbers are Kafka's own: offsets, epochs, error codes.
+/// The kinds of events. Offsets, epochs and error codes have Kafka's own values.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum EventKind {
-    // The world: what a person did, and frames on links. Written by the driver.
+    // User actions and network frames, recorded by the driver.
     Killed,
     PowerLost,
     StopAsked,
@@ -62,27 +63,27 @@ pub enum EventKind {
         a: NodeId,
         b: NodeId,
     },
-    /// The node's disk filled up, or has room again.
+    /// The node's disk filled up, or has free space again.
     DiskFull {
         full: bool,
     },
-    /// Somebody gave a tool of Kafka's a command.
+    /// A user ran one of Kafka's CLI tools.
     Typed {
         line: String,
     },
-    /// Somebody asked a broker for a change, as an administrator: `config orders min.insync.replicas 1`.
+    /// A user sent a broker an admin request, such as `config orders min.insync.replicas 1`.
     AdminAsked {
         line: String,
     },
     ConfigChanged {
         resource: String,
         key: String,
-        /// Missing when the key is back at its default.
+        /// `None` if the key was reset to its default.
         value: Option<String>,
-        /// Why the value changes nothing, when it does not.
+        /// The reason why the value has no effect, if it has none.
         without_effect: Option<String>,
     },
-    /// A frame left a node. `background`: heartbeats, empty fetches and metadata polls, hidden by default.
+    /// A node sent a frame. Heartbeats, empty fetches and metadata polls are marked `background` and hidden by default.
     Sent(Box<FrameFacts>),
 
     // The quorum (KIP-595, KIP-996).
@@ -121,7 +122,7 @@ pub enum EventKind {
     MetadataReplayed {
         offset: i64,
     },
-    /// The quorum or its controller will have nothing to do with this node, and asking again does not help.
+    /// The quorum or the active controller rejected this node with a non-retriable error.
     TurnedAway {
         by: NodeId,
         error: i16,
@@ -143,11 +144,11 @@ pub enum EventKind {
     BrokerShuttingDown {
         broker: NodeId,
     },
-    /// Somebody had the cluster forget it (KIP-746).
+    /// An administrator unregistered the broker (KIP-746).
     BrokerUnregistered {
         broker: NodeId,
     },
-    /// Another level of a feature was finalized; 0: it is off.
+    /// A new feature level was finalized. Level 0 disables the feature.
     FeatureChanged {
         feature: String,
         level: i16,
@@ -156,7 +157,7 @@ pub enum EventKind {
         topic: String,
         partitions: i32,
     },
-    /// Other replicas, or the beginning or end of a move to others (KIP-455). What the controller decided beside that
+    /// The replica set changed, or a reassignment started or ended (KIP-455). Any resulting leader or ISR change
     /// follows as [`Self::PartitionChanged`].
     AssignmentChanged {
         partition: TopicPartition,
@@ -168,11 +169,11 @@ pub enum EventKind {
     TopicDeleted {
         topic: String,
     },
-    /// The controller decided on new leadership or ISR for a partition. `leader` -1: none.
+    /// The controller changed a partition's leader or ISR. `leader` is -1 if there is none.
     PartitionChanged {
         partition: TopicPartition,
         leader: i32,
-        /// When there is a new leader. Only the controller that elected it knows why it was this one.
+        /// The details of the election, if there is a new leader. Only the controller that ran it knows them.
         elected: Option<Elected>,
         leader_epoch: i32,
         partition_epoch: i32,
@@ -253,12 +254,12 @@ pub enum EventKind {
         end_offset: i64,
         cut_bytes: u64,
     },
-    /// Of a compacted log that was dirty between these offsets.
+    /// The log cleaner compacted the dirty range between these offsets.
     LogCleaned {
         partition: TopicPartition,
         from: i64,
         to: i64,
-        /// Looked at, and of them removed.
+        /// The number of records examined, of which `removed` were discarded.
         records: u64,
         removed: u64,
     },
@@ -267,14 +268,14 @@ pub enum EventKind {
         count: i32,
     },
 
-    // Groups, as their coordinator sees them.
-    /// The groups of this partition of `__consumer_offsets` are served from here now.
+    // Group coordinator events.
+    /// This broker now coordinates the groups of this `__consumer_offsets` partition.
     CoordinatorLoaded {
         partition: i32,
         groups: u32,
         records: u64,
     },
-    /// Somebody wants to join and was given an id to do it with (KIP-394).
+    /// The coordinator assigned a member ID, with which the new member must rejoin (KIP-394).
     MemberIdGiven {
         group: String,
         member: String,
@@ -285,7 +286,7 @@ pub enum EventKind {
         client: String,
         instance_id: Option<String>,
     },
-    /// A static member is back under a new id, and nothing was rebalanced (KIP-345).
+    /// A static member rejoined under a new member ID, without a rebalance (KIP-345).
     StaticMemberReturned {
         group: String,
         instance_id: String,
@@ -303,7 +304,7 @@ pub enum EventKind {
         members: u32,
         why: String,
     },
-    /// Everybody joined who will: the leader has to share out.
+    /// The join phase completed, and the group leader must now assign the partitions.
     GenerationBegan {
         group: String,
         generation: i32,
@@ -311,7 +312,7 @@ pub enum EventKind {
         leader: String,
         members: Vec<String>,
     },
-    /// The group's leader handed in who reads what.
+    /// The group leader submitted the partition assignment.
     AssignmentGiven {
         group: String,
         generation: i32,
@@ -335,14 +336,14 @@ pub enum EventKind {
     },
 
     // Clients.
-    /// A consumer knows what it reads in this generation.
+    /// A consumer received its assignment for this generation.
     PartitionsAssigned {
         group: String,
         generation: i32,
         member: String,
         partitions: Vec<TopicPartition>,
     },
-    /// A consumer stopped reading these. `lost`: its group went on without it.
+    /// A consumer stopped reading these partitions. `lost` means that it is no longer a member of the group.
     PartitionsRevoked {
         group: String,
         generation: i32,
@@ -361,7 +362,7 @@ pub enum EventKind {
     },
     BatchAcked {
         partition: TopicPartition,
-        /// Who has it.
+        /// The broker that acknowledged the batch.
         leader: i32,
         base_offset: i64,
         records: i32,
@@ -376,12 +377,12 @@ pub enum EventKind {
         error: i16,
         why: String,
     },
-    /// A transactional producer was told that its transaction is over.
+    /// A transactional producer received confirmation that its transaction ended.
     TransactionEnded {
         transactional_id: String,
         committed: bool,
     },
-    /// Another producer has taken over its transactional id.
+    /// Another producer took over this producer's transactional ID.
     ProducerFenced {
         transactional_id: String,
     },
@@ -393,20 +394,20 @@ pub enum EventKind {
         leader: i32,
         leader_epoch: i32,
     },
-    /// The application was given these by `poll()`.
+    /// `poll()` returned these records to the application.
     RecordsRead {
         partition: TopicPartition,
         from: i64,
         to: i64,
     },
-    /// A simulated application that takes its time has worked off a record.
+    /// A simulated application with a processing delay finished processing a record.
     RecordProcessed {
         partition: TopicPartition,
         offset: i64,
     },
 
     // Checkers.
-    /// An unclean election made a leader of a broker that lacks committed records: the world saw what it lacks.
+    /// An unclean election chose a leader that lacks these committed records.
     RecordsLost {
         partition: TopicPartition,
         from: i64,
@@ -438,7 +439,7 @@ pub enum EventKind {
     },
 }
 
-/// What a voter is in an epoch of the quorum (Kafka: the subclasses of `EpochState`).
+/// A voter's role in a quorum epoch (Kafka: the subclasses of `EpochState`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -453,64 +454,65 @@ pub enum QuorumRole {
 }
 
 impl QuorumRole {
-    /// As Kafka's metrics and logs write it.
+    /// Returns the name used in Kafka's metrics and logs.
     pub fn name(self) -> &'static str {
         self.into()
     }
 }
 
-/// An election, as the controller that decided it knows it.
+/// The details of a partition leader election, as known to the controller that ran it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Elected {
     pub claim: Claim,
     pub occasion: Occasion,
 }
 
-/// What entitles a replica to lead (KIP-966; Kafka: `PartitionChangeBuilder.electLeader`).
+/// The reason why a replica qualified as leader (KIP-966; Kafka: `PartitionChangeBuilder.electLeader`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Claim {
-    /// It is in sync.
+    /// The replica is in the ISR.
     Isr,
-    /// Nobody is in sync, and it is eligible: it has every committed record too.
+    /// No ISR member is available, and the replica is an eligible leader replica (ELR), so it has every committed
+    /// record.
     Elr,
-    /// Nobody is eligible either, and it led last. Records may be lost.
+    /// Both the ISR and the ELR are empty, and the replica was the last known leader. Records may be lost.
     LastKnown,
-    /// `unclean.leader.election.enable`: it is alive. Records may be lost.
+    /// The replica is merely alive, which `unclean.leader.election.enable` allows. Records may be lost.
     Unclean,
 }
 
-/// What made the controller look for a leader (Kafka: who calls `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+/// The trigger of a leader election (Kafka: the callers of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Occasion {
-    /// A broker's session ended, or it asked to be fenced.
+    /// A broker's session expired, or the broker requested fencing.
     Fenced,
-    /// A broker stops cleanly and hands over first (KIP-631).
+    /// A broker hands over leadership in a controlled shutdown (KIP-631).
     ControlledShutdown,
-    /// A broker registered anew, which says that it was away.
+    /// A broker registered again, which implies that it restarted.
     Restarted,
-    /// A broker was taken out of the cluster (KIP-746).
+    /// A broker was removed from the cluster (KIP-746).
     Unregistered,
-    /// A broker came back while nobody led.
+    /// A broker was unfenced while the partition had no leader.
     Unfenced,
-    /// `auto.leader.rebalance.enable`: the preferred leader takes over again.
+    /// Leadership returns to the preferred replica (`auto.leader.rebalance.enable`).
     Balanced,
-    /// Somebody sent ElectLeaders (KIP-460).
+    /// A client sent ElectLeaders (KIP-460).
     Asked,
-    /// Nobody led, and `unclean.leader.election.enable` came to be set.
+    /// `unclean.leader.election.enable` was turned on while the partition had no leader.
     UncleanAllowed,
-    /// The replicas are to be others (KIP-455).
+    /// The partition is being reassigned (KIP-455).
     Reassigned,
-    /// The leader asked for another ISR (KIP-497).
+    /// The leader requested an ISR change (KIP-497).
     IsrAltered,
     /// The leader reported that its disk is full (KIP-858).
     DiskFull,
 }
 
-/// What is known of a frame without opening it in the wire panel.
+/// A summary of a frame, available without decoding it in the wire panel.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FrameFacts {
     pub from: NodeId,
@@ -520,15 +522,15 @@ pub struct FrameFacts {
     pub correlation_id: i32,
     pub response: bool,
     pub bytes: u32,
-    /// When it will arrive, if nothing happens to the link.
+    /// The expected arrival time, barring link faults.
     pub arrives_at: Time,
-    /// Hidden unless the person asks: nothing was learned or moved by it.
+    /// Whether the frame is hidden by default, because it carries no data or new information.
     pub background: bool,
     /// Number of records carried, for Produce requests and Fetch responses.
     pub records: u32,
     /// The records by partition, for Produce requests, their responses, and Fetch responses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub payloads: Vec<Payload>,
-    /// A short sentence: "Fetch orders-0 from 42", "answers Fetch: orders-0 records 42-43, high watermark 42".
+    /// A short description: "Fetch orders-0 from 42", "answers Fetch: orders-0 records 42-43, high watermark 42".
     pub label: String,
 }

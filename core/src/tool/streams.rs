@@ -18,7 +18,7 @@ pub enum Stream {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Out {
     chunks: VecDeque<(Stream, Vec<u8>)>,
-    /// The exit status is 1.
+    /// Whether the exit status is 1.
     pub failed: bool,
 }
 

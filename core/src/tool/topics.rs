@@ -1,4 +1,4 @@
-//! `kafka-topics`: creates, lists, describes, grows and deletes topics (`org.apache.kafka.tools.TopicCommand`).
+//! `kafka-topics`: creates, lists, describes, alters and deletes topics (`org.apache.kafka.tools.TopicCommand`).
 
 mod describe;
 
@@ -78,7 +78,7 @@ fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// All topics that `--topic` means, in order.
+/// Returns the sorted names of all topics that match `--topic`.
 fn topics(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
     let wanted = flags.value("topic").map(topic_filter).transpose()?;
     let metadata = cluster.metadata("listTopics", None)?;
@@ -89,7 +89,7 @@ fn topics(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, S
     Ok(names)
 }
 
-/// The same; none at all is an error, unless the flags say otherwise.
+/// Like `topics`, but fails if `--topic` matches nothing, unless `--if-exists` is given.
 fn existing(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
     let topics = topics(flags, cluster)?;
     match flags.value("topic") {
@@ -148,7 +148,7 @@ fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result
     Ok(())
 }
 
-/// `1:2,2:3`: the replicas of each partition.
+/// Parses `--replica-assignment`, such as `1:2,2:3`, into the replicas of each partition.
 fn assignment(flags: &Flags) -> Result<Vec<Vec<i32>>, Stop> {
     let mut partitions: Vec<Vec<i32>> = Vec::new();
     for text in flags.value("replica-assignment").into_iter().flat_map(|text| text.split(',')) {
@@ -190,12 +190,12 @@ fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// What of the first one, or nothing.
+/// Maps the first element with `of`, or returns the default if there is none.
 pub(super) fn first<T, U: Default>(all: &[T], of: impl FnOnce(&T) -> U) -> U {
     all.first().map(of).unwrap_or_default()
 }
 
-/// `1,2,3`
+/// Formats IDs as `1,2,3`.
 pub(super) fn ids(ids: &[i32]) -> String {
     ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",")
 }

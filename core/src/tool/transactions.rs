@@ -1,4 +1,4 @@
-//! `kafka-transactions`: who writes in transactions, which of them hang, and how they are ended
+//! `kafka-transactions`: lists and describes transactions and producers, and finds and aborts hanging transactions
 //! (`org.apache.kafka.tools.TransactionsCommand`, KIP-664).
 
 mod hanging;
@@ -40,7 +40,7 @@ pub(super) const TRANSACTIONS: Spec = Spec {
 const USAGE: &str = "usage: kafka-transactions.sh (list | describe | describe-producers | abort | find-hanging | \
                      forceTerminateTransaction) ...";
 
-/// `request.timeout.ms` of Kafka's admin client, which it gives the transactional id that it fences.
+/// The `request.timeout.ms` of Kafka's admin client, which uses it as the transaction timeout when fencing a producer.
 const FENCING_TIMEOUT_MS: i32 = 30_000;
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -71,7 +71,7 @@ fn required<'a>(flags: &'a Flags, name: &str) -> Result<&'a str, Stop> {
     flags.value(name).ok_or(Stop::Failed(Refusal { code: ErrorCode::None, text }))
 }
 
-/// The partition that the line names.
+/// Returns the partition given by `--topic` and `--partition`.
 fn partition(flags: &Flags) -> Result<TopicPartition, Stop> {
     let topic = required(flags, "topic")?;
     required(flags, "partition")?;
@@ -85,7 +85,7 @@ fn broker_id(flags: &Flags) -> Result<Option<i32>, Stop> {
     }
 }
 
-/// What Kafka's tool makes of a refusal.
+/// Prefixes an error with `what`, in the format of Kafka's tool.
 fn said<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
     result.map_err(|stop| match stop {
         Stop::Failed(Refusal { code, text }) => {
@@ -115,7 +115,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     print(&rows, out)
 }
 
-/// Every transaction that a coordinator knows, with that broker.
+/// Lists the transactions of all coordinators, each with its coordinator's broker ID.
 fn listed(
     request: &ListTransactionsRequest,
     cluster: &mut Cluster<'_, '_>,
@@ -162,12 +162,12 @@ fn describe(id: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     print(&[row(head), row(values)], out)
 }
 
-/// Those that a transaction writes to, or that still wait for its marker.
+/// Returns the partitions that are in the transaction or still await its marker.
 fn partitions(state: &TransactionState) -> impl Iterator<Item = TopicPartition> {
     state.topics.iter().flat_map(|t| t.partitions.iter().map(|p| TopicPartition::new(&t.topic, *p)))
 }
 
-/// What the coordinator of a transactional id says of it.
+/// Returns the coordinator of a transactional ID and the state that it reports.
 fn described(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, TransactionState), Stop> {
     let coordinator = coordinator_of_transactions(id, cluster)?;
     let request = DescribeTransactionsRequest { transactional_ids: vec![id.into()] };
@@ -184,7 +184,7 @@ fn described(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, Transactio
     Ok((coordinator, state))
 }
 
-/// Takes the transactional id over for a moment, which ends what its producer had open (`Admin.forceTerminateTransaction`).
+/// Fences the producer of a transactional ID, which aborts its open transaction (`Admin.forceTerminateTransaction`).
 fn terminate(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let coordinator = coordinator_of_transactions(id, cluster)?;
     let request = InitProducerIdRequest {
@@ -225,7 +225,7 @@ fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Ou
     print(&rows, out)
 }
 
-/// What a partition's leader, or this broker, remembers of those who write to it.
+/// Returns the producer states of a partition, from `broker` or else from the leader.
 fn producers(
     partition: &TopicPartition,
     broker: Option<i32>,
@@ -254,7 +254,8 @@ fn leader(metadata: &MetadataResponse, partition: &TopicPartition) -> Result<i32
     leader.map_or_else(|| Err(Stop::Failed(Refusal::new(missing, None))), Ok)
 }
 
-/// Has the leader end a transaction that its coordinator knows nothing of, by the marker that the coordinator would write.
+/// Aborts a hanging transaction by sending the abort marker directly to the partition leader, in place of the
+/// coordinator.
 fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let partition = partition(flags)?;
     let start_offset: Option<i64> = flags.number("start-offset")?;
@@ -290,7 +291,8 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         producer_epoch,
         transaction_result: false,
         topics: vec![topic],
-        // One that never ended anything there has no epoch; 0 is not above any that there may be.
+        // A producer with no marker in this partition has no coordinator epoch. Use 0, which is not above any real
+        // epoch.
         coordinator_epoch: coordinator_epoch.max(0),
         transaction_version: 0,
     };
@@ -306,7 +308,7 @@ fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {
     cells.map(|cell| printable(cell).into_owned()).to_vec()
 }
 
-/// Columns as wide as their widest cell, with a tab behind each.
+/// Prints a table with each column as wide as its widest cell and followed by a tab.
 fn print(rows: &[Vec<String>], out: &mut Out) -> Result<(), Stop> {
     for row in rows {
         for (column, cell) in row.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! `kafka-broker-api-versions`: what each broker speaks (`org.apache.kafka.tools.BrokerApiVersionsCommand`).
+//! `kafka-broker-api-versions`: prints the API versions that each broker supports
+//! (`org.apache.kafka.tools.BrokerApiVersionsCommand`).
 
 use std::fmt::Write;
 
@@ -51,7 +52,7 @@ pub(super) fn api_versions_of(to: To, cluster: &mut Cluster<'_, '_>) -> Result<A
     Ok(answer)
 }
 
-/// What it speaks, and the newest version that the lab speaks too.
+/// Formats the broker's version range for one API, and the newest version that the lab also supports.
 fn row(theirs: &ApiVersion) -> String {
     let api = ApiKey::from_code(theirs.api_key);
     let range = |from: i16, to: i16| if from == to { from.to_string() } else { format!("{from} to {to}") };

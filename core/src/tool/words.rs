@@ -1,10 +1,10 @@
-//! Kafka's words for errors: what its client says where a server sends a code without a sentence
+//! Kafka's default error messages, used when a server sends an error code without a message
 //! (`org.apache.kafka.common.protocol.Errors`).
 
 use super::cluster::Refusal;
 use crate::wire::error::ErrorCode::{self, *};
 
-/// Those that tools meet, with the class of the exception.
+/// The errors that tools encounter, each with its exception class and default message.
 const ERRORS: &[(ErrorCode, &str, &str)] = &[
     (UnknownServerError, "UnknownServer", "The server experienced an unexpected error when processing the request."),
     (
@@ -61,7 +61,8 @@ pub(super) fn sentence(code: ErrorCode) -> &'static str {
     ERRORS.iter().find(|row| row.0 == code).map_or(code.message(), |row| row.2)
 }
 
-/// `org.apache.kafka.common.errors.GroupIdNotFoundException: The group id does not exist.`
+/// Formats an error as a Java exception: `org.apache.kafka.common.errors.GroupIdNotFoundException: The group id does
+/// not exist.`
 pub(super) fn exception(refusal: &Refusal) -> String {
     let class = ERRORS.iter().find(|row| row.0 == refusal.code).map_or("Api", |row| row.1);
     format!("org.apache.kafka.common.errors.{class}Exception: {}", refusal.text)

@@ -1,4 +1,4 @@
-//! Who led a partition, and when nobody did, told from events.
+//! Reconstructs a partition's leadership history, including periods of unavailability, from events.
 
 use super::{Event, EventKind};
 use crate::{
@@ -6,19 +6,20 @@ use crate::{
     time::Time,
 };
 
-/// From an instant on: the leader and, where it was told, its epoch. `None` while nobody serves the partition.
+/// A leadership change: its time, and the new leader with its epoch if known. The leader is `None` while the partition
+/// is unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
-/// The leaders of a partition in their order. Nobody serves it from the leader's death to its successor, whatever the
-/// controller believes meanwhile. `now` is the present leader and epoch (-1: none): all there is to know of the time before
-/// the first event.
+/// Returns the leadership changes of a partition in order. The partition counts as unavailable from the leader's
+/// failure until a successor is elected, regardless of the controller's view. `now` is the current leader (-1 if none)
+/// and epoch, which are assumed for the start if no event shows otherwise.
 pub fn leaders<'a>(
     events: impl Iterator<Item = &'a Event> + Clone,
     partition: &TopicPartition,
     now: (i32, i32),
 ) -> Vec<Leading> {
     let mut changes: Vec<Leading> = Vec::new();
-    // A real cluster had a leader long before somebody came to look.
+    // A real cluster already had a leader before observation began.
     let before = events.clone().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_leader, .. } if p == partition => {
             Some((*previous_leader, None))

@@ -1,13 +1,13 @@
-//! Who is who: what sentences call a node or a client.
+//! Display names of nodes and clients.
 
 use crate::id::{NodeId, NodeKind};
 
-/// Knows the nodes and clients of a cluster, because whoever made them said what they are.
+/// Resolves the IDs of a cluster's nodes and clients to their kinds and display names.
 pub trait Names {
-    /// What it is, and its name if it has one. `None`: a client of somebody else.
+    /// Returns the node's kind and its name, which may be empty. Returns `None` for an external client.
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)>;
 
-    /// What people call it: "broker 1001", "controller 101", "P1", "consumer A".
+    /// Returns the display name: "broker 1001", "controller 101", "P1", "consumer A".
     fn name(&self, id: NodeId) -> String {
         match self.known(id) {
             Some((NodeKind::Broker | NodeKind::Combined, _)) => format!("broker {id}"),
@@ -25,7 +25,7 @@ pub trait Names {
     }
 }
 
-/// A node that knows itself and nobody else.
+/// Resolves only a single node's own ID.
 impl Names for (NodeId, NodeKind) {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         (self.0 == id).then_some((self.1, ""))

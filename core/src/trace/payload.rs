@@ -1,4 +1,4 @@
-//! The records that a frame carries, as far as a picture of it needs them.
+//! Summaries of the records in a frame, for display.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

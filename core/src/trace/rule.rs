@@ -1,10 +1,10 @@
-//! Which rule of Kafka is behind an event.
+//! Maps each event kind to the Kafka code that implements it.
 
 use crate::trace::EventKind;
 
 impl EventKind {
-    /// The class of Apache Kafka 4.3 that holds this rule and, where there is one, the proposal that introduced it. Empty
-    /// for what a person or the world did.
+    /// Returns the Apache Kafka 4.3 class that implements this behavior and, if there is one, the KIP that introduced
+    /// it. Empty for user actions and network events.
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub fn rule(&self) -> &'static str {
         match self {

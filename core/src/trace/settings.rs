@@ -1,4 +1,4 @@
-//! By which settings something was decided: whoever asks why wants to know who changed them.
+//! Maps events to the settings that influenced them, so that an explanation can point to a configuration change.
 
 use crate::{
     trace::{Claim, Elected, EventKind},
@@ -6,8 +6,7 @@ use crate::{
 };
 
 impl EventKind {
-    /// Settings that topics have and brokers have defaults for, which this went by. Empty: no setting that can be changed
-    /// while a cluster runs.
+    /// Returns the dynamic topic settings, with their broker defaults, that influenced this event. Empty if none did.
     pub fn settings(&self) -> &'static [&'static str] {
         match self {
             Self::PartitionChanged { leader: ..0, .. } => UNCLEAN,
@@ -20,7 +19,7 @@ impl EventKind {
                 ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => &["max.message.bytes"],
                 _ => &[],
             },
-            // With more copies of each it would not have been acknowledged, or not be lost.
+            // With a higher minimum, the records would either have survived or never been acknowledged.
             Self::RecordsLost { .. } => &["min.insync.replicas"],
             Self::LogCleaned { .. } => &["cleanup.policy"],
             _ => &[],

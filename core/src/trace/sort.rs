@@ -1,9 +1,9 @@
-//! What sort of event it is: who shows it, and to which partition it belongs.
+//! Classifies events for display, and by partition.
 
 use crate::{id::TopicPartition, trace::EventKind};
 
 impl EventKind {
-    /// What a person did, from the outside.
+    /// Whether the event is a user action.
     pub fn is_action(&self) -> bool {
         matches!(
             self,
@@ -23,7 +23,8 @@ impl EventKind {
         )
     }
 
-    /// A moment worth stopping at: a fault, an election, a change of the ISR, a rebalance, lost or refused records.
+    /// Whether the event is worth pausing at: a fault, an election, an ISR change, a rebalance, or lost or rejected
+    /// records.
     pub fn is_interesting(&self) -> bool {
         self.is_action()
             || matches!(
@@ -57,8 +58,8 @@ impl EventKind {
             )
     }
 
-    /// Hidden by default: a frame that taught nobody anything, and the steady tick of the metadata log. Still part of
-    /// the chain of causes.
+    /// Whether the event is hidden by default, like background frames and the metadata log's periodic activity. Such
+    /// events remain part of the causal chain.
     pub fn is_background(&self) -> bool {
         match self {
             Self::Sent(frame) => frame.background,
@@ -68,7 +69,7 @@ impl EventKind {
         }
     }
 
-    /// The partition this is about.
+    /// Returns the partition that the event concerns.
     pub fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::PartitionChanged { partition, .. }

@@ -23,7 +23,7 @@ use crate::{
     },
 };
 
-/// Where a value comes from that nobody has set, in an answer of DescribeConfigs.
+/// The DescribeConfigs source of a value that is at its default.
 const DEFAULT_CONFIG: i8 = 5;
 
 /// The flags that `--describe` uses.
@@ -119,7 +119,7 @@ fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<
     Ok(topics)
 }
 
-/// A broker tells of so many partitions at a time (KIP-966).
+/// Fetches topic details with DescribeTopicPartitions, `limit` partitions per page (KIP-966).
 fn details(names: &[String], limit: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
     let (mut found, mut cursor): (Vec<Topic>, Option<Cursor>) = (Vec::new(), None);
     loop {
@@ -178,7 +178,7 @@ impl Described<'_> {
         self.moving.iter().find(|moving| moving.partition_index == partition.partition_index)
     }
 
-    /// Replicas that are only on their way do not count.
+    /// Returns the replication factor, excluding replicas that a reassignment is adding.
     fn replication_factor(&self, partition: &Partition) -> usize {
         let coming = self.moves(partition).map_or(0, |moving| moving.adding_replicas.len());
         partition.replica_nodes.len().saturating_sub(coming)

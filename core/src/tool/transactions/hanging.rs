@@ -1,4 +1,4 @@
-//! `find-hanging`: transactions that a partition has open and no coordinator will end.
+//! `find-hanging`: finds transactions that are open in a partition but that no coordinator will complete.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::{
     wire::{describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest},
 };
 
-/// `transaction.max.timeout.ms`: whoever is open for longer is not waited for by its coordinator.
+/// The default `transaction.max.timeout.ms`. A coordinator never keeps a transaction open for longer.
 const MAX_TIMEOUT_MINUTES: i64 = 15;
 const MINUTE_MS: i64 = 60_000;
 
@@ -70,7 +70,7 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     print(&rows, out)
 }
 
-/// The partitions that the line means.
+/// Returns the partitions that the flags select.
 fn searched(flags: &Flags, broker: Option<i32>, cluster: &mut Cluster<'_, '_>) -> Result<Vec<TopicPartition>, Stop> {
     let topic = flags.value("topic");
     if let (Some(topic), Some(partition)) = (topic, flags.number("partition")?) {
@@ -90,7 +90,7 @@ fn searched(flags: &Flags, broker: Option<i32>, cluster: &mut Cluster<'_, '_>) -
     Ok(all)
 }
 
-/// For each of their producers: where its coordinator will still write a marker.
+/// Returns, for each producer in `open`, the partitions to which its coordinator will still write a marker.
 fn expected(open: &[Open], cluster: &mut Cluster<'_, '_>) -> Result<BTreeMap<i64, BTreeSet<TopicPartition>>, Stop> {
     let ids: BTreeSet<i64> = open.iter().map(|(_, producer)| producer.producer_id).collect();
     let mut expected = BTreeMap::new();
@@ -108,7 +108,7 @@ fn expected(open: &[Open], cluster: &mut Cluster<'_, '_>) -> Result<BTreeMap<i64
             Ok((_, state)) => {
                 expected.insert(listed.producer_id, partitions(&state).collect());
             }
-            // It was forgotten in between.
+            // The transactional ID expired after it was listed.
             Err(Stop::Failed(refusal)) if refusal.code == ErrorCode::TransactionalIdNotFound => {}
             Err(why) => return Err(why),
         }
