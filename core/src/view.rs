@@ -1,7 +1,8 @@
-//! What people read ([`ClusterView`]) and what they may do ([`Action`]). The page knows nothing else of a cluster.
+//! The cluster state shown to users ([`ClusterView`]) and the actions they can take ([`Action`]). The page knows
+//! nothing else about a cluster.
 //!
-//! Beliefs are kept apart: each node says what *it* believes. Two brokers that both think they lead can be drawn.
-//! [`ClusterView::headline`] is the one shared reducer that says what to print in large letters.
+//! Each node reports its own local view, so the page can show two brokers that both consider themselves leader.
+//! [`ClusterView::headline`] is the one shared reducer that derives the headline from these views.
 
 mod action;
 mod clients;
@@ -41,19 +42,19 @@ pub struct ClusterView {
     /// Number of events recorded so far.
     pub events: u64,
     pub nodes: Vec<NodeView>,
-    /// In JSON each kind has a list of its own: `producers`, `consumers`.
+    /// Serialized as one JSON list per kind: `producers`, `consumers`.
     #[serde(flatten, with = "clients::by_kind")]
     pub clients: Vec<ClientView>,
     pub links: Vec<LinkView>,
-    /// Frames that have been sent and not arrived.
+    /// Frames that have been sent but have not arrived.
     pub in_flight: Vec<FrameView>,
-    /// Values that differ from Kafka's defaults so that the lab is usable.
+    /// Settings that differ from Kafka's defaults to make the lab usable.
     pub presets: Vec<Preset>,
-    /// Promises the checkers found broken. Empty, or there is a bug.
+    /// Invariant violations found by the checkers. Any entry indicates a bug.
     pub violations: Vec<String>,
 }
 
-/// State of a process, known to the world and not to the node.
+/// The state of a process, as observed from outside the node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -62,7 +63,7 @@ pub enum ProcessState {
     Alive,
     Down,
     Paused,
-    /// Asked to stop, still handing over.
+    /// Shutting down gracefully, and still handing over leadership.
     Stopping,
 }
 
@@ -77,7 +78,7 @@ pub struct NodeView {
     pub id: NodeId,
     pub kind: NodeKind,
     pub process: ProcessState,
-    /// When the beliefs below were read; older than `ClusterView::at` for a node that is down or paused.
+    /// When the node's state was read. Older than `ClusterView::at` for a node that is down or paused.
     pub as_of: Time,
     pub address: String,
     pub pid: Option<u32>,
@@ -86,17 +87,17 @@ pub struct NodeView {
     pub broker: Option<BrokerView>,
 }
 
-/// What a quorum voter believes.
+/// A quorum voter's local view.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ControllerView {
     pub role: QuorumRole,
     pub epoch: i32,
     pub leader: Option<NodeId>,
     pub voted_for: Option<NodeId>,
-    /// Candidates: who granted so far.
+    /// For a candidate, the voters that have granted their vote so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
-    /// When a voter that is not the leader starts an election, unless it hears from a leader first.
+    /// When a non-leader voter will start an election, unless a leader contacts it first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub election_at: Option<Time>,
     pub log_end_offset: i64,
@@ -114,12 +115,12 @@ pub struct ControllerView {
 pub struct MetadataRecordView {
     pub offset: i64,
     pub epoch: i32,
-    /// Two letters for the cell: PC, BR, TO, ...
+    /// A two-letter abbreviation of the record type: PC, BR, TO, ...
     pub mark: String,
     pub text: String,
 }
 
-/// What the active controller holds true.
+/// The active controller's view of brokers and partitions.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ActiveView {
     pub brokers: Vec<RegistrationView>,
@@ -133,7 +134,7 @@ pub struct RegistrationView {
     pub fenced: bool,
     pub in_controlled_shutdown: bool,
     pub last_heartbeat: Time,
-    /// When the session ends if no heartbeat comes: the countdown of a dead broker.
+    /// When the broker session expires unless a heartbeat arrives.
     pub session_ends: Time,
     /// The controller's first session check after `session_ends`, which is when it would fence the broker.
     #[serde(default)]
@@ -147,36 +148,36 @@ pub struct PartitionView {
     pub replicas: Vec<NodeId>,
     pub isr: Vec<NodeId>,
     pub elr: Vec<NodeId>,
-    /// While a reassignment is under way: which of `replicas` are on their way in, and which on their way out.
+    /// The replicas that an ongoing reassignment is adding. `removing` holds those that it is removing.
     pub adding: Vec<NodeId>,
     pub removing: Vec<NodeId>,
-    /// -1: nobody.
+    /// The leader's broker ID, or -1 if there is none.
     pub leader: i32,
     pub leader_epoch: i32,
     pub partition_epoch: i32,
-    /// What the leader goes by: never more than there are replicas (`Partition.effectiveMinIsr`).
+    /// The effective `min.insync.replicas`, capped at the number of replicas (`Partition.effectiveMinIsr`).
     pub min_insync_replicas: i32,
 }
 
-/// What a broker believes.
+/// A broker's local view.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BrokerView {
     pub broker_epoch: i64,
     pub fenced: bool,
-    /// How far it has replayed the metadata log.
+    /// The offset up to which the broker has replayed the metadata log.
     pub metadata_offset: i64,
     pub controller: Option<NodeId>,
     /// The reason why some or all replicas cannot be written, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_error: Option<String>,
     pub replicas: Vec<ReplicaView>,
-    /// The groups that it coordinates.
+    /// The groups that this broker coordinates.
     pub groups: Vec<GroupView>,
-    /// The transactional ids that it coordinates.
+    /// The transactional IDs that this broker coordinates.
     pub transactions: Vec<TransactionView>,
     /// Requests waiting in purgatory: "Produce from 1001, until orders-0 HW 44".
     pub parked: Vec<String>,
-    /// Open connections of clients.
+    /// Open client connections.
     pub clients: Vec<ConnectionView>,
 }
 
@@ -186,26 +187,26 @@ impl BrokerView {
     }
 }
 
-/// A connection of a client, as the broker at its other end sees it.
+/// A client connection, as seen by the broker.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ConnectionView {
-    /// `client.id`; clients choose it.
+    /// The `client.id`, chosen by the client.
     pub client_id: String,
-    /// `HOST:PORT` that it connects from.
+    /// The client's `HOST:PORT`.
     pub address: String,
-    /// "librdkafka 2.3.0", if it said so.
+    /// The client software, such as "librdkafka 2.3.0", if the client reported it.
     pub software: String,
-    /// APIs it has used, each with the version it last spoke.
+    /// The APIs that the client has used, each with the last version used.
     pub versions: Vec<(String, i16)>,
     pub requests: u64,
-    /// "Fetch"
+    /// The API name of the last request, such as "Fetch".
     pub last_request: String,
     pub last_at: Time,
-    /// Consumers: where the last fetch began.
+    /// For a consumer, the offsets of its last fetch.
     pub positions: Vec<PositionView>,
 }
 
-/// Kafka's `GroupState`, and its words. `Assigning` and `Reconciling` are those of groups of the new protocol (KIP-848).
+/// Kafka's `GroupState`. `Assigning` and `Reconciling` apply only to the new consumer protocol (KIP-848).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, EnumString, IntoStaticStr)]
 pub enum GroupState {
     #[default]
@@ -225,34 +226,34 @@ impl GroupState {
     }
 }
 
-/// A group as its coordinator has it.
+/// A group, as seen by its coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct GroupView {
     pub id: String,
     pub state: GroupState,
     pub generation: i32,
-    /// How it shares out; empty while it has no members.
+    /// The assignment strategy, or empty if the group has no members.
     pub protocol: String,
-    /// Member id.
+    /// The group leader's member ID.
     pub leader: Option<String>,
     pub coordinator: NodeId,
     pub members: Vec<MemberView>,
-    /// What it committed, whoever reads it now.
+    /// The group's committed offsets, regardless of the current assignment.
     pub committed: Vec<(TopicPartition, i64)>,
-    /// Records of the partitions it has committed or reads that it has not committed yet. Known only where all brokers
-    /// are looked at together ([`ClusterView::groups`]), otherwise 0.
+    /// The total lag over the partitions that the group has committed or is assigned. Computed only by
+    /// [`ClusterView::groups`], which sees all brokers; otherwise 0.
     pub lag: i64,
 }
 
-/// A transactional id as its coordinator has it.
+/// A transactional ID, as seen by its coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TransactionView {
     pub transactional_id: String,
-    /// In Kafka's words: `Ongoing`, `PrepareCommit`, `CompleteCommit`, ...
+    /// Kafka's name for the state: `Ongoing`, `PrepareCommit`, `CompleteCommit`, ...
     pub state: String,
     pub producer_id: i64,
     pub producer_epoch: i16,
-    /// Which the transaction has reached, or which have not heard yet how it ended.
+    /// The partitions that are in the transaction or still await its marker.
     pub partitions: Vec<TopicPartition>,
 }
 
@@ -261,14 +262,14 @@ pub struct MemberView {
     pub id: String,
     pub instance_id: Option<String>,
     pub client_id: String,
-    /// As Kafka writes it: `/127.0.0.1`.
+    /// The client's host in Kafka's format: `/127.0.0.1`.
     #[serde(default)]
     pub host: String,
-    /// It has joined the rebalance and waits for the others.
+    /// Whether the member has joined the rebalance and is waiting for the others.
     pub awaiting_join: bool,
-    /// It waits for its assignment.
+    /// Whether the member is waiting for its assignment.
     pub awaiting_sync: bool,
-    /// When its session ends if nothing is heard of it.
+    /// When the member's session expires unless a heartbeat arrives.
     pub session_ends: Option<Time>,
     pub partitions: Vec<PositionView>,
 }
@@ -278,27 +279,30 @@ pub struct MemberView {
 pub struct ReplicaView {
     #[serde(flatten)]
     pub name: TopicPartition,
-    /// This broker believes that it leads.
+    /// Whether this broker considers itself the leader.
     pub is_leader: bool,
     pub leader: i32,
     pub leader_epoch: i32,
-    /// Leaders: the in-sync set as acknowledged by the controller.
+    /// On a leader, the ISR as confirmed by the controller.
     pub isr: Vec<NodeId>,
-    /// Leaders: a set asked for and not yet answered.
+    /// On a leader, a proposed ISR that the controller has not yet confirmed.
     pub pending_isr: Option<Vec<NodeId>>,
     pub log_start_offset: i64,
     pub high_watermark: i64,
-    /// Where the first open transaction begins, or the high watermark: who reads only what is committed comes so far.
+    /// The first offset of the oldest open transaction, or else the high watermark. `read_committed` consumers read up
+    /// to here.
     pub last_stable_offset: i64,
     pub log_end_offset: i64,
     /// Followers: the number of records by which the log ends before the high watermark that the leader last reported.
     #[serde(default)]
     pub lag: i64,
-    /// Leader epochs and where each starts. -1: it is older than what is known of the log.
+    /// Leader epochs and their start offsets. An offset of -1 means that the epoch started before the known part of the
+    /// log.
     pub epochs: Vec<(i32, i64)>,
     /// First offset of each segment, oldest first. The last one is being written.
     pub segments: Vec<i64>,
-    /// Up to where the log was compacted: an offset before it that no record has held an older value. `None`: never.
+    /// The offset up to which the log has been compacted, or `None` if it never was. Gaps below it held superseded
+    /// values.
     pub cleaned_to: Option<i64>,
     /// Whether `cleanup.policy` includes `compact`.
     #[serde(default)]
@@ -306,11 +310,11 @@ pub struct ReplicaView {
     /// `retention.ms`, if the log deletes segments by age.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention_ms: Option<u64>,
-    /// The newest records (at most 64): offset, epoch, key. Of a small log that was compacted, however far they lie apart.
+    /// The newest records (at most 64). In a small compacted log, their offsets may be arbitrarily far apart.
     pub tail: Vec<RecordView>,
-    /// Records that were cut off lately, newest last (at most 16).
+    /// Recently truncated records, newest last (at most 16).
     pub cut: Vec<RecordView>,
-    /// Leaders: what each follower has confirmed.
+    /// On a leader, each follower's replication progress.
     pub followers: Vec<FollowerView>,
 }
 
@@ -319,9 +323,10 @@ pub struct RecordView {
     pub offset: i64,
     pub epoch: i32,
     pub key: Option<String>,
-    /// -1: not idempotent.
+    /// The producer ID, or -1 if the producer is not idempotent.
     pub producer_id: i64,
-    /// Since 1970; -1: none. Its producer's clock, or with `message.timestamp.type=LogAppendTime` the leader's.
+    /// Unix milliseconds, or -1 if absent. Set by the producer, or by the leader with
+    /// `message.timestamp.type=LogAppendTime`.
     pub timestamp_ms: i64,
     pub value: String,
     /// Whether the value is null, as opposed to empty.
@@ -333,17 +338,17 @@ pub struct RecordView {
     pub transaction: InTransaction,
 }
 
-/// What a record has to do with a transaction.
+/// A record's transactional status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InTransaction {
     #[default]
     None,
-    /// Its transaction has not ended as far as this log says.
+    /// This log has no marker for the record's transaction yet.
     Open,
     Committed,
     Aborted,
-    /// It is the marker that ends one.
+    /// The record is the marker that commits a transaction.
     CommitMarker,
     AbortMarker,
 }
@@ -355,14 +360,14 @@ impl InTransaction {
 }
 
 impl RecordView {
-    /// So many of a replica's newest are told.
+    /// The maximum number of a replica's newest records in a view.
     pub const KEPT: usize = 64;
-    /// So many that it cut off are told.
+    /// The maximum number of truncated records in a view.
     pub const CUT: usize = 16;
     /// Headers listed per record.
     const HEADERS: usize = 8;
 
-    /// The records of a batch, as people see them. What cannot be read is left out; markers say what they mean.
+    /// Converts a batch's records for display. Unreadable records are skipped, and markers get a descriptive value.
     pub fn of(batch: &Batch) -> impl Iterator<Item = Self> {
         let (epoch, producer_id) = (batch.header.partition_leader_epoch, batch.header.producer_id);
         let (is_control, is_transactional) = (batch.header.is_control(), batch.header.is_transactional());
@@ -393,7 +398,7 @@ impl RecordView {
         })
     }
 
-    /// Tells each of the newest records of a log how its transaction ended: as the next marker of its producer says.
+    /// Sets the outcome of each transactional record in `tail` from its producer's next marker.
     pub fn settle(tail: &mut [Self]) {
         let mut ends: BTreeMap<i64, InTransaction> = BTreeMap::new();
         for record in tail.iter_mut().rev() {
@@ -421,9 +426,9 @@ pub struct PositionView {
     #[serde(flatten)]
     pub name: TopicPartition,
     pub position: i64,
-    /// The high watermark in the last answer.
+    /// The high watermark in the last Fetch response.
     pub high_watermark: i64,
-    /// As far as this member knows; -1: it has committed nothing, or has no group.
+    /// The committed offset as known to this member, or -1 if it has committed nothing or has no group.
     pub committed: i64,
 }
 
@@ -432,12 +437,12 @@ pub struct LinkView {
     pub a: NodeId,
     pub b: NodeId,
     pub cut: bool,
-    /// With `cut`: only frames from `a` to `b` are stopped.
+    /// Whether the cut blocks only frames from `a` to `b`.
     pub one_way: bool,
     pub extra_ms: u64,
 }
 
-/// A frame on its way. `event` is the id of its `Sent` event, which fetches its bytes.
+/// A frame in flight. `event` is the ID of its `Sent` event, by which its bytes can be looked up.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FrameView {
     pub event: crate::id::EventId,
@@ -446,7 +451,7 @@ pub struct FrameView {
     pub facts: crate::trace::FrameFacts,
 }
 
-/// A value that is not Kafka's default, and why.
+/// A setting that differs from Kafka's default.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Preset {
     pub key: String,

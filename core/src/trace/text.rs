@@ -1,7 +1,7 @@
-//! What an event says to people: one sentence.
+//! One-sentence descriptions of events.
 //!
-//! The same sentences are the caption under the stage, the clauses of "Why?", the announcements of a screen reader and the
-//! lines of a trace file, so that all of them tell the same story.
+//! The caption under the cluster diagram, the "Why?" explanations, screen reader announcements and trace files all use
+//! the same text, so they stay consistent.
 
 use crate::{
     id::{NodeId, NodeKind, TopicPartition},
@@ -10,14 +10,15 @@ use crate::{
 };
 
 impl Event {
-    /// One sentence, without a full stop, that begins with who did it: "Broker 2 opened epoch 4 of orders-0 at offset 42".
+    /// Describes the event in one sentence that starts with the actor and has no full stop: "Broker 2 opened epoch 4 of
+    /// orders-0 at offset 42".
     pub fn text(&self, names: &dyn Names) -> String {
         capital(self.kind.text(self.node, names))
     }
 }
 
 impl EventKind {
-    /// One sentence that begins with the node that did it.
+    /// Describes the event in one sentence, with `node` as the actor.
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub fn text(&self, node: NodeId, names: &dyn Names) -> String {
         let who = names.name(node);
@@ -77,7 +78,7 @@ impl EventKind {
                 format!("{who} is the active controller in quorum epoch {epoch}, with votes from {}", list(votes))
             }
             Self::MetadataAppended { base_offset, last_offset, records } => {
-                // Voters write it, and brokers keep a copy.
+                // Voters append to the metadata log; brokers replicate it.
                 let (did, to) =
                     if names.kind(node) == Some(NodeKind::Broker) { ("replicated", "of") } else { ("appended", "to") };
                 format!("{who} {did} {} {to} the metadata log: {}", span(*base_offset, *last_offset), some_of(records))
@@ -97,7 +98,7 @@ impl EventKind {
             Self::BrokerRegistered { broker, broker_epoch } => {
                 format!("{} registered broker {broker} with broker epoch {broker_epoch}", controller(node))
             }
-            // Whoever only asked the cluster does not know more.
+            // An event inferred by polling a real cluster has no session details.
             Self::BrokerFenced { broker, session_ms: 0, .. } => format!("{} fenced broker {broker}", controller(node)),
             Self::BrokerFenced { broker, silent_ms: 0, .. } => {
                 format!("{} fenced broker {broker} at the broker's request", controller(node))
@@ -337,7 +338,7 @@ impl EventKind {
     }
 }
 
-/// Controllers speak as controllers even where one process is both ("combined").
+/// Names a node by its controller role, even in a combined process.
 fn controller(node: NodeId) -> String {
     format!("controller {node}")
 }
@@ -407,7 +408,8 @@ mod tests {
         trace::{Claim, Elected, Occasion},
     };
 
-    /// Numbers that tell nothing: two brokers look like clients or controllers of the lab's own clusters.
+    /// A cluster whose IDs do not reveal node kinds: two brokers have IDs that the lab would give to controllers or
+    /// clients.
     struct Cluster;
 
     impl Names for Cluster {

@@ -1,4 +1,4 @@
-//! AddPartitionsToTxn and AddOffsetsToTxn: a transaction reaches further partitions; or it is asked whether it has
+//! AddPartitionsToTxn and AddOffsetsToTxn: adds partitions to a transaction, or verifies that they are in it
 //! (`handleAddPartitionsToTransaction`, `handleVerifyPartitionsInTransaction`).
 
 use std::collections::BTreeSet;
@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::{Asker, Effect, Env, Producer, Shard, TransactionState, shard::Entry, shard::Transition};
 use crate::{id::TopicPartition, wire::error::ErrorCode};
 
-/// A producer, and the partitions that it writes to.
+/// A request to add partitions to a producer's transaction.
 #[derive(Clone, Debug)]
 pub struct Add {
     pub transactional_id: String,
@@ -19,7 +19,7 @@ impl Shard {
     pub(super) fn add_partitions(&mut self, env: &mut Env, asker: Asker, add: Add) {
         match self.check_add(&add) {
             Err(error) => env.tell(Effect::Answer(asker, Err(error))),
-            // Nothing new: nothing is written.
+            // All partitions are already in the transaction, so nothing is written.
             Ok(entry)
                 if entry.transaction.state == TransactionState::Ongoing
                     && add.partitions.is_subset(&entry.transaction.partitions) =>
@@ -48,7 +48,7 @@ impl Shard {
     }
 
     fn check_add(&self, add: &Add) -> Result<&Entry, ErrorCode> {
-        // First of all, as the producer may already have the id that is still on its way.
+        // Checked first, because the producer may already be using the ID from the pending transition.
         if self.entries.get(&add.transactional_id).is_some_and(|entry| entry.pending.is_some()) {
             return Err(ErrorCode::ConcurrentTransactions);
         }
@@ -56,7 +56,7 @@ impl Shard {
         if entry.transaction.state.is_prepared() { Err(ErrorCode::ConcurrentTransactions) } else { Ok(entry) }
     }
 
-    /// The id, if that producer has it.
+    /// Returns the entry of a transactional ID, if its producer ID and epoch match `producer`.
     fn of_producer(&self, transactional_id: &str, producer: Producer) -> Result<&Entry, ErrorCode> {
         let entry = self.entries.get(transactional_id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
         match entry.transaction.producer {
@@ -66,7 +66,7 @@ impl Shard {
         }
     }
 
-    /// Whether the partition is in the producer's transaction (KIP-890).
+    /// Verifies that the partition is in the producer's transaction (KIP-890).
     pub fn verify(&self, id: &str, producer: Producer, partition: &TopicPartition) -> Result<(), ErrorCode> {
         let Entry { transaction, .. } = self.of_producer(id, producer)?;
         if transaction.state.is_prepared() {

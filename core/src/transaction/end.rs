@@ -1,23 +1,24 @@
-//! EndTxn: the producer commits or aborts; and the coordinator aborts for it (`endTransaction`, `endTransactionWithTV1`).
+//! EndTxn: commits and aborts requested by the producer, and aborts initiated by the coordinator (`endTransaction`,
+//! `endTransactionWithTV1`).
 
 use super::{
     Asker, EPOCH_BUMP, Effect, Env, Producer, ProducerIds, Shard, Transaction, TransactionState, shard::Transition,
 };
 use crate::{metadata::configs, wire::error::ErrorCode};
 
-/// How a producer ends its transaction.
+/// A request to commit or abort a transaction.
 #[derive(Clone, Debug)]
 pub struct End {
     pub transactional_id: String,
     pub producer: Producer,
     pub committed: bool,
-    /// Of the client: at level 2 the end brings a new epoch.
+    /// The client's transaction version. From version 2, ending a transaction bumps the producer epoch.
     pub transaction_version: i16,
 }
 
-/// What is to be done about it.
+/// The way to handle a valid EndTxn request.
 enum Decision {
-    /// It has ended so, and this is who goes on.
+    /// The request is a retry of a completed one. Respond with this producer ID and epoch.
     Known(Producer),
     End,
 }
@@ -34,7 +35,7 @@ impl Shard {
         let current = &entry.transaction;
         let busy = if entry.pending.is_some() { Err(ErrorCode::ConcurrentTransactions) } else { Ok(()) };
         let decision = if end.transaction_version >= EPOCH_BUMP {
-            // First of all, as the producer may already have the id that is still on its way.
+            // Checked first, because the producer may already be using the ID from the pending transition.
             busy?;
             let comes_again = check_epoch(current, end.producer)?;
             decide(current, end, comes_again)?
@@ -60,8 +61,9 @@ impl Shard {
         Ok(())
     }
 
-    /// Aborts what is open and shuts its producer out (`prepareFenceProducerEpoch`): the end brings an epoch that it does not have.
-    /// Before version 2, where ends bring none, one that nobody gets comes between.
+    /// Aborts the open transaction and fences its producer with an epoch bump (`prepareFenceProducerEpoch`). From
+    /// transaction version 2 the abort itself bumps the epoch. In earlier versions the epoch is bumped first, to a
+    /// value that no producer receives.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
@@ -88,7 +90,7 @@ impl Shard {
     }
 }
 
-/// Whom the end makes way for, if it brings the last epoch.
+/// Allocates the next producer ID if this epoch bump exhausts the epochs. Otherwise returns -1.
 fn next_producer_id(current: &Transaction, version: i16, ids: ProducerIds) -> Result<i64, ErrorCode> {
     if version >= EPOCH_BUMP && Transaction::is_epoch_exhausted(current.producer.epoch) {
         ids().ok_or(ErrorCode::CoordinatorLoadInProgress)
@@ -105,8 +107,8 @@ fn check_producer(current: &Transaction, producer: Producer) -> Result<(), Error
     }
 }
 
-/// Where each end brings a new epoch, the epoch says whether a request is new or comes again: then it has the one before. Returns
-/// whether it comes again.
+/// Validates the producer under transaction version 2, and returns whether the request is a retry. Every EndTxn bumps
+/// the epoch, so a retry carries the previous one.
 fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorCode> {
     let Producer { id, epoch } = current.producer;
     let before_bump = epoch.checked_sub(1) == Some(producer.epoch);
@@ -128,8 +130,8 @@ fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorC
     }
 }
 
-/// The table beside `TransactionCoordinator.endTransaction`: a transaction in which nothing was done can be aborted, and not
-/// committed.
+/// Implements the state table documented at `TransactionCoordinator.endTransaction`. An empty transaction can be
+/// aborted but not committed.
 fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {
@@ -141,7 +143,8 @@ fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decisio
     }
 }
 
-/// Before, the same request twice is the same transaction: a late one may end the next (KIP-890).
+/// Decides for transaction versions below 2, where a retry looks like a new request. A delayed EndTxn can therefore end
+/// the next transaction (KIP-890).
 fn decide_with_v1(current: &Transaction, end: &End) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {

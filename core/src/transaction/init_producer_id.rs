@@ -1,16 +1,17 @@
-//! InitProducerId under a transactional id: whoever asks is the only producer from now on (`handleInitProducerId`).
+//! InitProducerId with a transactional ID: makes the caller its only producer and fences earlier ones
+//! (`handleInitProducerId`).
 
 use super::{
     Asker, Effect, Env, Producer, ProducerIds, Shard, Transaction, TransactionState, shard::Entry, shard::Transition,
 };
 use crate::wire::error::ErrorCode;
 
-/// What a producer asks for.
+/// The parameters of an InitProducerId request.
 #[derive(Clone, Debug)]
 pub struct Init {
     pub transactional_id: String,
     pub timeout_ms: i32,
-    /// Who it was, when it goes on after an error (KIP-360).
+    /// The producer's current ID and epoch, sent when it recovers from an error (KIP-360).
     pub expected: Option<Producer>,
 }
 
@@ -37,7 +38,7 @@ impl Shard {
             return Err(ErrorCode::ProducerFenced);
         }
         match current.state {
-            // Aborted by whoever takes over, who comes again when that is done.
+            // Abort the open transaction first. The new producer retries until the abort completes.
             TransactionState::Ongoing => {
                 self.fence(env, id, asker.clone(), Some(ErrorCode::ConcurrentTransactions), ids)
             }
@@ -58,14 +59,16 @@ impl Shard {
     }
 }
 
-/// Who names a producer has to be the last one, or one that never heard of the change (`isValidProducerId`).
+/// Whether `expected` is the current producer ID, or the previous one of a producer that missed the ID rotation
+/// (`isValidProducerId`).
 fn may_go_on(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1
         || expected.id == current.producer.id
         || (expected.id == current.previous_producer_id && Transaction::is_epoch_exhausted(expected.epoch))
 }
 
-/// A newer epoch, or, when there is none left, another producer id (`prepareIncrementProducerEpoch`, `prepareProducerIdRotation`).
+/// Bumps the epoch, or rotates to a new producer ID if the epochs are exhausted (`prepareIncrementProducerEpoch`,
+/// `prepareProducerIdRotation`).
 fn next_producer(current: &Transaction, init: &Init, now_ms: i64, ids: ProducerIds) -> Result<Transaction, ErrorCode> {
     let Producer { id, epoch } = current.producer;
     let expected = init.expected.map(|expected| expected.epoch);
@@ -80,7 +83,7 @@ fn next_producer(current: &Transaction, init: &Init, now_ms: i64, ids: ProducerI
         match expected {
             None => (Producer { id, epoch: epoch + 1 }, -1),
             Some(expected) if epoch == -1 || expected == epoch => (Producer { id, epoch: epoch + 1 }, epoch),
-            // It asked before and has not heard the answer.
+            // A retry: the producer did not receive the previous response.
             Some(expected) if expected == current.last_epoch => (current.producer, current.last_epoch),
             Some(_) => return Err(ErrorCode::ProducerFenced),
         }

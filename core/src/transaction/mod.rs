@@ -1,15 +1,16 @@
-//! Transactions (KIP-98, KIP-890): who may write under a transactional id, which partitions its transaction has reached, and how
-//! it ended (Kafka: `TransactionCoordinator`, `TransactionStateManager`, `TransactionMetadata`).
+//! The transaction coordinator (KIP-98, KIP-890). For each transactional ID it tracks the current producer, the
+//! partitions in its transaction, and the outcome (Kafka: `TransactionCoordinator`, `TransactionStateManager`,
+//! `TransactionMetadata`).
 //!
-//! A broker coordinates the transactional ids whose partition of `__transaction_state` it leads. A [`Shard`] holds those of one
-//! partition and stands upon the runtime of `coordinator`. Here a state counts only when every in-sync replica has its record;
-//! until then the id has a transition pending, and nobody else may begin one.
+//! A broker coordinates the transactional IDs whose `__transaction_state` partition it leads. A [`Shard`] holds the IDs
+//! of one partition and runs on the `coordinator` runtime. A state change takes effect only once every in-sync replica
+//! has its record. Until then the ID has a pending transition, which blocks any other.
 
-// What is known of one transactional id, and what of it is in the log.
+// The state of one transactional ID, and its log record.
 pub mod record;
 pub mod state;
 
-// All of one partition.
+// The transactional IDs of one partition.
 pub mod shard;
 
 pub mod add_partitions;
@@ -18,7 +19,7 @@ pub mod init_producer_id;
 mod queries;
 mod timeouts;
 
-// All of them.
+// All partitions that this broker coordinates.
 pub mod service;
 
 #[cfg(test)]
@@ -33,13 +34,14 @@ pub use self::{
 };
 use crate::{coordinator, id::TopicPartition, reply::Reply, wire::error::ErrorCode};
 
-/// The topic that coordinators keep their state in.
+/// The internal topic that stores the coordinators' state.
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
-/// The highest level of the feature `transaction.version`: an epoch for each transaction (KIP-890).
+/// The highest level of the `transaction.version` feature, which bumps the producer epoch after every transaction
+/// (KIP-890).
 pub const EPOCH_BUMP: i16 = 2;
 
-/// Producer id and epoch, as a client shows them.
+/// A producer ID and epoch, as sent by a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Producer {
     pub id: i64,
@@ -50,29 +52,29 @@ impl Producer {
     pub const NONE: Self = Self { id: -1, epoch: -1 };
 }
 
-/// Who waits to hear how a request ended.
+/// The recipient of a request's result.
 #[derive(Clone, Debug)]
 pub enum Asker {
     Client(Reply),
-    /// One transaction of a request that names several.
+    /// One transaction within a batched request.
     Gathered {
         gather: u64,
         transaction: usize,
     },
-    /// A transaction took too long.
+    /// No recipient: the coordinator started the operation itself, as after a transaction timeout.
     Nobody,
 }
 
-/// What a coordinator wants of its broker.
+/// An action that the coordinator needs its broker to perform.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// The producer that goes on, or why not.
+    /// Respond with the producer ID and epoch to use next, or with an error.
     Answer(Asker, Result<Producer, ErrorCode>),
-    /// The leaders of these partitions are to hear how the transaction ended.
+    /// Send transaction markers to the leaders of these partitions.
     Mark(Markers),
 }
 
-/// How a transaction ended, for partitions that do not know yet.
+/// A transaction's outcome, and the partitions that still need its marker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Markers {
     pub transactional_id: String,
@@ -82,8 +84,8 @@ pub struct Markers {
     pub partitions: BTreeSet<TopicPartition>,
 }
 
-/// Where fresh producer ids come from. `None`: there are none at the moment.
+/// An allocator of new producer IDs, which returns `None` if none are available yet.
 pub type ProducerIds<'a> = &'a mut dyn FnMut() -> Option<i64>;
 
-/// What every step of a shard may use.
+/// The context passed to every shard operation.
 pub(crate) type Env<'a, 'c> = coordinator::Env<'a, 'c, Shard>;

@@ -32,7 +32,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Those that this broker coordinates, for people to see.
+    /// Returns the transactions that this broker coordinates, for display.
     pub fn views(&self) -> Vec<TransactionView> {
         let served = self.contexts().filter(|(_, context)| context.is_active());
         let view = |(id, transaction): (&str, &Transaction)| TransactionView {
@@ -45,7 +45,7 @@ impl TransactionCoordinator {
         served.flat_map(|(_, context)| context.shard.transactions().map(view).collect::<Vec<_>>()).collect()
     }
 
-    /// Those of this broker that pass the filters. `matches`: of their ids.
+    /// Lists this broker's transactions that pass the request's filters. `matches` filters by transactional ID.
     pub fn list(
         &self,
         request: &ListTransactionsRequest,

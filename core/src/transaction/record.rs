@@ -1,4 +1,4 @@
-//! A record of `__transaction_state`: its key, its value or tombstone, as bytes and back (`TransactionLog`).
+//! Encodes and decodes `__transaction_state` records: keys, values and tombstones (`TransactionLog`).
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ const TRANSACTION: i16 = 0;
 pub struct TransactionRecord {
     pub transactional_id: String,
     pub transaction: Option<Transaction>,
-    /// 1 since `transaction.version` is at least 1: there are fields that version 0 cannot say.
+    /// The value's schema version: 1 if `transaction.version` is at least 1. Version 0 lacks some fields.
     pub value_version: i16,
 }
 
@@ -30,7 +30,7 @@ impl CoordinatorRecord for TransactionRecord {
         let mut writer = Writer::new();
         writer.i16(TRANSACTION);
         let key = TransactionLogKey { transactional_id: self.transactional_id.clone() };
-        key.encode(0, &mut writer).expect("a key has one version");
+        key.encode(0, &mut writer).expect("the key schema has only version 0");
         writer.into_bytes()
     }
 
@@ -42,7 +42,7 @@ impl CoordinatorRecord for TransactionRecord {
         }
         let mut writer = Writer::new();
         writer.i16(self.value_version);
-        value.encode(self.value_version, &mut writer).expect("what the version cannot say was left out");
+        value.encode(self.value_version, &mut writer).expect("fields that this version lacks were reset");
         Some(writer.into_bytes())
     }
 
@@ -76,7 +76,7 @@ fn to_value(transaction: &Transaction) -> TransactionLogValue {
         next_producer_epoch: -1,
         transaction_timeout_ms: transaction.timeout_ms,
         transaction_status: transaction.state as i8,
-        // Of who is at rest, Kafka writes that there are none at all.
+        // Kafka writes a null partition list for the `Empty` state.
         transaction_partitions: (transaction.state != TransactionState::Empty)
             .then(|| topics.into_iter().map(topic).collect()),
         transaction_last_update_timestamp_ms: transaction.last_update_ms,

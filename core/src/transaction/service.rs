@@ -1,5 +1,5 @@
-//! The service that producers are answered by (`TransactionCoordinator`): requests go to the partition of their transactional id,
-//! where the [`Shard`] decides. The runtime does the rest.
+//! The entry point for producer requests (`TransactionCoordinator`). It routes each request to the [`Shard`] of its
+//! transactional ID, and the coordinator runtime handles loading and writes.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -30,7 +30,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// The partitions of this broker, also those that are being loaded.
+    /// Returns the partitions that this broker coordinates, including those still loading.
     pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<Shard>)> {
         self.runtime.contexts()
     }
@@ -50,15 +50,16 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// These partitions know how a transaction ended.
+    /// Handles the confirmation that the partitions in `known` have written a transaction's marker.
     pub fn marked(&mut self, ctx: &mut Ctx, image: &MetadataImage, of: &Markers, known: &BTreeSet<TopicPartition>) {
         let partition = self.runtime.partition_for(image, &of.transactional_id);
         let marked = |shard: &mut Shard, env: &mut Env| shard.marked(env, &of.transactional_id, of.producer, known);
-        // Another coordinator goes on with it, if this one no longer does.
+        // If this broker is no longer the coordinator, its successor completes the transaction.
         let _ = self.runtime.serve(ctx, image, partition, marked);
     }
 
-    /// The epoch of the coordinator of that id, if it is this broker: markers carry it, so that an older one is refused.
+    /// Returns the coordinator epoch, if this broker coordinates the ID. Markers carry the epoch so that leaders can
+    /// reject a stale coordinator.
     pub fn epoch(&self, image: &MetadataImage, transactional_id: &str) -> Option<i32> {
         let partition = self.runtime.partition_for(image, transactional_id);
         let mut contexts = self.contexts().filter(|(_, context)| context.is_active());
@@ -66,7 +67,7 @@ impl TransactionCoordinator {
     }
 
     pub fn deadline(&self) -> Option<Time> {
-        // Where nothing is coordinated there is nothing to look for.
+        // A broker that coordinates no partitions needs no periodic checks.
         let checks = self.contexts().next().map(|_| self.next_abort.min(self.next_expiry));
         self.runtime.deadline().into_iter().chain(checks).min()
     }
@@ -99,7 +100,7 @@ impl TransactionCoordinator {
             Err(error) => self.runtime.tell(Effect::Answer(asker, Err(error))),
             Ok(_) => {
                 let served = self.runtime.serve(ctx, image, partition, |shard, env| step(shard, env, asker));
-                debug_assert!(served.is_ok(), "it was active just now");
+                debug_assert!(served.is_ok(), "the partition was just checked to be active");
             }
         }
     }

@@ -1,5 +1,6 @@
-//! The transactional ids of one partition of `__transaction_state` (`TxnMetadataCacheEntry`), and how each goes from state to
-//! state: first a record, then, when it is safe, the state itself, and whoever waits for it hears (`appendTransactionToLog`).
+//! The transactional IDs of one `__transaction_state` partition (`TxnMetadataCacheEntry`) and their state transitions.
+//! A transition first writes a record. Once that is replicated, it updates the state and responds to the requester
+//! (`appendTransactionToLog`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +12,7 @@ use crate::{
     config::NodeConfig, coordinator::CoordinatorShard, id::TopicPartition, metadata::configs, wire::error::ErrorCode,
 };
 
-/// A write of the coordinator's own that failed is tried again after so long.
+/// The backoff before retrying a failed write that the coordinator itself initiated.
 const RETRY_MS: u64 = 100;
 
 #[derive(Clone, Debug, Default)]
@@ -19,13 +20,14 @@ pub struct Shard {
     pub(super) entries: BTreeMap<String, Entry>,
 }
 
-/// One transactional id.
+/// The state of one transactional ID.
 #[derive(Clone, Debug)]
 pub struct Entry {
     pub(super) transaction: Transaction,
-    /// Where it is going; nobody else may send it anywhere until it is there.
+    /// The target state of the transition in progress, which blocks any other transition.
     pub(super) pending: Option<TransactionState>,
-    /// An epoch that was to fence a producer may not be in the log. Nobody has it, so it will do for the next attempt.
+    /// Whether the write of a fencing epoch bump failed. No producer has received that epoch, so the next attempt
+    /// reuses it.
     pub(super) has_failed_epoch_fence: bool,
 }
 
@@ -39,11 +41,11 @@ impl Entry {
     }
 }
 
-/// How to go on when a record is on every in-sync replica, or cannot be.
+/// The operation to complete once a write is replicated to the ISR or fails.
 #[derive(Clone, Debug)]
 pub enum Then {
     Transition(Box<Transition>),
-    /// They were not used for long, and are forgotten.
+    /// Remove these expired transactional IDs.
     Expire(Vec<String>),
 }
 
@@ -52,22 +54,22 @@ pub struct Transition {
     pub transactional_id: String,
     pub next: Transaction,
     pub asker: Asker,
-    /// What to answer even when all went well.
+    /// An error to respond with even if the write succeeds.
     pub refusal: Option<ErrorCode>,
     pub is_epoch_fence: bool,
 }
 
 impl Shard {
-    /// By id.
+    /// Returns the transactions, ordered by transactional ID.
     pub fn transactions(&self) -> impl Iterator<Item = (&str, &Transaction)> {
         self.entries.iter().map(|(id, entry)| (id.as_str(), &entry.transaction))
     }
 
-    /// Writes where an id is going.
+    /// Starts a state transition by appending its record.
     pub(super) fn transit(&mut self, env: &mut Env, mut transition: Transition) {
         let Some(entry) = self.entries.get_mut(&transition.transactional_id) else { return };
         let (from, to) = (entry.transaction.state, transition.next.state);
-        assert!(to.may_follow(from), "{}: {from} is not followed by {to}", transition.transactional_id);
+        assert!(to.may_follow(from), "{}: invalid transaction state transition from {from} to {to}", transition.transactional_id);
         entry.pending = Some(to);
         transition.next.previous_producer_id = entry.transaction.producer.id;
         let record = TransactionRecord {
@@ -82,7 +84,7 @@ impl Shard {
         let Transition { transactional_id, next, asker, refusal, .. } = transition;
         let Some(entry) = self.entries.get_mut(&transactional_id) else { return };
         let is_prepared = next.state.is_prepared();
-        // Where it goes on from here, and who goes on with it.
+        // After a prepare, respond with the producer ID and epoch that will apply once the transaction completes.
         let producer = if is_prepared { next.completed(0).producer } else { next.producer };
         entry.transaction = next;
         entry.pending = None;
@@ -93,7 +95,8 @@ impl Shard {
         }
     }
 
-    /// The end of a transaction is safe: the leaders of its partitions are told, and when all know, so is the log.
+    /// Sends markers to the partition leaders once the outcome is replicated. The final record is written when all of
+    /// them have confirmed.
     fn mark(&mut self, env: &mut Env, transactional_id: &str) {
         let Some(Entry { transaction, pending, .. }) = self.entries.get_mut(transactional_id) else { return };
         let committed = transaction.state == TransactionState::PrepareCommit;
@@ -110,10 +113,10 @@ impl Shard {
         }));
     }
 
-    /// These partitions know how the transaction of that producer ended, or are no more.
+    /// Handles partitions that have written the marker of this producer's transaction, or no longer exist.
     pub fn marked(&mut self, env: &mut Env, id: &str, producer: Producer, partitions: &BTreeSet<TopicPartition>) {
         let Some(Entry { transaction, .. }) = self.entries.get_mut(id) else { return };
-        // The answer may be about a transaction before this one.
+        // The response may belong to an earlier transaction.
         if !transaction.state.is_prepared() || transaction.producer != producer || transaction.partitions.is_empty() {
             return;
         }
@@ -140,7 +143,8 @@ impl Shard {
         let Some(entry) = self.entries.get_mut(&transactional_id) else { return };
         let is_complete = matches!(next.state, TransactionState::CompleteCommit | TransactionState::CompleteAbort);
         if is_complete && error == ErrorCode::CoordinatorNotAvailable {
-            // The transaction has ended, whatever happens: only the log has yet to hear of it (`txnLogAppendRetryQueue`).
+            // The outcome is already final and only its completion record is missing, so retry the write
+            // (`txnLogAppendRetryQueue`).
             return env.set_timer(transactional_id, RETRY_MS);
         }
         entry.pending = None;
@@ -154,7 +158,7 @@ impl CoordinatorShard for Shard {
 
     type Record = TransactionRecord;
     type Then = Then;
-    /// The id whose transaction is over, but for the log.
+    /// The transactional ID whose completion record must be retried.
     type Timer = String;
     type Effect = Effect;
 
@@ -169,10 +173,11 @@ impl CoordinatorShard for Shard {
         };
     }
 
-    /// Of its own records a state is made when they are safe.
+    /// Does nothing, because the shard applies its own records only once they are replicated.
     fn written(&mut self, _env: &mut Env, _offset: i64, _record: TransactionRecord) {}
 
-    /// What the last coordinator had decided is carried out (`loadTransactionsForTxnTopicPartition`).
+    /// Resumes the commits and aborts that the previous coordinator had prepared
+    /// (`loadTransactionsForTxnTopicPartition`).
     fn loaded(&mut self, env: &mut Env, _records: u64) {
         let prepared = self.entries.iter().filter(|(_, entry)| entry.transaction.state.is_prepared());
         let prepared = prepared.filter(|_| !bug!(DecisionForgotten));

@@ -1,4 +1,4 @@
-//! What is known of a transactional id (`TransactionMetadata`), and which states follow which (`TransactionState`).
+//! The metadata of a transactional ID (`TransactionMetadata`) and its valid state transitions (`TransactionState`).
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ pub enum TransactionState {
     CompleteCommit = 4,
     CompleteAbort = 5,
     Dead = 6,
-    /// On the way to `PrepareAbort`, when it is the coordinator that ends the transaction. Never written.
+    /// Precedes `PrepareAbort` when the coordinator aborts the transaction. Never written to the log.
     PrepareEpochFence = 7,
 }
 
@@ -26,8 +26,8 @@ impl TransactionState {
         Self::iter().find(|state| *state as i8 == code)
     }
 
-    /// `TransactionState.validPreviousStates`. Without partitions a transaction can only be aborted, where it has an epoch of its
-    /// own.
+    /// Whether this state may follow `before` (`TransactionState.validPreviousStates`). A transaction without
+    /// partitions can only be aborted, and only under transaction version 2.
     pub fn may_follow(self, before: Self) -> bool {
         use TransactionState::{
             CompleteAbort, CompleteCommit, Dead, Empty, Ongoing, PrepareAbort, PrepareCommit, PrepareEpochFence,
@@ -43,34 +43,34 @@ impl TransactionState {
         }
     }
 
-    /// The leaders are being told how it ended.
+    /// Whether the outcome is decided and its markers are being written.
     pub fn is_prepared(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
     }
 }
 
-/// What the log says of a transactional id.
+/// The metadata of a transactional ID, as stored in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub producer: Producer,
-    /// Whose it was one state before: where the producer id has changed since, the end of a transaction may still come again.
+    /// The producer ID before the last transition, used to recognize an EndTxn retry after an ID rotation.
     pub previous_producer_id: i64,
-    /// Whom the end of this transaction makes way for, when the epochs of this one are used up.
+    /// The producer ID to rotate to when this transaction completes with its epochs exhausted, or -1.
     pub next_producer_id: i64,
-    /// What a client may show that has not heard of its new epoch. Not in the log.
+    /// The previous epoch, accepted from a client that has not received its new one. Not stored in the log.
     pub last_epoch: i16,
     pub timeout_ms: i32,
     pub state: TransactionState,
     pub partitions: BTreeSet<TopicPartition>,
-    /// -1: nothing is open.
+    /// The transaction's start time, or -1 if none has started.
     pub start_ms: i64,
     pub last_update_ms: i64,
-    /// Of the client that was heard last.
+    /// The transaction version of the most recent client request.
     pub version: i16,
 }
 
 impl Transaction {
-    /// Of an id that nobody has used.
+    /// Creates the metadata of a new transactional ID.
     pub fn new(producer_id: i64, timeout_ms: i32, now_ms: i64) -> Self {
         Self {
             producer: Producer { id: producer_id, epoch: -1 },
@@ -86,13 +86,13 @@ impl Transaction {
         }
     }
 
-    /// No client gets the last epoch, so that each can be fenced.
+    /// Whether `epoch` is too high to bump for a client. The maximum is reserved so that every producer can be fenced.
     pub fn is_epoch_exhausted(epoch: i16) -> bool {
         epoch >= i16::MAX - 1
     }
 
-    /// How it ends (`prepareAbortOrCommit`). Where each transaction has an epoch of its own, the markers already have the next one:
-    /// what comes late of this transaction is older than them.
+    /// Returns the `PrepareCommit` or `PrepareAbort` state (`prepareAbortOrCommit`). From transaction version 2 the
+    /// markers carry the bumped epoch, which fences late writes of this transaction.
     pub fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
@@ -107,7 +107,7 @@ impl Transaction {
         next
     }
 
-    /// All leaders know (`prepareComplete`).
+    /// Returns the state after all markers have been written (`prepareComplete`).
     pub fn completed(&self, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = match self.state {

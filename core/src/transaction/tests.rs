@@ -1,5 +1,5 @@
-//! Transactions as text: `core/testdata/transaction/*.txt`. A coordinator and its log, driven by hand; who asks is named by the
-//! first word after the command, and goes on as the producer that it was last told to be.
+//! Data-driven tests in `core/testdata/transaction/*.txt`, which drive a coordinator and its log directly. The first
+//! word after a command names the client, which uses the producer ID and epoch that it last received.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -37,7 +37,7 @@ struct World {
     log: Vec<Batch>,
     end: i64,
     high_watermark: i64,
-    /// Followers do not fetch.
+    /// Whether replication is stalled.
     held: bool,
     fail: Option<ErrorCode>,
     next_producer_id: i64,
@@ -123,7 +123,7 @@ impl World {
                     self.markers.extend((!left.is_empty()).then_some(Markers { partitions: left, ..markers }));
                 }
             }
-            // An earlier coordinator had come so far.
+            // Simulate state written by an earlier coordinator.
             "log" => {
                 let mut transaction = Transaction::new(producer.id, 60_000, 0);
                 transaction.producer = producer;
@@ -138,7 +138,7 @@ impl World {
         self.settle();
     }
 
-    /// What happens whatever producers ask for.
+    /// Runs a command that is not a producer request.
     fn befall(&mut self, verb: &str, what: &str, transactional_id: String) {
         match verb {
             "version" => self.set_version(what.parse().unwrap()),
@@ -156,7 +156,7 @@ impl World {
             "hold" => self.held = true,
             "release" => self.held = false,
             "fail" => self.fail = ErrorCode::ALL.iter().copied().find(|error| error.name() == what),
-            // The coordinator is another broker, and then this one again, which knows only the log.
+            // The coordinator moves to another broker and back, so it must reload from the log.
             "failover" => {
                 self.with(|c, ctx, image, _| c.runtime.resigned(ctx, image, 0));
                 self.settle();

@@ -1,9 +1,9 @@
-//! What happens when nobody asks: a transaction that takes too long is aborted, and an id that is not used is forgotten
-//! (`abortTimedOutTransactions`, `removeExpiredTransactionalIds`).
+//! Periodic cleanup: aborts timed-out transactions and expires unused transactional IDs (`abortTimedOutTransactions`,
+//! `removeExpiredTransactionalIds`).
 
 use super::{Asker, Env, ProducerIds, Shard, TransactionState, record::TransactionRecord, shard::Then};
 
-/// One write holds at most so many tombstones.
+/// The maximum number of tombstones per write.
 const RECORDS_MAX: usize = 1000;
 
 impl Shard {
@@ -18,7 +18,7 @@ impl Shard {
                 && !bug!(TimeoutIgnored)
         };
         let late: Vec<String> = self.entries.keys().filter(is_late).cloned().collect();
-        // For whom there is no producer id left, the next time has one.
+        // If no producer ID is available, the next check retries the abort.
         late.iter().for_each(|id| _ = self.fence(env, id, Asker::Nobody, None, ids));
     }
 

@@ -1,4 +1,4 @@
-//! What people may do to a cluster.
+//! User actions on a cluster.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::{
     id::NodeId,
 };
 
-/// What a person may do. The simulator carries all of it out; a backend that cannot says so in the returned text.
+/// A user action. The simulator supports all of them; other backends report unsupported ones in the returned text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum Action {
@@ -30,11 +30,11 @@ pub enum Action {
     Resume {
         node: NodeId,
     },
-    /// Kill, and lose what was not synced.
+    /// Kills the node and discards its unsynced data.
     PowerLoss {
         node: NodeId,
     },
-    /// The power of a whole rack fails: of every broker and controller in it, at one instant.
+    /// Cuts the power of every broker and controller in a rack at the same instant.
     LoseRack {
         rack: String,
     },
@@ -52,9 +52,9 @@ pub enum Action {
         b: NodeId,
         ms: u64,
     },
-    /// Heals every link: nothing is cut or slow any more.
+    /// Removes all link cuts and added latency.
     Heal,
-    /// Breaks the connections between two nodes at once; they may connect again.
+    /// Resets the connections between two nodes, which may then reconnect.
     Reset {
         a: NodeId,
         b: NodeId,
@@ -64,19 +64,19 @@ pub enum Action {
         node: NodeId,
         full: bool,
     },
-    /// What the node syncs takes so much longer, until it is told otherwise.
+    /// Adds `ms` of latency to each of the node's fsyncs, until changed again.
     SlowDisk {
         node: NodeId,
         ms: u64,
     },
-    /// A request that the node was sent comes once more, as from a client that was cut off and is back: of the last ones of
-    /// that API (its key) the `back`th.
+    /// Delivers a duplicate of an earlier request, as from a client that reconnects after a network partition. `back`
+    /// counts backward through the node's recent requests with this API key.
     Repeat {
         node: NodeId,
         api_key: i16,
         back: usize,
     },
-    /// `producer` missing: the first one.
+    /// Produces one record. Uses the first producer if `producer` is `None`.
     Produce {
         producer: Option<NodeId>,
         topic: String,
@@ -91,19 +91,19 @@ pub enum Action {
         size_bytes: u32,
         keys: u32,
     },
-    /// Starts another member of a group. `consumer` missing: the first that does not run.
+    /// Starts another member of a group. Uses the first stopped consumer if `consumer` is `None`.
     AddConsumer {
         consumer: Option<NodeId>,
     },
-    /// Starts a consumer that was not there before, with the settings of another one.
+    /// Starts a new consumer with the settings of an existing one.
     AnotherConsumer {
         like: NodeId,
     },
-    /// Lets a consumer commit, leave its group and end. To crash it is to kill it.
+    /// Closes a consumer gracefully: it commits its offsets and leaves its group. Use `Kill` to crash it.
     RemoveConsumer {
         consumer: NodeId,
     },
-    /// Tells the application of a consumer something: to take its time, to seek, to pause a partition.
+    /// Sends a command to a consumer's application, such as a processing delay, a seek or a partition pause.
     TellConsumer {
         consumer: NodeId,
         command: ConsumerCommand,
@@ -111,7 +111,7 @@ pub enum Action {
     Admin {
         command: AdminCommand,
     },
-    /// Types a line into the terminal: a command of a tool of Kafka's, or something for the one that runs there.
+    /// Types a line into the terminal: a Kafka CLI command, or input for the running tool.
     Type {
         line: String,
     },
