@@ -1,4 +1,4 @@
-//! Who has asked, for as long as the answer takes: a parked request is moved from room to room with it.
+//! Request context, kept until the response is sent. It travels with a delayed request.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// The right to answer one request, once. Whoever parks the request keeps this.
+/// A handle for sending the single response to a request. A delayed request holds it until it completes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reply {
     pub conn: ConnId,
@@ -25,11 +25,11 @@ pub struct Reply {
     pub version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,
-    /// Who asks, like `User:alice`.
+    /// The client's principal, such as `User:alice`.
     pub principal: String,
     /// The listener that received the request. `None`: the default listener.
     pub listener: Option<Arc<str>>,
-    /// What the answer will be caused by: the request's arrival, or what it waited for.
+    /// The event that causes the response: the request's arrival, or the event that it waited for.
     pub cause: Option<EventId>,
     /// Correlation id of the envelope that the request came in (KIP-590).
     pub envelope: Option<i32>,
@@ -46,12 +46,12 @@ impl Reply {
         self.listener.as_deref().unwrap_or(DEFAULT_LISTENER)
     }
 
-    /// The answer to `inner`, a request that came in the envelope that `self` would answer.
+    /// Returns the handle for `inner`, the request forwarded in the envelope that `self` belongs to.
     pub fn within(self, inner: RequestHead, principal: String) -> Self {
         Self { envelope: Some(self.correlation_id), ..Self::new(self.conn, inner, principal, self.cause) }
     }
 
-    /// The frame of an answer: plain, or within the answer to the envelope.
+    /// Encodes a response frame, wrapped in an Envelope response if the request was forwarded.
     pub fn frame<R: Request>(&self, response: &R::Response) -> Vec<Part> {
         debug_assert_eq!(R::KEY, self.api_key);
         let parts = response_parts::<R>(self.version, self.correlation_id, response);
@@ -61,8 +61,9 @@ impl Reply {
         }
     }
 
-    /// As [`Self::frame`], when this node turned out not to be the active controller. In an envelope that goes outside,
-    /// where the forwarding broker looks: it then asks another controller (Kafka: `RequestChannel.Request`).
+    /// Like [`Self::frame`], for a node that is not the active controller. A forwarded request gets NOT_CONTROLLER on
+    /// the envelope itself, so that the forwarding broker retries with another controller (Kafka:
+    /// `RequestChannel.Request`).
     pub fn frame_not_controller<R: Request>(&self, response: &R::Response) -> Vec<Part> {
         match self.envelope {
             None => self.frame::<R>(response),
@@ -70,7 +71,7 @@ impl Reply {
         }
     }
 
-    /// The envelope itself is refused.
+    /// Encodes a response that rejects the envelope itself.
     pub fn frame_refused(&self, error: ErrorCode) -> Vec<Part> {
         seal(self.envelope.unwrap_or(self.correlation_id), None, error)
     }
@@ -79,7 +80,7 @@ impl Reply {
         ctx.out.send(self.conn, parts);
     }
 
-    /// Nothing more is read from the connection until the answer is given.
+    /// Mutes the connection, so that no further request is read until the response is sent.
     pub fn park(&self, ctx: &mut Ctx<'_>) {
         ctx.out.push(Output::Mute { conn: self.conn });
     }

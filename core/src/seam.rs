@@ -1,8 +1,8 @@
-//! The only types that cross between the logic and the world.
+//! The I/O interface: the only types that cross between the state machines and the outside world.
 //!
-//! A machine never reads a clock, a socket, a file or a random source: the driver (native or simulated) hands it
-//! time, frames and a [`Disk`], and performs what it wrote into the [`Outbox`], in order, without interpreting it.
-//! So `(config, seed, disk image, [(Now, Input)])` fixes every output, and a recording replays anywhere.
+//! A state machine never reads a clock, socket, file or random source directly. The driver (native or simulated) passes
+//! it the time, frames and a [`Disk`], and executes the outputs in the [`Outbox`] in order, without interpreting them.
+//! `(config, seed, disk image, [(Now, Input)])` therefore determines every output, and a recording replays anywhere.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,7 @@ pub use crate::{
     time::{Now, Time},
 };
 
-/// Everything that can happen to a node. Closed and owned: a run of one is a list of these.
+/// An event delivered to a node. Inputs own their data, and a list of them fully describes a node's run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Input {
     /// `deadline()` was reached. A spurious wake is a no-op.
@@ -29,28 +29,28 @@ pub enum Input {
     Opened { conn: ConnId, listener: Option<Listener>, peer: String, principal: String },
     /// One whole Kafka frame, without its length prefix. `cause` is the simulator's link to the event that sent it.
     Frame { conn: ConnId, bytes: Bytes, cause: Option<EventId> },
-    /// All that was sent on a connection whose buffer had filled has left.
+    /// The connection's send buffer, which had filled up, has drained.
     Writable { conn: ConnId },
-    /// The connection is gone (also: it could not be opened). No more frames come from it.
+    /// The connection closed, or could not be opened. No more frames arrive on it.
     Closed { conn: ConnId },
-    /// Answer to [`Output::Sync`].
+    /// The completion of an [`Output::Sync`].
     Synced { token: Token, result: Result<(), DiskError> },
-    /// Answer to [`Output::Job`].
+    /// The completion of an [`Output::Job`].
     JobDone { token: Token, result: JobResult },
-    /// The process was asked to end cleanly (SIGTERM). The machine answers, when it may, with [`Output::Exit`].
+    /// A request to shut down cleanly (SIGTERM). The state machine emits [`Output::Exit`] when it is done.
     Shutdown,
-    /// Clients only: what a person or a script asks of them.
+    /// Clients only: a command from the user or a script.
     Command(Command),
     /// Brokers only: a connection was accepted on the listener with this name (KIP-103). `Opened` means `PLAINTEXT`.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
-/// Everything a machine may ask for. The driver performs these in order.
+/// An effect requested by a state machine. The driver executes outputs in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
-    /// Accept connections from now on. Until then they are refused, as if nobody were there.
+    /// Start accepting connections. Until then, connection attempts are refused.
     Listen,
-    /// Open a connection. `conn` was drawn by [`Outbox::new_conn`]; answered by `Opened` or `Closed`.
+    /// Open a connection, with an id from [`Outbox::new_conn`]. Completed by `Opened` or `Closed`.
     Open {
         conn: ConnId,
         to: Endpoint,
@@ -64,31 +64,31 @@ pub enum Output {
         parts: Vec<Part>,
         cause: Option<EventId>,
     },
-    /// Read nothing more from this connection for now: one of its requests is worked on or parked, as in Kafka.
+    /// Stop reading from this connection while one of its requests is in progress or delayed, as Kafka does.
     Mute {
         conn: ConnId,
     },
     Unmute {
         conn: ConnId,
     },
-    /// Make durable; answered by exactly one `Synced`.
+    /// Make the target durable. Completed by exactly one `Synced`.
     Sync {
         token: Token,
         target: SyncTarget,
     },
-    /// Long pure work; answered by exactly one `JobDone`.
+    /// Run a long, pure computation. Completed by exactly one `JobDone`.
     Job {
         token: Token,
         job: Job,
     },
-    /// This connection's other end is that node (from its fetches or registration): links are cut by identity.
+    /// Identifies the connection's peer (from its fetches or registration), because links are cut by node id.
     Identified {
         conn: ConnId,
         peer: NodeId,
     },
     /// A clean shutdown is complete; the driver may end the process.
     Exit,
-    /// Something happened that people want to see. `note`: it is rare, and a line in the log of a node.
+    /// A trace event. `note` marks a rare event that also goes to the node's log.
     Trace {
         id: EventId,
         cause: Option<EventId>,
@@ -97,15 +97,16 @@ pub enum Output {
     },
 }
 
-/// A node's logic. Deterministic and total: hostile bytes end in `Close` or an error code, never in a panic.
+/// A node's state machine. It is deterministic and total: malformed bytes lead to `Close` or an error code, never to a
+/// panic.
 pub trait Machine {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input);
 
-    /// When it wants [`Input::Wake`] if nothing else happens before. `None`: never.
+    /// The time at which to deliver [`Input::Wake`] if no other input arrives first. `None` if no timer is set.
     fn deadline(&self) -> Option<Time>;
 }
 
-/// What a machine is given while it handles one input.
+/// The context passed to a state machine while it handles one input.
 pub struct Ctx<'a> {
     pub now: Now,
     pub disk: &'a mut dyn Disk,
@@ -113,13 +114,13 @@ pub struct Ctx<'a> {
 }
 
 impl Ctx<'_> {
-    /// Milliseconds of the monotonic clock: what timers are measured in.
+    /// The monotonic clock in milliseconds, which timers use.
     pub fn ms(&self) -> u64 {
         self.now.mono.as_ms()
     }
 }
 
-/// How far the ids of an [`Outbox`] have been counted.
+/// The id counters of an [`Outbox`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbering {
     event: u64,
@@ -127,7 +128,7 @@ pub struct Numbering {
     token: u64,
 }
 
-/// Where a machine writes what it wants done. Owned by the driver, one per machine, reused between inputs.
+/// The queue of a state machine's outputs. The driver owns one per state machine and reuses it between inputs.
 #[derive(Clone, Debug)]
 pub struct Outbox {
     outputs: Vec<Output>,
@@ -141,7 +142,8 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// `salt` keeps the ids of two machines of one node apart (0 the broker, 1 the controller).
+    /// Creates an outbox. `salt` separates the ids of a node's two state machines (0 for the broker, 1 for the
+    /// controller).
     pub fn new(node: NodeId, salt: u8, tracing: bool) -> Self {
         let base = u64::from(salt) << 36;
         Self {
@@ -156,7 +158,7 @@ impl Outbox {
         }
     }
 
-    /// Goes on counting where another one stood, and traces nothing.
+    /// Creates an outbox that continues from saved id counters, with tracing off.
     pub fn resume(node: NodeId, Numbering { event, conn, token }: Numbering) -> Self {
         Self { next_event: event, next_conn: conn, next_token: token, ..Self::new(node, 0, false) }
     }
@@ -165,7 +167,7 @@ impl Outbox {
         Numbering { event: self.next_event, conn: self.next_conn, token: self.next_token }
     }
 
-    /// The driver calls this before each input: events and frames that follow were caused by `cause`.
+    /// Sets the cause of the events and frames that follow. The driver calls this before each input.
     pub fn begin(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
@@ -174,12 +176,12 @@ impl Outbox {
         self.outputs.push(output);
     }
 
-    /// What was written and not yet taken.
+    /// The outputs that have not been drained yet.
     pub fn written(&self) -> &[Output] {
         &self.outputs
     }
 
-    /// Takes what was written, in order.
+    /// Removes and returns the outputs, in order.
     pub fn drain(&mut self) -> std::vec::Drain<'_, Output> {
         self.outputs.drain(..)
     }
@@ -188,7 +190,8 @@ impl Outbox {
         self.outputs.is_empty()
     }
 
-    /// A fresh id for a connection this machine opens; the driver draws accepted ones with the top bit clear.
+    /// Returns a new id for an outbound connection. The driver allocates ids for accepted connections, with the top bit
+    /// clear.
     pub fn new_conn(&mut self) -> ConnId {
         self.next_conn += 1;
         ConnId(ConnId::OUTBOUND | self.next_conn)
@@ -223,20 +226,20 @@ impl Outbox {
         token
     }
 
-    /// Records an event, caused by the event that led to the current input (or by the last one traced in it). The id
-    /// advances even when nobody listens, so that ids do not depend on who watches; the closure runs only if someone does.
+    /// Records an event caused by the last event traced for this input, or else by the input's cause. The id advances
+    /// even with tracing off, so that ids do not depend on tracing; the closure runs only with tracing on.
     pub fn trace(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         let cause = self.cause;
         self.trace_because(cause, kind)
     }
 
-    /// As [`Self::trace`], with a cause remembered from earlier (a timer that was set, a request that was parked).
+    /// Like [`Self::trace`], with a cause saved earlier, such as when a timer was set or a request was delayed.
     pub fn trace_because(&mut self, cause: Option<EventId>, kind: impl FnOnce() -> EventKind) -> EventId {
         self.record(cause, false, kind)
     }
 
-    /// As [`Self::trace`], for what is rare and belongs into the log of a node although nobody watches: elections,
-    /// recoveries, refusals of the disk.
+    /// Like [`Self::trace`], for rare events that belong in the node's log even with tracing off: elections, recoveries
+    /// and disk errors.
     pub fn note(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         self.record(self.cause, true, kind)
     }
@@ -255,12 +258,12 @@ impl Outbox {
         id
     }
 
-    /// The event that what is written next will be caused by.
+    /// The cause that the next event or frame will have.
     pub fn cause(&self) -> Option<EventId> {
         self.cause
     }
 
-    /// Continues an earlier chain: what follows is caused by `cause`.
+    /// Continues an earlier causal chain: subsequent events and frames are caused by `cause`.
     pub fn because(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
@@ -269,7 +272,7 @@ impl Outbox {
         self.tracing = tracing;
     }
 
-    /// Notes are written even while nothing else is.
+    /// Sets whether notes are emitted while tracing is off.
     pub fn set_noting(&mut self, noting: bool) {
         self.noting = noting;
     }

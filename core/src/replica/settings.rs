@@ -1,4 +1,4 @@
-//! The configuration of one partition in force: set on its topic, or on brokers, or Kafka's default.
+//! The effective configuration of a partition: the topic's value, else the broker's, else Kafka's default.
 
 use crate::{
     config::NodeConfig,
@@ -7,7 +7,7 @@ use crate::{
     wire::batch::{Codec, Compression},
 };
 
-/// What a leader checks records against, and when its log forgets them (Kafka: `LogConfig`).
+/// A partition's settings for record validation, replication and retention (Kafka: `LogConfig`).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     pub min_insync_replicas: usize,
@@ -19,7 +19,7 @@ pub struct Settings {
 impl Settings {
     pub fn of_topic(topic: &str, image: &MetadataImage, node: &NodeConfig) -> Self {
         let text = |key: &str| configs::topic_value(image, topic, key, node).unwrap_or_default();
-        // The controller refuses values that are no numbers, so the fallback never speaks.
+        // The controller rejects non-numeric values, so the fallback is never used.
         let number = |key: &str, fallback: i64| text(key).trim().parse::<i64>().unwrap_or(fallback);
         let size = |key: &str, fallback: u32| u32::try_from(number(key, i64::from(fallback))).unwrap_or(fallback);
         let time = |key: &str, fallback: u64| u64::try_from(number(key, fallback as i64)).unwrap_or(fallback);
@@ -63,13 +63,13 @@ impl Settings {
         }
     }
 
-    /// `min.insync.replicas`, never more than there are replicas.
+    /// `min.insync.replicas`, capped at the number of replicas.
     pub fn effective_min_isr(&self, replicas: usize) -> usize {
         self.min_insync_replicas.min(replicas)
     }
 }
 
-/// `compression.type` names what records are packed in, or leaves that to their producer (`BrokerCompressionType`).
+/// Parses `compression.type`. `None` keeps the producer's codec (`BrokerCompressionType`).
 fn compression(name: &str, level: impl Fn(Codec) -> i32) -> Option<Compression> {
     if name == "uncompressed" {
         return Some(Compression { codec: Codec::None, level: -1 });

@@ -1,19 +1,19 @@
-//! Visiting all partitions every now and then, a bounded number in one step: with many of them a tick takes no longer, the
-//! walk is only spread over more ticks.
+//! A periodic scan of all partitions in bounded steps. With more partitions the scan takes more ticks, but no tick
+//! takes longer.
 
 use super::PartitionKey;
 use crate::seam::Time;
 
 /// Partitions visited in one step.
 pub(super) const STEP: usize = 500;
-/// Between the steps of one walk everybody else gets a turn.
+/// The pause between steps, which lets other work run.
 const PAUSE_MS: u64 = 20;
 
 #[derive(Clone, Debug)]
 pub(super) struct Walk {
     /// When the next step is due.
     pub next: Time,
-    /// Where the walk goes on; `None`: at the beginning.
+    /// The last partition visited; `None` starts from the beginning.
     pub after: Option<PartitionKey>,
 }
 
@@ -22,7 +22,7 @@ impl Walk {
         Self { next, after: None }
     }
 
-    /// A step ended with `last`; `None`: there was no partition left.
+    /// Records a step that ended at `last` (`None` if no partition was left) and schedules the next one.
     pub(super) fn stepped(&mut self, last: Option<PartitionKey>, visited: usize, now: Time, interval_ms: u64) {
         self.after = last.filter(|_| visited == STEP);
         self.next = now.plus_ms(if self.after.is_some() { PAUSE_MS } else { interval_ms });

@@ -7,7 +7,7 @@ use crate::wire::{
     error::ErrorCode,
 };
 
-/// Says nothing that anybody could mean: Kafka does not read such a request (`DescribeAclsRequest` and its siblings).
+/// The UNKNOWN enum code. Kafka fails to parse a request that contains it (`DescribeAclsRequest` and its siblings).
 const UNKNOWN: i8 = 0;
 
 fn why(error: ErrorCode) -> Option<String> {

@@ -1,5 +1,5 @@
-//! Requests for delegation tokens (KIP-48) on a connection that nobody has logged in on: tokens would be given to anybody
-//! (Kafka: `KafkaApis.allowTokenRequests`).
+//! Rejects delegation token requests (KIP-48), which are not allowed on unauthenticated connections (Kafka:
+//! `KafkaApis.allowTokenRequests`).
 
 use crate::{
     seam::Listener,
@@ -17,7 +17,7 @@ const NEVER: i64 = -1;
 
 pub(super) fn create(request: &CreateDelegationTokenRequest, principal: &str) -> Option<CreateDelegationTokenResponse> {
     let (kind, name) = principal.split_once(':').unwrap_or(("User", principal));
-    // Who names an owner asks for him; an owner of no type is more than Kafka can think.
+    // A request that names an owner is made on that owner's behalf. Kafka fails on an owner without a principal type.
     let named = request.owner_principal_name.as_deref().filter(|owner| !owner.is_empty());
     let (error, owner_type, owner) = match (&request.owner_principal_type, named) {
         (Some(owner_type), Some(owner)) => (NOT_ALLOWED, owner_type.as_str(), owner),
@@ -45,7 +45,7 @@ pub(super) fn expire(_: &ExpireDelegationTokenRequest) -> Option<ExpireDelegatio
     Some(ExpireDelegationTokenResponse { error_code: NOT_ALLOWED, expiry_timestamp_ms: NEVER, ..Default::default() })
 }
 
-/// A controller of Kafka advertises this one and has no answer to it.
+/// Kafka's controller advertises this API but has no handler for it.
 pub(super) fn describe(listener: Listener) -> Option<DescribeDelegationTokenResponse> {
     let error_code = match listener {
         Listener::Broker => NOT_ALLOWED,

@@ -1,5 +1,5 @@
-//! What is answered to requests about security while there is none: no authorizer, no SASL, no delegation tokens. Brokers
-//! and controllers answer the same, as Kafka's do with their defaults on a PLAINTEXT listener.
+//! Responses to security requests when security is disabled: no authorizer, SASL or delegation tokens. Brokers and
+//! controllers respond as Kafka's do with default settings on a PLAINTEXT listener.
 
 mod acls;
 mod delegation_tokens;
@@ -28,7 +28,7 @@ use crate::{
     },
 };
 
-/// A request, and where it was asked.
+/// The context of a security request.
 #[derive(Clone, Copy, Debug)]
 pub struct Asked<'a> {
     pub reply: &'a Reply,
@@ -37,7 +37,8 @@ pub struct Asked<'a> {
 }
 
 impl Asked<'_> {
-    /// Why nothing about rules (ACLs) is done: whoever asks may not, or there is nobody who would hold to them.
+    /// The error for an ACL request: an authorization failure if the principal is not allowed, otherwise
+    /// SECURITY_DISABLED.
     fn refused(&self) -> ErrorCode {
         let cluster = Resource::Cluster;
         let may = authorize::may(self.config.acls.as_deref(), &self.reply.principal, self.reply.api_key, cluster);
@@ -45,7 +46,7 @@ impl Asked<'_> {
     }
 }
 
-/// What [`answer`] answers.
+/// The APIs that this module handles.
 pub const APIS: [ApiKey; 9] = [
     ApiKey::SaslHandshake,
     ApiKey::SaslAuthenticate,
@@ -58,7 +59,8 @@ pub const APIS: [ApiKey; 9] = [
     ApiKey::DescribeDelegationToken,
 ];
 
-/// `None`: the request cannot be read, or contradicts itself so that Kafka closes the connection, or is another API's.
+/// Returns the response frame. Returns `None` if the request is malformed, is invalid in a way that makes Kafka close
+/// the connection, or belongs to another API.
 pub fn answer(asked: Asked<'_>, body: &Bytes) -> Option<Vec<Part>> {
     match asked.reply.api_key {
         ApiKey::SaslHandshake => of::<SaslHandshakeRequest>(asked, body, sasl::handshake),

@@ -1,5 +1,5 @@
-//! SaslHandshake and SaslAuthenticate where no login is asked for: a client that has come this far has passed, as far as
-//! the broker is concerned (Kafka: `KafkaApis.handleSaslHandshakeRequest`, `handleSaslAuthenticateRequest`).
+//! SaslHandshake and SaslAuthenticate on a listener without SASL, where the broker treats the client as already
+//! authenticated (Kafka: `KafkaApis.handleSaslHandshakeRequest`, `handleSaslAuthenticateRequest`).
 
 use crate::wire::{
     error::ErrorCode,

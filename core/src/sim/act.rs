@@ -1,4 +1,4 @@
-//! What a person may do to the world: faults, and requests to its clients.
+//! Applies user actions to the world: injected faults and commands to its clients.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,8 +27,8 @@ use crate::{
 };
 
 impl World {
-    /// Does what a person may do, after everything of this instant has happened. The error says why it cannot be done;
-    /// nothing has changed then.
+    /// Applies a user action after all events of the current instant. On error nothing changes, and the message gives
+    /// the reason.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         self.run_until(self.now);
         if let Some(halt) = self.halted() {
@@ -91,7 +91,7 @@ impl World {
         }
     }
 
-    /// Nobody hears what the cluster answers, so what it would refuse for its words is refused here.
+    /// Sends an admin command. The response is discarded, so invalid arguments are rejected here.
     fn administer(&mut self, command: &AdminCommand) -> Result<(), String> {
         if let AdminCommand::Config { key, value, .. } = command {
             let known = table::key(Scope::Topic, key).ok_or_else(|| unknown(key))?;
@@ -103,7 +103,7 @@ impl World {
         Ok(())
     }
 
-    /// Any broker that runs, or the leader whose records are to go.
+    /// Returns a running broker to handle the command; for DeleteRecords, the partition's leader.
     fn who_does(&self, command: &AdminCommand) -> Option<NodeIndex> {
         let leads = |broker: &Broker| match command {
             AdminCommand::DeleteRecords { partition, .. } => {
@@ -123,7 +123,7 @@ impl World {
         if !self.nodes[ix].listening {
             return Err(format!("{node} is not listening"));
         }
-        // A member that commits offsets twice in its own generation may make its group go back.
+        // Replaying an offset commit within its generation may legitimately move the group's offsets back.
         if api_key == ApiKey::OffsetCommit.code()
             && let Some(checks) = &mut self.checks
         {
@@ -162,7 +162,7 @@ impl World {
         let is_free = |name: &String| self.scenario.clients.iter().all(|client| client.name() != name);
         config.name = ('A'..='Z').map(String::from).find(is_free).ok_or("all consumer names from A to Z are in use")?;
         config.id = NodeId(self.nodes.iter().map(|node| node.id.0).max().expect("there is one like it") + 1);
-        // Two with the same would shut each other out.
+        // Two consumers with the same instance id would fence each other.
         config.group_instance_id = None;
         let (id, role) = (config.id, Role::Client(NodeKind::Consumer, self.scenario.clients.len()));
         Arc::make_mut(&mut self.scenario).clients.push(ClientConfig::Consumer(config));
@@ -195,7 +195,7 @@ impl World {
         self.start(id)
     }
 
-    /// Nodes of the cluster: only they have disks.
+    /// Looks up a broker or controller, the only nodes with disks.
     fn server(&self, node: NodeId) -> Result<NodeIndex, String> {
         let ix = self.known(node)?;
         let is_server = self.nodes[ix].role.kind().is_server();
@@ -318,7 +318,7 @@ impl World {
     fn heal(&mut self) {
         self.net.heal();
         self.record_event(0, None, || EventKind::LinksHealed);
-        // What was held is sent again, in order: it needs the way once more.
+        // Held frames are retransmitted in order, so they incur the link latency again.
         let again = Time(self.now.0 + self.scenario.latency_us);
         for key in self.net.conns.keys().copied().collect::<Vec<_>>() {
             for side in 0..2 {
@@ -409,7 +409,7 @@ impl World {
     }
 }
 
-/// Of a topic's configuration, with those that may have been meant.
+/// Builds the error for an unknown topic setting, with suggestions.
 fn unknown(key: &str) -> String {
     let names = table::keys(Scope::Topic).iter().map(|known| known.name);
     let begins: Vec<&str> = names.clone().filter(|name| !key.is_empty() && name.starts_with(key)).collect();

@@ -1,4 +1,4 @@
-//! The text of an action, as links, scripts, lessons and scenarios have it: `kill:1`, `cut:1:101:one-way`.
+//! The text format of actions in links, scripts, lessons and scenarios: `kill:1`, `cut:1:101:one-way`.
 
 use std::str::FromStr;
 
@@ -9,7 +9,7 @@ use crate::{
     view::Action,
 };
 
-/// The words of an action, as in a link and in scripts: `kill:1`, `cut:1:101:one-way`.
+/// Formats an action as it appears in links and scripts: `kill:1`, `cut:1:101:one-way`.
 pub fn print_action(action: &Action) -> String {
     let optional = |id: &Option<NodeId>| id.map(|id| id.to_string()).unwrap_or_default();
     let partition = |p: &Option<i32>| p.map(|p| p.to_string()).unwrap_or_default();
@@ -46,7 +46,7 @@ pub fn print_action(action: &Action) -> String {
         }
         Action::Type { line } => format!("type:{}", escape(line)),
         Action::Produce { producer, topic, partition: p, key, value } => {
-            // "=" keeps an empty key apart from no key.
+            // "=" distinguishes an empty key from no key.
             let key = key.as_ref().map(|k| format!("={}", escape(k))).unwrap_or_default();
             format!("produce:{}:{}:{}:{key}:{}", optional(producer), escape(topic), partition(p), escape(value))
         }
@@ -63,12 +63,12 @@ pub fn print_action(action: &Action) -> String {
     }
 }
 
-/// Reads what [`print_action`] wrote; the error completes the sentence "the action ...".
+/// Parses the output of [`print_action`]. The error completes the sentence "the action ...".
 pub fn parse_action(text: &str) -> Result<Action, String> {
     let mut words = text.split(':');
     let verb = words.next().unwrap_or_default();
     let words = Words(words.collect());
-    // Beside each action: how many words it may have.
+    // Each action is paired with its maximum number of arguments.
     let (action, most) = match verb {
         "kill" => (Action::Kill { node: words.node(0)? }, 1),
         "stop" => (Action::Stop { node: words.node(0)? }, 1),
@@ -121,14 +121,14 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
     if words.0.len() > most { Err("has too many arguments".into()) } else { Ok(action) }
 }
 
-/// Reads an action as people write it, with blanks: `kill 1`. The error is a whole sentence.
+/// Parses an action written with spaces, such as `kill 1`. The error is a complete sentence.
 pub fn read_action(text: &str) -> Result<Action, String> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let verb = words.first().copied().unwrap_or_default();
     parse_action(&words.join(":")).map_err(|why| format!("the action {verb:?} {why}"))
 }
 
-/// What stands behind the verb of an action.
+/// The arguments that follow an action's verb.
 struct Words<'a>(Vec<&'a str>);
 
 impl<'a> Words<'a> {
@@ -141,7 +141,7 @@ impl<'a> Words<'a> {
         word.parse().map_err(|_| format!("has {word:?} where a {what} belongs"))
     }
 
-    /// May be left empty.
+    /// Parses an argument that may be empty.
     fn optional<T: FromStr>(&self, i: usize, what: &str) -> Result<Option<T>, String> {
         if self.word(i, what)?.is_empty() { Ok(None) } else { self.parse(i, what).map(Some) }
     }
@@ -154,7 +154,7 @@ impl<'a> Words<'a> {
         self.parse(i, "node").map(NodeId)
     }
 
-    /// What all words from `from` on say.
+    /// Parses the arguments from index `from` onwards as a command.
     fn command<T>(&self, from: usize, parse: fn(&[&str]) -> Result<T, String>) -> Result<T, String> {
         let words = self.0.iter().skip(from).map(|word| unescape(word)).collect::<Result<Vec<_>, _>>()?;
         parse(&words.iter().map(String::as_str).collect::<Vec<_>>())
@@ -208,13 +208,13 @@ pub(super) fn escape(text: &str) -> String {
     escaped
 }
 
-/// Reads percent-encoded text. The error completes the sentence "the action ...".
+/// Decodes percent-encoded text. The error completes the sentence "the action ...".
 pub fn unescape(text: &str) -> Result<String, String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();
     while let Some(byte) = rest.next() {
         if byte != b'%' {
-            // Browsers encode some characters of their own accord, so any byte that stands for itself is fine.
+            // Accept any literal byte, since browsers differ in which characters they encode.
             bytes.push(byte);
             continue;
         }

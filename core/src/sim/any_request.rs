@@ -1,5 +1,5 @@
-//! Every advertised API in every version, with contents from plausible to absurd, at a running cluster: nothing that a
-//! client sends may end a node.
+//! Sends every advertised API in every version to a running cluster, with contents from plausible to absurd. No client
+//! request may crash a node.
 
 use bytes::Bytes;
 use fastrand::Rng;
@@ -11,7 +11,7 @@ use crate::{
     wire::{api::ApiKey, header::RequestHeader, message::Message},
 };
 
-// Its other entry serves the tests of the codec.
+// The module's other entry point is used only by the codec tests.
 #[allow(dead_code)]
 #[path = "../../tests/wire/random.rs"]
 mod random;
@@ -38,7 +38,7 @@ fn request(rng: &mut Rng, key: ApiKey, version: i16, palette: &random::Palette) 
     frame.into()
 }
 
-/// Sends the requests of all versions of `key` on one connection each to `node`, and lets time pass.
+/// Sends requests in every version of `key` to `node`, each on its own connection, and advances time.
 fn try_all(base: &World, node: NodeId, listener: Listener, key: ApiKey, palette: &random::Palette) {
     let mut world = base.clone();
     let node = world.index(node).expect("a node of the scenario");

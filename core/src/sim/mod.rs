@@ -1,7 +1,8 @@
-//! A world to run Kafka in: discrete events, one seed, links and disks that fail on command, and a memory of it all.
+//! A deterministic discrete-event simulator for Kafka, with a single seed, injectable network and disk faults, and a
+//! recorded history.
 //!
-//! Read `scenario` (what a world is made of), `world` (how it moves), `network`, `session` and `timeline` (how it is
-//! kept, shared and rewound), `check` (what must never happen) and `fuzz` (trying to make it happen).
+//! Start with `scenario` (the cluster's definition), `world` (the event loop), `network`, `session` and `timeline`
+//! (saving, sharing and rewinding a run), `check` (invariants) and `fuzz` (the search for violations).
 
 mod act;
 mod action;
@@ -43,12 +44,12 @@ pub use world::{Answer, Halt, World};
 pub use crate::deprecated::SCENARIOS;
 use crate::trace::Event;
 
-/// Events that people see by default: all but background traffic.
+/// Whether an event is shown by default. Only background traffic is hidden.
 pub fn visible(event: &Event) -> bool {
     !event.kind.is_background()
 }
 
-/// Moments worth jumping to: faults, elections, ISR changes, errors.
+/// Whether an event is worth jumping to: a fault, election, ISR change or error.
 pub fn interesting(event: &Event) -> bool {
     event.kind.is_interesting()
 }

@@ -1,9 +1,9 @@
-//! The partitions of one fetch session: in which order they are answered, what was last told of each, and which of them rest
+//! The partitions of one fetch session: their response order, the state last sent for each, and which are idle
 //! (`FetchSession`).
 //!
-//! A partition rests when its fetcher has all there is and knows all that an answer would say: until it changes, looking at
-//! it again finds nothing. Kafka looks at every partition of a session at every fetch; with ten thousand of them that is most
-//! of what a broker at rest does.
+//! A partition is idle when its fetcher has all of its data and its current offsets, so reading it again finds nothing
+//! until it changes. Kafka reads every partition of a session on every fetch; with ten thousand partitions, that is
+//! most of an idle broker's work.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,7 +18,7 @@ use crate::{
     wire::fetch::PartitionData,
 };
 
-/// Id, or else name, and partition.
+/// Topic id (or name, if fetched by name) and partition index.
 type CacheKey = (Uuid, Arc<str>, i32);
 
 #[derive(Clone, Debug)]
@@ -27,11 +27,11 @@ pub(super) struct Session {
     pub(super) by_id: bool,
     pub(super) last_used: Time,
     asker: Asker,
-    /// In the order of the answer. A partition that gave data goes to the end, so that each gets its turn.
+    /// The partitions in response order. A partition that returned data moves to the end, for fairness.
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
-    /// Those to look at with the next fetch; all others rest.
+    /// The partitions to read on the next fetch; all others are idle.
     awake: BTreeSet<u64>,
     resting: BTreeMap<PartitionKey, u64>,
 }
@@ -39,7 +39,7 @@ pub(super) struct Session {
 #[derive(Clone, Debug)]
 struct Cached {
     planned: PlannedPartition,
-    /// As last told; -1 is never true, so that the next answer is news.
+    /// The value last sent. -1 never matches, which forces the partition into the next response.
     high_watermark: i64,
     log_start_offset: i64,
 }
@@ -67,22 +67,22 @@ impl Session {
         self.asker.replica.map(|replica| replica.id)
     }
 
-    /// A topic that was asked for by its id is known by that alone.
+    /// Returns the cache key. A topic requested by id is keyed by its id alone.
     fn key(&self, planned: &PlannedPartition) -> CacheKey {
         let name = if self.by_id { Arc::from("") } else { Arc::clone(&planned.topic) };
         (planned.topic_id, name, planned.index)
     }
 
-    /// The fetcher says where it is in this partition. Returns the partition if it rested.
+    /// Adds a partition or updates its fetch position. Returns its key if it was idle.
     pub(super) fn put(&mut self, planned: PlannedPartition) -> Option<PartitionKey> {
         let key = self.key(&planned);
         if let Some(&order) = self.index.get(&key)
             && let Some(cached) = self.order.get_mut(&order)
         {
-            // The name that the id once had stays: so it is noticed that another topic has it now.
+            // Keep the name that the id first resolved to, to detect that the name now belongs to another topic.
             let topic = Arc::clone(&cached.planned.topic);
             let before = std::mem::replace(&mut cached.planned, PlannedPartition { topic, order, ..planned });
-            // A fetcher throws away what it was told for the epoch before.
+            // A fetcher discards responses for the previous leader epoch, so send the state again.
             if before.current_leader_epoch != cached.planned.current_leader_epoch {
                 cached.high_watermark = -1;
             }
@@ -98,7 +98,7 @@ impl Session {
         None
     }
 
-    /// Returns the partition if it rested.
+    /// Removes a partition. Returns its key if it was idle.
     pub(super) fn forget(&mut self, topic_id: Uuid, name: &Arc<str>, index: i32) -> Option<PartitionKey> {
         let order = self.index.remove(&(topic_id, Arc::clone(name), index))?;
         let key = self.order.remove(&order)?.planned.key.ok();
@@ -107,7 +107,7 @@ impl Session {
         rested
     }
 
-    /// The partitions to look at, in order, each with its topic looked up anew.
+    /// Returns the partitions to read, in order, resolving each topic again.
     pub(super) fn awake(&mut self, mut resolve: impl FnMut(&mut PlannedPartition)) -> Vec<PlannedPartition> {
         let Self { order, awake, .. } = self;
         let cached = awake.iter().filter_map(|place| {
@@ -118,14 +118,15 @@ impl Session {
         cached.collect()
     }
 
-    /// Something may have changed. Returns the partition if it rested.
+    /// Reactivates a partition that may have changed. Returns it if it was idle.
     pub(super) fn wake(&mut self, key: PartitionKey) -> Option<&PlannedPartition> {
         let order = self.resting.remove(&key)?;
         self.awake.insert(order);
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Somebody else may see other things. Returns what rested.
+    /// Reactivates all partitions if the requester changed, since it may see different data. Returns those that were
+    /// idle.
     pub(super) fn wake_for(&mut self, asker: Asker) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();
@@ -136,7 +137,7 @@ impl Session {
         rested.into_keys().collect()
     }
 
-    /// The fetcher knows all that there is to say. Returns whether it rests from now on.
+    /// Marks a partition as idle because the fetcher is up to date. Returns whether it became idle.
     pub(super) fn rest(&mut self, planned: &PlannedPartition, key: PartitionKey) -> bool {
         let order = self.index.get(&self.key(planned)).copied();
         let order = order.filter(|order| self.awake.remove(order));
@@ -163,7 +164,8 @@ impl Session {
         self.order.values().map(|cached| &cached.planned)
     }
 
-    /// `FetchSession.CachedPartition.maybeUpdateResponseData`.
+    /// Records the state being sent and returns whether the response must include the partition
+    /// (`FetchSession.CachedPartition.maybeUpdateResponseData`).
     pub(super) fn told(&mut self, planned: &PlannedPartition, data: &PartitionData, bytes: usize) -> bool {
         let key = self.key(planned);
         let Some(order) = self.index.get_mut(&key) else { return true };

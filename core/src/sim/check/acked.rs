@@ -1,5 +1,5 @@
-//! Acknowledged implies not lost: what a producer with acks=all was told is stored is in the log of every leader that
-//! comes after, at the offset it was told, and the offsets of one producer's records grow in the order it sent them.
+//! Invariant: acknowledged records are not lost. A batch acknowledged with acks=all is in the log of every later leader
+//! at the acknowledged offset, and a producer's records get increasing offsets in the order it sent them.
 
 use std::collections::BTreeMap;
 
@@ -16,9 +16,9 @@ use crate::{
 pub(super) struct Acked {
     /// By partition and base offset: producer id, epoch, sequence, number of records.
     batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
-    /// By producer and partition: handle of the last record acknowledged, and its offset.
+    /// The offset of each acknowledged record handle, by producer and partition.
     order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
-    /// Leader epochs at whose beginning a leader's log was looked at.
+    /// The leader epoch at whose start each leader's log was last checked.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,
 }
 
@@ -55,11 +55,11 @@ impl Acked {
             }
             order.insert(*handle, offset);
         }
-        // Only neighbours are ever compared: a window is enough.
+        // Only neighbouring records are compared, so a window is enough.
         order.keep_last(10_000);
     }
 
-    /// A broker that has just begun to lead must have it all.
+    /// Checks that a newly elected leader has every acknowledged batch.
     pub(super) fn check(
         &mut self,
         id: NodeId,
@@ -84,7 +84,7 @@ impl Acked {
 
     fn log_has_all(&self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
         let Some(acked) = self.batches.get(&partition.name) else { return };
-        // Of what compaction has been at, another promise speaks.
+        // Compacted logs are covered by the compaction checker.
         if partition.log.cleaned_to().is_some() || partition.settings.log.compacted {
             return;
         }
@@ -116,7 +116,7 @@ impl Acked {
         }
     }
 
-    /// Forgets what was acknowledged from this offset on.
+    /// Drops the acknowledgements from this offset onwards.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         if let Some(batches) = self.batches.get_mut(partition) {
             batches.retain(|offset, _| offset < from);
@@ -127,7 +127,7 @@ impl Acked {
 
     pub(super) fn ended(&mut self, id: NodeId) {
         self.looked.retain(|(node, _), _| *node != id);
-        // A client that is started again numbers its records anew.
+        // A restarted client numbers its records from the start again.
         self.order.retain(|(node, _), _| *node != id);
     }
 
@@ -136,7 +136,8 @@ impl Acked {
     }
 }
 
-/// Whether it leads, and has not been succeeded without having heard of it: then it lacks what its successor was sent.
+/// Whether this replica is the current leader. A deposed leader that is unaware of its successor lacks the successor's
+/// records.
 fn leads(partition: &Partition, ledger: &Ledger) -> bool {
     let newest = ledger.newest(partition.key).map(|newest| newest.leader_epoch);
     partition.leadership().is_some() && newest.is_none_or(|newest| newest == partition.leader_epoch())

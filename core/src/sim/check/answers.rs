@@ -1,6 +1,6 @@
-//! What servers answer, held against what was so when the question came: a commit of offsets by an older generation and an
-//! ISR asked for on old knowledge are refused, votes go to logs that are as up to date as the voter's, and each voter
-//! grants one an epoch.
+//! Checks server responses against the state when the request arrived. Offset commits from an older generation and
+//! stale AlterPartition requests are rejected. A voter votes once per epoch, and only for a log at least as up to date
+//! as its own.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -28,7 +28,7 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Answers {
-    /// By server and connection.
+    /// Pending requests, by server and connection.
     asked: BTreeMap<(NodeId, ConnId), VecDeque<Asked>>,
 }
 
@@ -41,12 +41,12 @@ struct Asked {
 
 #[derive(Clone, Debug)]
 enum Question {
-    /// And the generation that the coordinator had then.
+    /// Includes the coordinator's generation when the request arrived.
     OffsetCommit {
         request: OffsetCommitRequest,
         generation: i32,
     },
-    /// And when it came: an answer may wait until what was written before is replicated.
+    /// Includes the arrival time, since the response may wait for earlier writes to be replicated.
     Heartbeat {
         request: HeartbeatRequest,
         at: Time,
@@ -55,7 +55,7 @@ enum Question {
     Vote(VoteRequest),
 }
 
-/// Who answers.
+/// The server that sends a response.
 pub(super) struct Server<'a> {
     pub(super) id: NodeId,
     pub(super) process: &'a Process,
@@ -69,7 +69,7 @@ impl Server<'_> {
 }
 
 impl Answers {
-    /// A request reaches a server.
+    /// Records a request that arrived at a server.
     pub(super) fn asked(
         &mut self,
         (id, process): (NodeId, &Process),
@@ -109,7 +109,7 @@ impl Answers {
         }
     }
 
-    /// A server answers.
+    /// Checks a server's response against its request.
     pub(super) fn answered(
         &mut self,
         server: &Server,
@@ -153,7 +153,7 @@ impl Answers {
                         let key = PartitionKey { topic_id: topic.topic_id, partition: answer.partition_index };
                         let asked = request.topics.iter().filter(|t| t.topic_id == topic.topic_id);
                         let asked = asked.flat_map(|t| &t.partitions).find(|p| p.partition_index == key.partition);
-                        // What was asked for follows what the leader knew, and nothing else.
+                        // The change must apply directly on top of the partition epoch that the leader knew.
                         if asked.is_some_and(|asked| answer.partition_epoch > asked.partition_epoch + 1) {
                             let detail = format!("{key:?}: {asked:?} became {answer:?}");
                             found.add("an ISR asked for on old knowledge is refused", detail);
@@ -173,7 +173,7 @@ impl Answers {
         }
     }
 
-    /// The process ended: nobody will answer.
+    /// Drops the pending requests of a process that exited.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.asked.retain(|(node, _), _| *node != id);
     }
@@ -183,7 +183,7 @@ impl Answers {
     }
 }
 
-/// Generation of a group at its coordinator, -1 where there is none.
+/// Returns a group's generation at its coordinator, or -1 if the group is unknown.
 fn generation(process: &Process, group: &str) -> i32 {
     group_of(process, group).map_or(-1, ClassicGroup::generation)
 }

@@ -1,7 +1,7 @@
-//! Promises that must hold whatever happens, checked from outside the nodes, a file each. What a promise needs to
-//! remember lives here, so that a node that forgets does not take the evidence with it.
+//! Invariant checkers, one per file, that observe the nodes from outside. Each keeps its own history, so the evidence
+//! survives when a node loses its state.
 //!
-//! ARCHITECTURE.md lists what was broken to see them fail.
+//! ARCHITECTURE.md lists the bugs that were injected to verify that they fail.
 
 // The quorum and the controller.
 mod durability;
@@ -30,10 +30,10 @@ mod deletions;
 mod groups;
 mod sessions;
 
-// What servers answer.
+// Server responses.
 mod answers;
 
-// What they remember it in.
+// The map in which checkers store their history.
 mod shared_map;
 
 use std::collections::BTreeMap;
@@ -62,7 +62,7 @@ use crate::{
     },
 };
 
-/// All checkers. `Clone`, because a fork of the world takes its memory along.
+/// All checkers. `Clone`, because a fork of the world includes their history.
 #[derive(Clone, Debug, Default)]
 pub struct Checks {
     quorum: quorum::Quorum,
@@ -84,20 +84,20 @@ pub struct Checks {
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
     answers: answers::Answers,
-    /// What each node looked like when it was last checked: most inputs change nothing of it.
+    /// Each node's fingerprint at its last check, to skip the many inputs that change nothing.
     looked: BTreeMap<NodeId, u64>,
     looked_at_partitions: BTreeMap<NodeId, Vec<Looks>>,
     looked_at_quorum: BTreeMap<NodeId, u64>,
 }
 
-/// A promise that was broken, and how.
+/// An invariant violation and its details.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broken {
     pub promise: &'static str,
     pub detail: String,
 }
 
-/// Committed records that an unclean election lost, with Kafka's leave.
+/// Committed records lost in an unclean election, which Kafka permits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lost {
     pub partition: TopicPartition,
@@ -107,17 +107,17 @@ pub struct Lost {
     pub leader_epoch: i32,
 }
 
-/// Collects what is broken, and what was lost.
+/// The violations and permitted losses found by the checkers.
 #[derive(Debug, Default)]
 pub struct Findings {
     pub broken: Vec<Broken>,
     pub lost: Vec<Lost>,
-    /// Branches that promises speak of.
+    /// The coverage points that were reached.
     pub came_by: Vec<&'static str>,
 }
 
 impl Findings {
-    /// What is to happen sometimes, for the promise that speaks of it to mean anything.
+    /// Records a coverage point: a situation that must sometimes occur for an invariant to be exercised.
     fn came_by(&mut self, what: &'static str) {
         self.came_by.push(what);
     }
@@ -127,7 +127,7 @@ impl Findings {
     }
 }
 
-/// What of a partition the promises are about.
+/// The part of a partition's state that the invariants depend on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Looks {
     key: PartitionKey,
@@ -157,7 +157,7 @@ impl Looks {
 }
 
 impl Checks {
-    /// After a controller handled something.
+    /// Checks a controller after it handled an input.
     pub fn controller(&mut self, id: NodeId, controller: &Controller, disk: &MemDisk, found: &mut Findings) {
         let raft = controller.raft();
         let mut looks = Fold::default();
@@ -185,14 +185,14 @@ impl Checks {
         }
     }
 
-    /// Whether this controller has just moved the quorum's high watermark, and to where: then the disks of all voters are
-    /// to be looked at.
+    /// Returns the quorum's high watermark if this controller has just advanced it. The caller must then check the
+    /// voters' disks.
     pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
     }
 
-    /// What the voters have on their disks for good when `offset` is committed.
+    /// Checks that a majority of voters has synced the log up to the committed `offset`.
     pub fn quorum_disks<'a>(
         &mut self,
         offset: i64,
@@ -202,7 +202,7 @@ impl Checks {
         self.durability.check(offset, voters, found);
     }
 
-    /// After a broker handled something.
+    /// Checks a broker after it handled an input.
     pub fn broker(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, now: Now, found: &mut Findings) {
         self.sessions.check(id, broker, now.mono, found);
         let raft = broker.raft();
@@ -221,7 +221,7 @@ impl Checks {
         for partition in self.committed.meet(&changed) {
             self.acked.lose(&partition, 0);
             self.reads.made_again(&partition, now.wall_ms);
-            // Offsets of groups went with the old ones, sooner or later.
+            // Group offsets for the deleted topic are eventually removed too.
             self.groups.sought(&partition);
             self.exactly_once.deleted(&partition.topic);
         }
@@ -234,7 +234,7 @@ impl Checks {
         let known = Known { losses, producers, restarts: &self.restarts, ledger: &self.ledger };
         self.committed.check(id, &changed, disk, known, found);
         for (partition, output, counts) in self.committed.take_outputs() {
-            // What was lost is done again.
+            // After a loss, records are legitimately processed again.
             if self.losses.is_empty() {
                 self.exactly_once.ended(&partition, output, counts, found);
             }
@@ -248,11 +248,11 @@ impl Checks {
         }
     }
 
-    /// The broker's partitions that are not as they were when it was last checked.
+    /// Returns the broker's partitions that changed since its last check.
     fn changed<'a>(&mut self, id: NodeId, broker: &'a Broker) -> Vec<&'a Partition> {
         let before = self.looked_at_partitions.entry(id).or_default();
         let (mut changed, mut count) = (Vec::new(), 0);
-        // Both are in the order of their keys.
+        // Both sequences are sorted by key.
         for (at, partition) in broker.replicas().partitions().enumerate() {
             let looks = Looks::of(partition);
             count += 1;
@@ -274,7 +274,7 @@ impl Checks {
         changed
     }
 
-    /// The first leader after an unclean election defines what is true.
+    /// Accepts the log of the first leader after an unclean election as the committed history.
     fn lose(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
@@ -293,7 +293,7 @@ impl Checks {
         }
     }
 
-    /// The process of a node ended: what it believed it may believe anew.
+    /// Resets the per-process state of a node whose process exited.
     pub fn ended(&mut self, id: NodeId, now: Now) {
         self.restarts.insert(id, now.wall_ms);
         self.looked.remove(&id);
@@ -312,7 +312,7 @@ impl Checks {
         self.reads.ended(id);
     }
 
-    /// After a producer handled something, with what it was told of its batches.
+    /// Checks a producer after it handled an input, along with its delivery reports.
     pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
         told.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
         if let Some(verdict) = producer.last_verdict().filter(|_| self.losses.spare_transactions()) {
@@ -320,7 +320,7 @@ impl Checks {
         }
     }
 
-    /// Only acks=all promises anything.
+    /// Checks a delivery report. Only acks=all carries a guarantee.
     fn check_delivery(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
         if delivery.result.is_err() {
             self.producers.gave_up(id, delivery, producer.records(), now.wall_ms);
@@ -330,7 +330,7 @@ impl Checks {
 
     /// Checks an acknowledged batch against the committed log.
     pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
-        // -1: stored before, the broker no longer knows where.
+        // -1 marks a duplicate whose original offset the broker no longer knows.
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
         let Some(base_offset) = told else { return };
         if self.committed.acknowledged(delivery, base_offset, &self.losses, found) {
@@ -343,12 +343,12 @@ impl Checks {
         self.quorum.vote_once(voter, epoch, candidate, found);
     }
 
-    /// Whether a consumer that had ended is back in its group, which has not rebalanced since.
+    /// Whether a restarted consumer has rejoined its group and the group has not rebalanced since.
     pub fn has_just_returned(&self, id: NodeId) -> bool {
         self.groups.has_just_returned(id)
     }
 
-    /// What a consumer owns after it handled something.
+    /// Checks a consumer's assignment after it handled an input.
     pub fn consumer(&mut self, id: NodeId, consumer: &Consumer, found: &mut Findings) {
         self.groups.consumer(id, consumer, &self.losses, found);
         if let Some((.., owned)) = consumer.ownership() {
@@ -356,18 +356,18 @@ impl Checks {
         }
     }
 
-    /// Somebody has a consumer read this from elsewhere.
+    /// Records that a consumer was made to seek in this partition.
     pub fn sought(&mut self, partition: &TopicPartition) {
         self.groups.sought(partition);
         self.reads.sought(partition);
     }
 
-    /// A person has leaders elected, perhaps uncleanly, whatever the topic allows.
+    /// Records a manual leader election, which may be unclean regardless of the topic's configuration.
     pub fn election_asked_for(&mut self) {
         self.losses.asked_for = true;
     }
 
-    /// Somebody commits offsets for a second time: a group may go back to them.
+    /// Records a replayed OffsetCommit, which may move the group's offsets back.
     pub fn repeated(&mut self, frame: &Bytes) {
         if let Ok((head, body)) = parse_request(frame)
             && let Ok(request) = decode_body::<OffsetCommitRequest>(head.api_version, &body)
@@ -376,7 +376,7 @@ impl Checks {
         }
     }
 
-    /// A person changes the offsets of groups: what they commit next may lie before that.
+    /// Records an admin request that changes group offsets, after which later commits may be lower.
     pub fn administered(&mut self, frame: &Bytes) {
         let Ok((head, body)) = parse_request(frame) else { return };
         let groups = match head.api_key {
@@ -398,9 +398,9 @@ impl Checks {
         }
     }
 
-    /// What a consumer read.
+    /// Checks a record that a consumer read.
     pub fn read(&mut self, id: NodeId, consumer: &Consumer, record: &FetchedRecord, found: &mut Findings) {
-        // It was on its way when it was lost.
+        // The fetch response was in flight when the record was lost.
         let key = self.committed.key_of(&record.partition);
         if key.is_some_and(|key| self.losses.covers(key, record.leader_epoch, record.offset)) {
             return self.reads.sought(&record.partition);
@@ -418,7 +418,7 @@ impl Checks {
         self.reads.read(record, found);
     }
 
-    /// A request reaches a server on a connection that somebody else opened.
+    /// Records a request that arrived on a server's inbound connection.
     pub fn asked(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
         self.answers.asked((id, process), conn, frame, now, &mut self.sessions);
         if let Process::Broker(broker) = process {
@@ -427,7 +427,7 @@ impl Checks {
         }
     }
 
-    /// A server answers it.
+    /// Checks a server's response.
     pub fn answered(
         &mut self,
         (id, process, disk): (NodeId, &Process, &MemDisk),
@@ -440,17 +440,18 @@ impl Checks {
         self.deletions.response(id, conn, frame, found);
     }
 
-    /// Nobody is left to be answered there.
+    /// Drops the pending requests of a closed connection.
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.answers.closed(id, conn);
     }
 
-    /// Everything that was acknowledged and is old enough to be everywhere must be in this leader's log.
+    /// Checks that the logs this broker leads contain every acknowledged batch.
     pub fn at_rest(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.acked.all_there(id, broker, disk, &self.ledger, found);
     }
 
-    /// Nobody produces and everybody has caught up: this broker's logs are exactly what was committed.
+    /// Checks that this broker's logs equal the committed history. Call once producers have stopped and all replicas
+    /// have caught up.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.at_rest(id, broker, disk, found);
         self.retention.at_rest(id, broker, found);
@@ -460,7 +461,7 @@ impl Checks {
         }
     }
 
-    /// Batches that were acknowledged to producers that asked for acks=all.
+    /// The number of batches acknowledged with acks=all.
     pub fn acknowledged(&self) -> usize {
         self.acked.len()
     }
