@@ -1,6 +1,6 @@
-//! Committed records never change: what any replica has below its high watermark is the same on every replica for ever
-//! (log matching, leader completeness, nothing committed is lost), and in it the sequences of each producer follow
-//! each other without a gap or a repetition (KIP-98).
+//! Invariant: committed records never change. Records below any replica's high watermark are identical on every replica
+//! forever (log matching, leader completeness, no committed record is lost), and each producer's sequence numbers have
+//! no gaps or duplicates (KIP-98).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -30,24 +30,25 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    /// Those that had the name before.
+    /// The keys of deleted partitions that had the same name.
     former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
     logs: BTreeMap<PartitionKey, CommittedLog>,
-    /// Clients know partitions by name.
+    /// The current key for each partition name, since clients identify partitions by name.
     names: BTreeMap<TopicPartition, PartitionKey>,
-    /// How far each replica's log was compared.
+    /// The offset up to which each replica's log has been compared.
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
-    /// Who led when it was last looked at: in one step a leader may raise its high watermark and then step down.
+    /// The replicas that were leaders at their last check. A leader may advance its high watermark and step down within
+    /// one input.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
-    /// What applications have written, and whether it counts, since it was last asked for.
+    /// Application outputs whose transactions ended since the last drain, and whether each was committed.
     outputs: Vec<(TopicPartition, Output, bool)>,
 }
 
-/// The one history of a partition.
+/// The canonical committed history of a partition.
 #[derive(Clone, Debug, Default)]
 struct CommittedLog {
-    /// By base offset: what identifies a batch.
+    /// Batch identities by base offset.
     batches: SharedMap<i64, Identity>,
     end: i64,
     /// By producer id: the newest epoch, and the last sequence in it.
@@ -57,12 +58,12 @@ struct CommittedLog {
     transactions: Transactions,
     outputs: Outputs,
     matching: LogMatching,
-    /// Records go, and their batches with them or without.
+    /// Whether compaction may remove records, and with them whole batches.
     is_compacted: bool,
     has_lost: bool,
 }
 
-/// What is known of a partition's history from elsewhere.
+/// The state of other checkers that this one consults.
 #[derive(Clone, Copy)]
 pub(super) struct Known<'a> {
     pub(super) losses: &'a Losses,
@@ -79,7 +80,7 @@ struct Identity {
     producer_id: i64,
     producer_epoch: i16,
     base_sequence: i32,
-    /// Of its first record, or -1. Compaction may change it.
+    /// The timestamp of the first record, or -1. Compaction may change it.
     timestamp: i64,
 }
 
@@ -96,7 +97,7 @@ impl Identity {
         }
     }
 
-    /// Whether it may be the same batch, `compacted` or not.
+    /// Whether this can be the same batch as `known`. If `compacted`, the checksum and timestamp are ignored.
     fn fits(&self, known: &Self, compacted: bool) -> bool {
         let Self { crc, timestamp, .. } = if compacted { *known } else { *self };
         Self { crc, timestamp, ..*self } == *known
@@ -119,24 +120,25 @@ impl Committed {
     ) {
         for partition in changed.iter().filter(|p| p.offline.is_none()) {
             self.matching(id, partition, disk, found);
-            self.logs.get_mut(&partition.key).expect("made when it was met").memories.look(id, partition);
+            self.logs.get_mut(&partition.key).expect("the partition is registered").memories.look(id, partition);
             let (at, leads) = ((id, partition.key), partition.leadership().is_some());
             let led = if leads { !self.led.insert(at) } else { self.led.remove(&at) };
             if leads && !led {
-                let log = self.logs.get_mut(&partition.key).expect("made when it was met");
+                let log = self.logs.get_mut(&partition.key).expect("the partition is registered");
                 log.inherit(id, partition, disk);
             }
             let high_watermark = partition.high_watermark();
             let compared = self.compared.entry((id, partition.key)).or_insert(partition.log.log_start_offset());
             if *compared >= high_watermark {
-                // A restarted replica may know less; what it compared before still holds, if it still has it.
+                // A restarted replica may have a lower high watermark. The earlier comparison still holds for the
+                // records that it kept.
                 *compared = (*compared).min(partition.log.log_end_offset());
                 continue;
             }
-            // What lies below the log start was deleted, or never copied by a follower that had to begin there.
+            // Records below the log start offset were deleted, or never replicated to a follower that started there.
             let from = (*compared).max(partition.log.log_start_offset());
             *compared = high_watermark;
-            let log = self.logs.get_mut(&partition.key).expect("made when it was met");
+            let log = self.logs.get_mut(&partition.key).expect("the partition is registered");
             log.is_compacted |= partition.settings.log.compacted;
             let end = log.end;
             log.compare(id, partition, disk, (from, high_watermark), known, found);
@@ -149,7 +151,7 @@ impl Committed {
                 log.transactions.stable(partition, found);
             }
             if log.end > end && !leads && !led {
-                let detail = format!("{} on {id}: {high_watermark}, its leaders know only {end}", partition.name);
+                let detail = format!("{} on {id}: {high_watermark}, but its leaders committed only {end}", partition.name);
                 found.add("a follower's high watermark is its leader's", detail);
             }
         }
@@ -159,8 +161,8 @@ impl Committed {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Takes notice of new partitions. Returns those whose topic was deleted and created again: nothing of the old ones
-    /// is promised any more.
+    /// Registers new partitions. Returns those whose topic was deleted and recreated; the invariants no longer apply to
+    /// the old data.
     pub(super) fn meet(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
         let mut again = Vec::new();
         for partition in changed {
@@ -177,12 +179,12 @@ impl Committed {
     }
 
     fn matching(&mut self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
-        let log = self.logs.get_mut(&partition.key).expect("made when it was met");
+        let log = self.logs.get_mut(&partition.key).expect("the partition is registered");
         let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
         let read = |from| partition.log.read_batches(disk, from, 1 << 20).unwrap_or_default();
         let read = |from| {
             let mut batches = read(from);
-            // Who compacted first has another checksum than who did not yet.
+            // Replicas compact at different times, so their checksums may differ.
             let compacted = batches.iter_mut().filter(|_| partition.settings.log.compacted);
             compacted.for_each(|batch| batch.header.crc = 0);
             batches
@@ -190,7 +192,7 @@ impl Committed {
         log.matching.look(&partition.name, id, start, end, read, found);
     }
 
-    /// The whole log is the one history and nothing else: nobody writes any more.
+    /// Checks that each log equals the committed history. Call only once writes have stopped.
     pub(super) fn at_rest(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|p| p.offline.is_none()) {
             let Some(log) = self.logs.get(&partition.key) else { continue };
@@ -207,7 +209,7 @@ impl Committed {
                     found.add("logs are equal at rest", format!("{name} on {id}: {is:?} at {at}, not {known:?}"));
                 }
             }
-            // Its last records went for newer values, which an unclean election has lost since.
+            // Compaction removed the last records in favour of newer values, which an unclean election then lost.
             if log.is_compacted && log.has_lost {
                 next = partition.log.log_end_offset();
             }
@@ -217,7 +219,7 @@ impl Committed {
         }
     }
 
-    /// Up to where the partition is committed.
+    /// The end offset of the partition's committed history.
     pub(super) fn end(&self, key: PartitionKey) -> i64 {
         self.logs.get(&key).map_or(0, |log| log.end)
     }
@@ -233,7 +235,7 @@ impl Committed {
         self.names.get(partition).copied()
     }
 
-    /// The first offset from there on that a consumer does not pass over.
+    /// Returns the first offset at or after `from` that a consumer does not skip.
     pub(super) fn next_to_read(&self, partition: &TopicPartition, mut from: i64, read_committed: bool) -> i64 {
         let Some(log) = self.names.get(partition).and_then(|key| self.logs.get(key)) else { return from };
         if log.is_compacted {
@@ -248,18 +250,18 @@ impl Committed {
         from
     }
 
-    /// Whether the batch there belongs to a transaction that is open or was aborted.
+    /// Whether the batch at this base offset belongs to an open or aborted transaction.
     pub(super) fn is_void(&self, key: PartitionKey, batch: i64) -> bool {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
     }
 
-    /// Whose batch was committed that ends with this offset.
+    /// The producer id of the committed batch that ends at this offset.
     pub(super) fn producer_at(&self, key: PartitionKey, last_offset: i64) -> Option<i64> {
         let (_, batch) = self.logs.get(&key)?.batches.before(last_offset + 1)?;
         (batch.last_offset == last_offset).then_some(batch.producer_id)
     }
 
-    /// Somebody who reads only what is committed was given this.
+    /// Checks a record delivered to a `read_committed` consumer.
     pub(super) fn read(&self, record: &FetchedRecord, found: &mut Findings) {
         let Some(key) = self.names.get(&record.partition) else { return };
         let batch = self.logs[key].batches.before(record.offset + 1);
@@ -272,7 +274,7 @@ impl Committed {
         }
     }
 
-    /// What a producer is told with acks=all is below the high watermark already (`DelayedProduce`).
+    /// Checks that a batch acknowledged with acks=all is already below the high watermark (`DelayedProduce`).
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -287,14 +289,14 @@ impl Committed {
         let numbers = (delivery.producer_id, delivery.producer_epoch, delivery.base_sequence);
         let fits = |is: &Identity| (is.producer_id, is.producer_epoch, is.base_sequence) == numbers;
         if is.is_some_and(fits) {
-            // Who was forgotten is promised no order.
+            // Ordering is not guaranteed for a producer whose state the leader lost.
             return key.is_some_and(|key| !self.logs[key].memories.failed_at(base_offset));
         }
-        // The answer was on its way when the topic was deleted and made again.
+        // The response was in flight when the topic was deleted and recreated.
         if self.former.get(partition).into_iter().flatten().filter_map(batch).any(fits) {
             return false;
         }
-        // The answer was on its way when its records were lost.
+        // The response was in flight when its records were lost.
         if key.is_none_or(|key| !losses.touch(*key, base_offset)) {
             let detail = format!("{partition}: {numbers:?} at offset {base_offset}, where {is:?} was committed");
             found.add("acknowledged implies committed", detail);
@@ -302,7 +304,8 @@ impl Committed {
         false
     }
 
-    /// An unclean election made the log of this leader the truth. Returns from where on records were lost, if they were.
+    /// Adopts this leader's log as the committed history after an unclean election. Returns the range of lost offsets,
+    /// if any.
     pub(super) fn lose(&mut self, partition: &Partition, disk: &MemDisk) -> Option<(i64, i64)> {
         let log = self.logs.get_mut(&partition.key)?;
         let mut at = partition.log.log_start_offset();
@@ -319,12 +322,12 @@ impl Committed {
             }
         }
         let end = log.end;
-        // A second such election may bring back what the first has lost.
+        // A second unclean election may restore records that the first one lost.
         if at >= end && !log.has_lost {
             return None;
         }
         log.lose(at, partition.log.log_start_offset());
-        // What it has beyond that, and nobody else may have had, counts from now on.
+        // The leader's remaining records, which may exist on no other replica, now become part of the history.
         let rest = partition.log.read_batches(disk, at, usize::MAX).unwrap_or_default();
         let older = rest.iter().take_while(|batch| batch.header.partition_leader_epoch < partition.leader_epoch());
         older.for_each(|batch| log.adopt(batch));
@@ -369,14 +372,14 @@ impl CommittedLog {
         while next < to {
             let batches = match partition.log.read_batches(disk, next, 1 << 20) {
                 Ok(batches) if !batches.is_empty() => batches,
-                // It went for newer values, which an unclean election has lost since.
+                // Compaction removed the records in favour of newer values, which an unclean election then lost.
                 Ok(_) if self.is_compacted && known.losses.touch(partition.key, i64::MAX) => return,
                 Ok(_) => {
                     let detail = format!("{name} on {id}: nothing at {next}, high watermark {to}");
                     found.add("committed records stay", detail);
                     return;
                 }
-                // A disk that cannot be read is no broken promise of the log.
+                // A read error is not a violation of this invariant.
                 Err(_) => return,
             };
             for batch in batches {
@@ -425,14 +428,15 @@ impl CommittedLog {
                 self.sequences.remove(&header.producer_id);
             }
             self.sequence(id, partition, header, found);
-            // Markers, and what coordinators write for a producer, have no sequence: they may come twice.
+            // Markers and batches that coordinators write for a producer have no sequence number, and may be
+            // duplicated.
             if header.base_sequence >= 0 {
                 self.once.committed(partition, batch, &self.memories, is_forgotten, known, found);
             }
         }
     }
 
-    /// Everything from `from` on is lost. What lies before `start` was deleted, and its producers may be forgotten.
+    /// Drops the history from `from` onwards. Records before `start` were deleted, so their producer state may be gone.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
@@ -455,7 +459,8 @@ impl CommittedLog {
         }
     }
 
-    /// Of markers, and of what coordinators write in a transaction. A marker may bring a new epoch.
+    /// Tracks a batch without a sequence number: a marker, or a coordinator's transactional write. A marker may bump
+    /// the producer epoch.
     fn without_sequence(&mut self, header: &BatchHeader) {
         let (epoch, last) = self.sequences.entry(header.producer_id).or_insert((header.producer_epoch, -1));
         if *epoch != header.producer_epoch {
@@ -463,8 +468,8 @@ impl CommittedLog {
         }
     }
 
-    /// `ProducerAppendInfo.checkSequence`: a new epoch begins at 0, and of a producer that is new here nothing is
-    /// expected, since what it sent before may have been refused.
+    /// Checks a batch's sequence number (`ProducerAppendInfo.checkSequence`). A new epoch starts at 0. An unknown
+    /// producer may start anywhere, since its earlier batches may have been rejected.
     fn sequence(&mut self, id: NodeId, partition: &Partition, header: &BatchHeader, found: &mut Findings) {
         if header.base_sequence < 0 {
             return self.without_sequence(header);

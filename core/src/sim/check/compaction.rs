@@ -1,5 +1,5 @@
-//! Compaction keeps of each key the newest value that is committed, where it was; what it leaves are records as they were written,
-//! at their offsets; a tombstone can be read for `delete.retention.ms` (KIP-534); and of each producer the last batch stays.
+//! Compaction invariants: the newest committed value of each key is retained; retained records keep their contents and
+//! offsets; a tombstone stays readable for `delete.retention.ms` (KIP-534); and each producer's last batch is retained.
 
 use std::collections::BTreeMap;
 
@@ -18,24 +18,25 @@ use crate::{
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
     histories: BTreeMap<PartitionKey, History>,
-    /// Up to where each replica was cleaned when it was last looked at.
+    /// The offset up to which each replica had been cleaned at its last check.
     cleaned: BTreeMap<(NodeId, PartitionKey), Option<i64>>,
 }
 
-/// All that was ever committed in a compacted partition.
+/// Every record ever committed to a compacted partition.
 #[derive(Clone, Debug, Default)]
 struct History {
     records: SharedMap<i64, Written>,
     end: i64,
-    /// Of each producer without transactions: the last offset that any replica was seen to have of it.
+    /// The highest offset seen on any replica for each non-transactional producer.
     producers: BTreeMap<i64, i64>,
-    /// An unclean election lost records, for which older ones may have gone already: nothing is promised any more.
+    /// Whether an unclean election lost records. Compaction may already have removed the older values, so the
+    /// invariants no longer apply.
     has_lost: bool,
 }
 
 #[derive(Clone, Debug)]
 struct Written {
-    /// Where its batch begins.
+    /// The base offset of the record's batch.
     batch: i64,
     key: Bytes,
     /// Hash of the value; `None`: a tombstone.
@@ -69,7 +70,8 @@ impl Compaction {
             if history.has_lost {
                 continue;
             }
-            // A leader that has not heard of an unclean election yet raises its high watermark over what is lost already.
+            // A leader that is unaware of an unclean election may advance its high watermark over records that are
+            // already lost.
             let (from, to) = (history.end, partition.high_watermark().min(committed.end(partition.key)));
             if from < to {
                 for (at, record) in records(partition, disk, from).into_iter().filter(|(at, _)| (from..to).contains(at))
@@ -88,7 +90,7 @@ impl Compaction {
         }
     }
 
-    /// Everything from there on is lost.
+    /// Records that the log was lost from offset `from` onwards.
     pub(super) fn lose(&mut self, key: PartitionKey, from: i64) {
         if let Some(history) = self.histories.get_mut(&key) {
             history.has_lost |= from < history.end;
@@ -111,7 +113,8 @@ impl History {
         }
     }
 
-    /// Whoever copies the log later learns from that batch which sequence comes next.
+    /// Checks that each producer's last batch is retained, since a replica that copies the log later derives the next
+    /// sequence number from it.
     fn compare_producers(
         &self,
         id: NodeId,
@@ -141,7 +144,7 @@ impl History {
         found: &mut Findings,
     ) {
         let name = &partition.name;
-        // Above its high watermark a leader that was deposed has what nobody else has.
+        // Above its high watermark, a deposed leader may have records that no other replica has.
         let (start, end) = (partition.log.log_start_offset(), partition.high_watermark());
         let there = records(partition, disk, start);
         for (offset, is) in there.range(..self.end.min(end)) {
@@ -171,7 +174,7 @@ impl History {
     }
 }
 
-/// Those that have a key, by offset.
+/// Returns the keyed records from `from` onwards, by offset.
 fn records(partition: &Partition, disk: &MemDisk, from: i64) -> BTreeMap<i64, Written> {
     let batches = partition.log.read_batches(disk, from, usize::MAX).unwrap_or_default();
     let of_clients = batches.iter().filter(|batch| !batch.header.is_control());

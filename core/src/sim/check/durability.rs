@@ -1,5 +1,5 @@
-//! What the quorum commits is on the disks of a majority of its voters, synced: that is what lets it outlive a loss of power
-//! (KIP-595: a leader counts itself only with what it has flushed, and followers flush before they fetch on).
+//! Invariant: committed metadata is synced to disk on a majority of voters, so it survives a power loss (KIP-595: a
+//! leader counts only what it has flushed, and followers flush before their next fetch).
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub(super) struct Durability {
     voters: BTreeMap<NodeId, Synced>,
 }
 
-/// How far a voter's newest segment was read.
+/// The read position in a voter's newest segment.
 #[derive(Clone, Debug, Default)]
 struct Synced {
     segment: String,
@@ -45,7 +45,7 @@ impl Durability {
 }
 
 impl Synced {
-    /// The offset up to which this disk has the metadata log for good.
+    /// Returns the offset up to which the metadata log is durable on this disk.
     fn read(&mut self, disk: &MemDisk) -> i64 {
         let segment = disk.files().map(|(path, _)| path).filter(|path| path.starts_with(DIR) && path.ends_with(".log"));
         let Some(segment) = segment.last() else { return 0 };

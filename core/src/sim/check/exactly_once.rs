@@ -1,5 +1,6 @@
-//! Exactly once from topic to topic (KIP-98, KIP-447): of each record that an application has read in a transaction there is one result
-//! that counts, and its group's offsets say the same as those results. What the application did outside of Kafka is nobody's promise.
+//! Invariant: exactly-once processing between topics (KIP-98, KIP-447). Each record that an application consumes in a
+//! transaction has exactly one committed result, and the group's offsets agree with those results. Side effects outside
+//! Kafka are not covered.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,22 +12,22 @@ use crate::{
     wire::batch::{Batch, EndMarker},
 };
 
-/// A record that an application made of another.
+/// A record that an application derived from an input record.
 #[derive(Clone, Debug)]
 pub(super) struct Output {
     group: String,
     input: TopicPartition,
     offset: i64,
-    /// Its own offset.
+    /// The offset of the output record.
     at: i64,
 }
 
-/// Of one partition: what applications have written there in transactions.
+/// The transactional application outputs in one partition.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outputs {
-    /// By producer id.
+    /// The outputs of open transactions, by producer id.
     open: BTreeMap<i64, Vec<Output>>,
-    /// Whose transactions have ended, and whether they count, since they were last asked for.
+    /// Outputs whose transactions ended since the last drain, and whether each was committed.
     ended: Vec<(Output, bool)>,
 }
 
@@ -57,11 +58,11 @@ impl Outputs {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
-    /// By group and input: which of its records have a result that counts, and where that is.
+    /// The location of each input offset's committed result, by group and input partition.
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
-    /// The first record that the application has ever worked on.
+    /// The lowest input offset that the application has processed.
     first: BTreeMap<(String, TopicPartition), i64>,
-    /// Topics that were deleted: others may have their names.
+    /// Deleted topics, whose names may have been reused.
     deleted: BTreeSet<String>,
     /// Groups whose offsets an administrator may have deleted, so that they process records again.
     rewound: BTreeSet<String>,
@@ -84,7 +85,7 @@ impl ExactlyOnce {
         if let Some((where_, before)) = before.filter(|_| is_promised) {
             let (group, input) = of;
             let detail =
-                format!("{group} has done offset {offset} of {input} at {where_} {before} and {partition} {at}");
+                format!("{group} processed offset {offset} of {input} at {where_} {before} and {partition} {at}");
             found.add("each record has one result", detail);
         }
     }
@@ -97,7 +98,7 @@ impl ExactlyOnce {
         self.rewound.insert(group.to_owned());
     }
 
-    /// In a cluster at rest: what a group has committed is what has a result.
+    /// Checks, in a quiescent cluster, that a group's committed offsets cover exactly the records that have a result.
     pub(super) fn at_rest(
         &self,
         broker: &Broker,
@@ -121,12 +122,12 @@ impl ExactlyOnce {
                     next = committed.next_to_read(input, next + 1, true);
                 }
                 if next < reached.offset {
-                    let detail = format!("{group} has committed {} in {input}, and {next} has none", reached.offset);
+                    let detail = format!("{group} has committed {} in {input}, but {next} has no result", reached.offset);
                     found.add("what an application has read has a result", detail);
                 }
                 let beyond = results.and_then(|results| results.since(reached.offset).next());
                 if let Some((offset, _)) = beyond {
-                    let detail = format!("{group} has committed {} in {input}, and {offset} has one", reached.offset);
+                    let detail = format!("{group} has committed {} in {input}, but {offset} has a result", reached.offset);
                     found.add("what has a result was read by the application", detail);
                 }
             }

@@ -1,5 +1,6 @@
-//! Groups: one owner a partition in each generation, by what clients really own; offset commits of the current generation
-//! only; committed offsets that do not go back; and a coordinator that knows nothing but what its log says.
+//! Consumer group invariants: each partition has one owner per generation, judged by the clients' actual assignments;
+//! only the current generation commits offsets; committed offsets never go back; and a coordinator's state matches its
+//! log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,28 +23,29 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {
-    /// Group, generation and partition: who was given it.
+    /// The owning member, by group, generation and partition.
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// The furthest that a group has committed for good, and the leader epoch of the coordinator that said so.
+    /// The highest durable offset commit by group and partition, with the leader epoch of the coordinator that held it.
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
-    /// Partitions in which somebody went back on purpose.
+    /// Partitions in which a consumer was deliberately rewound.
     sought: BTreeSet<TopicPartition>,
-    /// Groups whose offsets somebody has committed a second time.
+    /// Groups for which an offset commit was replayed.
     repeated: BTreeSet<String>,
     /// Groups that an administrator may have deleted, after which their generations start again.
     deleted: BTreeSet<String>,
-    /// The newest generation of a group in which anybody was given something.
+    /// The newest generation in which a member of each group received an assignment.
     newest: BTreeMap<String, i32>,
-    /// Of each consumer: number of its last offset commit, and the newest generation when it was sent.
+    /// For each consumer, the number of its last offset commit and the newest generation when that was sent.
     sent: BTreeMap<NodeId, (u64, i32)>,
-    /// What each consumer owned when it was last looked at: most inputs change nothing of it.
+    /// A fingerprint of each consumer's assignment at its last check, to skip the many inputs that change nothing.
     looked: BTreeMap<NodeId, Fold>,
-    /// Consumers that ended and have been in one generation at most since, and that one.
+    /// Restarted consumers that have been in at most one generation since, with that generation.
     returned: BTreeMap<NodeId, Option<i32>>,
 }
 
 impl Groups {
-    /// A partition belongs to at most one member of a generation, and only the newest generation commits.
+    /// Checks that a partition has at most one owner per generation, and that only the newest generation commits
+    /// offsets.
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
         let generations_grow = losses.spare_groups() && !self.deleted.contains(group);
@@ -60,8 +62,8 @@ impl Groups {
         if sent.0 != commits.sent {
             *sent = (commits.sent, *newest);
         }
-        // Whoever was given something in a generation knows it from the coordinator's log, so that every coordinator knew
-        // of the generation when this was sent. What an unclean election lost nobody knows.
+        // Assignments are handed out only after they are in the coordinator's log, so every coordinator knew of that
+        // generation when this commit was sent, unless an unclean election lost it.
         let accepted = commits.accepted > 0 && commits.accepted == sent.0;
         if accepted && commits.generation < sent.1 && generations_grow {
             let (of, newest) = (commits.generation, sent.1);
@@ -81,7 +83,7 @@ impl Groups {
         for partition in owned {
             let key = (group.to_owned(), generation, partition.clone());
             let owner = self.owners.entry(key).or_insert_with(|| member.to_owned());
-            // What an unclean election lost was never given, and its generation comes again.
+            // An unclean election may lose a generation, whose number is then reused.
             if owner != member && generations_grow {
                 let detail = format!(
                     "consumer {id} reads {partition} as {member} in generation {generation} of {group}, and so does {owner}"
@@ -89,27 +91,27 @@ impl Groups {
                 found.add("one owner a partition in a generation", detail);
             }
         }
-        // Generations long gone are of no interest, and a run may see many.
+        // Drop old generations, since a run may have many.
         self.owners.retain(|(g, of, _), _| g != group || *of + 8 > generation);
     }
 
-    /// A process ended, and counts anew when it is back.
+    /// Resets the commit counter of a process that exited.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
         self.returned.insert(id, None);
     }
 
-    /// Whether a consumer that had ended is back in its group, which has not rebalanced since.
+    /// Whether a restarted consumer has rejoined its group and the group has not rebalanced since.
     pub(super) fn has_just_returned(&self, id: NodeId) -> bool {
         self.returned.get(&id).is_some_and(Option::is_some)
     }
 
-    /// Somebody has a consumer read a partition from elsewhere: from now on it may be committed to go back.
+    /// Records a seek in this partition, after which its committed offset may go back.
     pub(super) fn sought(&mut self, partition: &TopicPartition) {
         self.sought.insert(partition.clone());
     }
 
-    /// An offset commit comes again: in its own generation it is taken, however old it is by now.
+    /// Records a replayed offset commit, which is accepted within its generation however old it is.
     pub(super) fn repeated(&mut self, group: &str) {
         self.repeated.insert(group.to_owned());
     }
@@ -118,13 +120,13 @@ impl Groups {
         self.deleted.insert(group.to_owned());
     }
 
-    /// Somebody has made the group read something again.
+    /// Whether the group was deliberately rewound, so that its offset may go back.
     pub(super) fn may_go_back(&self, group: &str, partition: &TopicPartition) -> bool {
         self.sought.contains(partition) || self.repeated.contains(group)
     }
 
-    /// What a group has committed for good is known to every later coordinator: members only ever commit how far they
-    /// came, so it never goes back. A deposed coordinator that does not know it yet may be behind.
+    /// Checks that every later coordinator has a group's durable offset commits. Members commit only their progress, so
+    /// offsets never go back. A coordinator that is unaware it was deposed may be behind.
     pub(super) fn broker(&mut self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
         for (_, CoordinatorContext { shard, leader_epoch, .. }) in
             broker.groups().contexts().filter(|(_, c)| c.is_active())
@@ -135,7 +137,7 @@ impl Groups {
                     let may_go_back = self.may_go_back(&group.id, partition);
                     let known = self.committed.get(&key).filter(|_| !may_go_back);
                     let Some(&(epoch, furthest)) = known else { continue };
-                    // What an unclean election lost must be read again.
+                    // After a loss in an unclean election, records must be read again.
                     if *leader_epoch >= epoch && offset.offset < furthest && losses.is_empty() {
                         let (group, offset) = (&group.id, offset.offset);
                         let detail = format!(
@@ -155,7 +157,7 @@ impl Groups {
         }
     }
 
-    /// In a cluster at rest the coordinator knows what a new one would learn from its log.
+    /// Checks, in a quiescent cluster, that the coordinator's state equals a replay of its log.
     pub(super) fn at_rest(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for (partition, context) in broker.groups().contexts().filter(|(_, c)| c.is_active()) {
             let name = TopicPartition::new(OFFSETS_TOPIC, partition);
@@ -169,7 +171,7 @@ impl Groups {
     }
 }
 
-/// Generation, protocol, leader, and what each member was given.
+/// Returns a group's generation, protocol, leader and member assignments.
 fn known(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
     let members = group.members().map(|m| (m.id.as_str(), &m.assignment)).collect();
     (group.generation(), group.protocol(), group.leader(), members)
@@ -185,10 +187,10 @@ fn difference(live: &Shard, replayed: &Shard) -> Option<String> {
             return Some(format!("offsets of {} are {:?}, not {:?}", group.id, offsets(live), offsets(replayed)));
         }
         let (Some(a), Some(b)) = (a, b) else { return Some(format!("only one of them knows group {}", group.id)) };
-        // A rebalance that is under way is not in the log yet.
+        // A rebalance in progress is not in the log yet.
         let settled = matches!(a.state(), State::Stable | State::Empty);
         if settled && known(a) != known(b) {
-            return Some(format!("group {} is {:?}, and by its log {:?}", a.id, known(a), known(b)));
+            return Some(format!("group {} is {:?}, but its log replays to {:?}", a.id, known(a), known(b)));
         }
     }
     None

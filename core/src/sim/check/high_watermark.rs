@@ -1,5 +1,6 @@
-//! The high watermark: within the log, never falling while one leads, standing still below `min.insync.replicas`
-//! (KIP-966), and never beyond what each in-sync replica has. A follower cuts off nothing below its own.
+//! High watermark invariants: it lies within the log, never decreases within a leader epoch, does not advance below
+//! `min.insync.replicas` (KIP-966), and never exceeds the log end offset of an in-sync replica. A follower never
+//! truncates below its own.
 
 use std::collections::BTreeMap;
 
@@ -16,17 +17,18 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct HighWatermark {
-    /// What each replica was last seen to have.
+    /// The last observed state of each replica.
     replicas: BTreeMap<(NodeId, PartitionKey), Seen>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Seen {
-    /// `None`: not leading.
+    /// The leader epoch, or `None` if the replica is not the leader.
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
-    /// It has copied something since its process began. Before that its leader may count on what its last life had.
+    /// Whether the replica has replicated anything since its process started. Until then, the leader may rely on the
+    /// position of its previous incarnation.
     has_copied: bool,
 }
 
@@ -70,7 +72,7 @@ impl HighWatermark {
         }
     }
 
-    /// `read`: up to where the leader has read the metadata log.
+    /// Checks an advance of the leader's high watermark. `read` is the leader's offset in the metadata log.
     fn rose(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));
@@ -78,10 +80,10 @@ impl HighWatermark {
             let detail = format!("{} at leader {id}: {high_watermark} with ISR {:?} of {min_isr}", p.name, known.isr);
             found.add("below min.insync.replicas the high watermark stands still", detail);
         }
-        // Whoever the metadata log calls in sync may be elected, whether or not this leader has heard of it.
+        // Any replica in the ISR according to the metadata log may be elected, whether or not this leader knows of it.
         let isr =
             ledger.newest(p.key).filter(|newest| newest.leader_epoch == p.leader_epoch()).map(|newest| &newest.isr);
-        // What has not copied since it was started is looked at when it has.
+        // A restarted replica is checked only once it has replicated something.
         let replica = |r: &NodeId| self.replicas.get(&(*r, p.key)).filter(|seen| seen.has_copied);
         for follower in isr.into_iter().flatten().map(|&r| NodeId(r)).filter(|&r| r != id) {
             if let Some(seen) = replica(&follower).filter(|seen| seen.log_end < high_watermark) {
@@ -92,7 +94,8 @@ impl HighWatermark {
         }
     }
 
-    /// Whoever joins the ISR may be elected at once, so it has all that is committed (`Partition.isFollowerInSync`).
+    /// Checks that a replica joining the ISR has every committed record, since it may be elected immediately
+    /// (`Partition.isFollowerInSync`).
     pub(super) fn joined(&self, joined: Joined, committed: i64, found: &mut Findings) {
         found.came_by("a replica joins the ISR");
         let seen = self.replicas.get(&(joined.replica, joined.key));
@@ -103,7 +106,7 @@ impl HighWatermark {
         }
     }
 
-    /// A partition that was taken from this broker begins anew when it comes back.
+    /// Drops the state of partitions moved off this broker, which start from scratch if they return.
     pub(super) fn assigned(&mut self, id: NodeId, broker: &Broker) {
         self.replicas.retain(|(node, key), _| *node != id || broker.replicas().get(*key).is_some());
     }

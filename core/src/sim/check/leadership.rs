@@ -1,5 +1,5 @@
-//! What the controller decides and brokers believe: the leader is in the ISR, the ISR is of replicas that are not
-//! fenced, epochs never go back, and at most one broker leads a partition in one leader epoch.
+//! Leadership invariants: the leader is in the ISR, the ISR contains only unfenced replicas, epochs never decrease, and
+//! at most one broker leads a partition in each leader epoch.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,11 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LeadershipCheck {
-    /// Newest offset of the metadata log that was looked at, by controller.
+    /// The last metadata offset checked, by controller.
     seen: BTreeMap<NodeId, i64>,
-    /// Newest epochs that were decided: offset, leader epoch, partition epoch.
+    /// The newest metadata offset, leader epoch and partition epoch of each partition.
     decided: BTreeMap<PartitionKey, (i64, i32, i32)>,
-    /// Who led in each leader epoch.
+    /// The leader in each leader epoch.
     leaders: BTreeMap<(PartitionKey, i32), NodeId>,
 }
 
@@ -33,12 +33,12 @@ impl LeadershipCheck {
                     found.add("leader in ISR", format!("{}: leader {} is not in {:?}", name(), p.leader, p.isr));
                 }
                 if let Some(stranger) = p.isr.iter().chain(&p.elr).find(|r| !p.replicas.contains(r)) {
-                    found.add("ISR of replicas", format!("{}: {stranger} is no replica", name()));
+                    found.add("ISR of replicas", format!("{}: {stranger} is not a replica", name()));
                 }
                 if let Some(both) = p.isr.iter().find(|r| p.elr.contains(r)) {
                     found.add("ISR and ELR apart", format!("{}: {both} is in both", name()));
                 }
-                // The last member stays in the ISR when it is fenced and nobody may succeed it.
+                // A fenced broker stays in the ISR if it is the last member and has no successor.
                 let fenced = |r: &&NodeId| image.broker(**r).is_none_or(|b| b.fenced);
                 if let Some(fenced) = p.isr.iter().find(fenced)
                     && (p.isr.len() > 1 || p.leader == fenced.0)

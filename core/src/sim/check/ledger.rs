@@ -1,5 +1,5 @@
-//! What the metadata log says, read by the checkers themselves. None of the engine's own rules goes into it, so that a
-//! promise and the code that keeps it cannot be wrong together.
+//! The checkers' own replay of the metadata log. It shares none of the engine's logic, so that an invariant and its
+//! implementation cannot share a bug.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// Of a `PartitionChangeRecord`: the leader stays, and so does its epoch.
+/// The `PartitionChangeRecord` leader value that leaves the leader and its epoch unchanged.
 const NO_LEADER_CHANGE: i32 = -2;
 /// `LeaderRecoveryState`: the leader was elected uncleanly.
 const RECOVERING: i8 = 1;
@@ -23,7 +23,7 @@ const RECOVERING: i8 = 1;
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 
-/// A partition as of one partition epoch.
+/// The state of a partition in one partition epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Decided {
     pub(super) replicas: Vec<i32>,
@@ -36,7 +36,7 @@ pub(super) struct Decided {
     recovery: i8,
 }
 
-/// Somebody entered the in-sync replicas of a partition.
+/// A replica that joined a partition's ISR.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Joined {
     pub(super) key: PartitionKey,
@@ -45,22 +45,24 @@ pub(super) struct Joined {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ledger {
-    /// Offset up to which it was read.
+    /// The offset up to which the log has been replayed.
     offset: i64,
-    /// By partition epoch.
+    /// The states of each partition, by partition epoch.
     partitions: BTreeMap<PartitionKey, BTreeMap<i32, Decided>>,
     names: BTreeMap<Uuid, String>,
-    /// Whether each broker is fenced, and whether it is about to leave.
+    /// Whether each broker is fenced, and whether it is in controlled shutdown.
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// Whom this batch unfences. It may be elected in it even if it was about to leave, and only an old heartbeat of its came late
-    /// (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    /// The broker that the current batch unfences. The batch may elect it even if it was in controlled shutdown and the
+    /// unfencing came from a delayed heartbeat (`brokerToAdd` of
+    /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
-    /// `min.insync.replicas` by topic (empty: of all brokers), with the offsets from which it was so.
+    /// The `min.insync.replicas` values by topic (empty for the cluster default), each with the offset at which it took
+    /// effect.
     min_isr: BTreeMap<String, Vec<(i64, Option<usize>)>>,
 }
 
 impl Ledger {
-    /// Reads a committed batch, which is one decision: all of it holds or nothing.
+    /// Replays a committed batch, which applies atomically.
     pub(super) fn read(&mut self, batch: &Batch, found: &mut Findings) -> Vec<Joined> {
         let mut changes = Vec::new();
         self.unfenced = None;
@@ -92,7 +94,7 @@ impl Ledger {
             }
             MetadataRecord::BrokerRegistrationChange(r) => {
                 let Some((fenced, leaving)) = self.brokers.get_mut(&r.broker_id) else { return };
-                // 0: as it was, -1: no longer.
+                // 0 means unchanged, -1 unfenced.
                 *fenced = if r.fenced == 0 { *fenced } else { r.fenced == 1 };
                 *leaving |= r.in_controlled_shutdown == 1;
                 self.unfenced = (r.fenced == -1).then_some(r.broker_id);
@@ -111,7 +113,7 @@ impl Ledger {
             MetadataRecord::PartitionChange(r) => {
                 let key = PartitionKey { topic_id: r.topic_id, partition: r.partition_id };
                 let Some(known) = self.partitions.get_mut(&key) else { return };
-                let before = known.last_key_value().expect("made with one").1.clone();
+                let before = known.last_key_value().expect("a partition has at least one state").1.clone();
                 let after = before.after(r);
                 known.insert(after.partition_epoch, after.clone());
                 changes.push((key, before, after));
@@ -121,7 +123,7 @@ impl Ledger {
                 let concerns =
                     |key: &PartitionKey| r.topic_name.is_empty() || names.get(&key.topic_id) == Some(&r.topic_name);
                 for (_, known) in self.partitions.iter_mut().filter(|(key, _)| concerns(key)) {
-                    let newest = known.last_key_value().expect("made with one").1;
+                    let newest = known.last_key_value().expect("a partition has at least one state").1;
                     if !newest.elr.is_empty() || !newest.last_known_elr.is_empty() {
                         let mut next = Decided { partition_epoch: newest.partition_epoch + 1, ..newest.clone() };
                         (next.elr, next.last_known_elr) = Default::default();
@@ -129,7 +131,7 @@ impl Ledger {
                     }
                 }
             }
-            // Of one broker alone it is not the controller's (`ConfigurationControlManager`).
+            // The controller ignores the value set for a single broker (`ConfigurationControlManager`).
             MetadataRecord::Config(r)
                 if r.name == "min.insync.replicas"
                     && (r.resource_type == TOPIC || (r.resource_type == BROKER && r.resource_name.is_empty())) =>
@@ -141,8 +143,8 @@ impl Ledger {
         }
     }
 
-    /// A clean election takes the first live replica in the order of the assignment that is in sync, or, while nobody is,
-    /// eligible (`PartitionChangeBuilder.electAnyLeader`; KIP-966).
+    /// Checks that a clean election picks the first live replica in assignment order from the ISR, or from the ELR if
+    /// the ISR has none (`PartitionChangeBuilder.electAnyLeader`; KIP-966).
     fn elected(&self, key: PartitionKey, before: &Decided, after: &Decided, found: &mut Findings) {
         let is_unclean = after.recovery == RECOVERING && before.recovery != RECOVERING;
         if after.leader < 0 || after.leader == before.leader || is_unclean {
@@ -187,7 +189,7 @@ impl Ledger {
         self.partitions.get(&key)?.last_key_value().map(|(_, decided)| decided)
     }
 
-    /// `min.insync.replicas` of a topic for whoever has read the log up to `offset`.
+    /// Returns a topic's `min.insync.replicas` as of metadata offset `offset`.
     pub(super) fn min_isr(&self, topic: &str, offset: i64) -> usize {
         let of = |name: &str| {
             let values = self.min_isr.get(name)?;
@@ -196,7 +198,7 @@ impl Ledger {
         of(topic).or_else(|| of("")).unwrap_or(1)
     }
 
-    /// Whoever has read the log as far as this has the same partitions.
+    /// Checks that a controller at the same metadata offset has the same partition states.
     pub(super) fn compare(&self, id: NodeId, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         if image.offset() + 1 != self.offset {
@@ -217,7 +219,7 @@ impl Ledger {
                     recovery: p.leader_recovery_state,
                 };
                 if self.newest(key) != Some(&there) {
-                    let detail = format!("{} at {id}: {there:?}, by the log {:?}", self.name(key), self.newest(key));
+                    let detail = format!("{} at {id}: {there:?}, but the log replays to {:?}", self.name(key), self.newest(key));
                     found.add("the controller knows what its log says", detail);
                 }
             }

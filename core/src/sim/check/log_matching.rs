@@ -1,22 +1,24 @@
-//! Log matching: two logs with a batch of the same leader epoch at the same offset have the same bytes there, and the
-//! epochs of a log never fall. It holds for partitions and for the metadata quorum, also above the high watermark.
+//! Log matching: two logs with a batch of the same leader epoch at the same offset have the same bytes there, and
+//! epochs never decrease within a log. This holds for partitions and the metadata quorum, even above the high
+//! watermark.
 
 use std::{collections::BTreeMap, fmt::Display};
 
 use super::{Findings, shared_map::SharedMap};
 use crate::{id::NodeId, wire::batch::Batch};
 
-/// All replicas of one log.
+/// The log matching checker for all replicas of one log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogMatching {
-    /// By base offset and leader epoch: last offset and checksum, from whomever had it first.
+    /// The last offset and checksum first seen for each base offset and leader epoch.
     known: SharedMap<(i64, i32), (i64, u32)>,
-    /// How far each replica's log was looked at.
+    /// The offset up to which each replica's log has been checked.
     looked: BTreeMap<NodeId, i64>,
 }
 
 impl LogMatching {
-    /// Looks at what is new in a replica's log. `read` gives the batches from an offset on; empty: none can be read.
+    /// Checks the new batches in a replica's log. `read` returns the batches from an offset onwards, or none if they
+    /// cannot be read.
     pub(super) fn look(
         &mut self,
         what: &dyn Display,
@@ -27,7 +29,7 @@ impl LogMatching {
         found: &mut Findings,
     ) {
         let looked = self.looked.entry(id).or_insert(start);
-        // After a truncation what comes next is new.
+        // After a truncation, check again from the new end.
         let mut next = (*looked).clamp(start.min(end), end);
         let mut epoch = -1;
         while next < end {
@@ -54,7 +56,7 @@ impl LogMatching {
         *looked = next;
     }
 
-    /// The process ended: what it has on its disk is looked at anew.
+    /// Resets a process that exited, so that its log is checked again from the start.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.looked.remove(&id);
     }

@@ -1,7 +1,7 @@
-//! When Kafka itself loses records: an unclean election. With KIP-966 that happens only when every member of the ISR and
-//! of the ELR came back without having stopped cleanly, because then nobody knows who still has what (or where
-//! `unclean.leader.election.enable` asks for it). What the new leader lacks is lost with Kafka's leave: the other
-//! checkers forget it, people see it, and whoever lost one record without such an election has a bug.
+//! Tracks the data loss that Kafka permits: unclean elections. With KIP-966, one happens only if every member of the
+//! ISR and ELR restarted uncleanly, so that none is known to be complete, or if `unclean.leader.election.enable` allows
+//! it. The other checkers drop the records that the new leader lacks, and the loss is reported to the user. Any loss
+//! without such an election is a bug.
 
 use std::collections::BTreeMap;
 
@@ -16,22 +16,22 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Losses {
-    /// Newest word of any controller: metadata offset and registration.
+    /// The newest metadata offset and registration seen on any controller.
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
-    /// Leader epochs that began with an unclean election and whose leader was not seen yet.
+    /// Leader epochs that started with an unclean election and whose leader has not been observed yet.
     pending: BTreeMap<PartitionKey, i32>,
     /// By partition: the leader epoch, and the offset from which records of earlier epochs may be gone.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// A partition of `__consumer_offsets` is among them.
+    /// Whether a partition of `__consumer_offsets` is affected.
     of_groups: bool,
-    /// One of `__transaction_state` is.
+    /// Whether a partition of `__transaction_state` is affected.
     of_transactions: bool,
-    /// Somebody has asked for an unclean election (`kafka-leader-election --election-type unclean`).
+    /// Whether an unclean election was requested (`kafka-leader-election --election-type unclean`).
     pub(super) asked_for: bool,
 }
 
 impl Losses {
-    /// Looks for unclean elections in what a controller has newly committed.
+    /// Detects unclean elections in a controller's newly committed metadata.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         for topic in image.topics() {
@@ -49,14 +49,14 @@ impl Losses {
                     && new.leader_recovery_state == RECOVERING
                     && new.leader().is_some_and(|leader| !safe.clone().any(|id| *id == leader))
                 {
-                    // A broker's epoch is the offset of its registration: who has registered since then and was
-                    // passed over came back uncleanly.
+                    // A broker epoch is the offset of its registration. A broker that has registered since and was
+                    // passed over restarted uncleanly.
                     let is_new = |id| image.broker(id).is_some_and(|broker| broker.epoch > *offset);
                     let bypassed = safe.find(|id| !is_new(**id));
                     let allowed = image.unclean_leader_election_enable(&topic.name, controller.config());
                     if let Some(bypassed) = bypassed.filter(|_| !allowed && !self.asked_for) {
                         let (name, leader) = (&topic.name, new.leader);
-                        let detail = format!("{name}-{partition}: {leader} was elected, and {bypassed} has everything");
+                        let detail = format!("{name}-{partition}: {leader} was elected, although {bypassed} has every committed record");
                         found.add("an unclean election is the last resort", detail);
                     }
                     self.pending.insert(key, new.leader_epoch);
@@ -66,22 +66,22 @@ impl Losses {
         }
     }
 
-    /// Nothing was lost so far.
+    /// Whether no records have been lost so far.
     pub(super) fn is_empty(&self) -> bool {
         self.cuts.is_empty()
     }
 
-    /// Nothing that coordinators of groups wrote was lost so far.
+    /// Whether no group coordinator records have been lost so far.
     pub(super) fn spare_groups(&self) -> bool {
         !self.of_groups
     }
 
-    /// Nothing that coordinators of transactions wrote was lost so far.
+    /// Whether no transaction coordinator records have been lost so far.
     pub(super) fn spare_transactions(&self) -> bool {
         !self.of_transactions
     }
 
-    /// Whether a leader of `epoch` is the first since an unclean election: what it has is all there is.
+    /// Whether the leader of `epoch` is the first since an unclean election, so that its log defines the history.
     pub(super) fn begins_with(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }
@@ -98,7 +98,7 @@ impl Losses {
         self.cuts.get(&key).is_some_and(|cuts| cuts.iter().any(|&(unclean, at)| epoch < unclean && offset >= at))
     }
 
-    /// Whether anything at `offset` may have been lost once.
+    /// Whether a record at `offset` may ever have been lost.
     pub(super) fn touch(&self, key: PartitionKey, offset: i64) -> bool {
         self.pending.contains_key(&key) || self.covers(key, -1, offset)
     }

@@ -1,12 +1,12 @@
-//! How far back each replica of a partition remembers its producers.
+//! Tracks how far back each replica of a partition has producer state.
 //!
-//! A follower that was away while its leader deleted all that came next begins its log anew, where the leader's begins, and
-//! forgets every producer (`ProducerStateManager.truncateFullyAndStartAt`). When it leads, it takes any sequence from those
-//! that have written nothing since: a batch that was stored long ago, and whose answer was lost, is stored again. Apache
-//! Kafka 4.3.1 does so; the story `sim/forgotten-producer.txt` shows it.
+//! If the leader deletes the next records that a follower needs, the follower restarts its log at the leader's log
+//! start offset and drops all producer state (`ProducerStateManager.truncateFullyAndStartAt`). As leader, it then
+//! accepts any sequence number from producers that have not written since, so the retry of an old batch whose response
+//! was lost is stored again. Apache Kafka 4.3.1 behaves this way; see the scripted test `sim/forgotten-producer.txt`.
 //!
-//! One that is started again, or cuts its log, reads its producers from a snapshot and from the batches behind it. It may
-//! forget those of whom no batch is left (`ProducerStateManager.truncateAndReload`; `sim/forgotten-at-a-restart.txt`).
+//! A replica that restarts or truncates reloads its producer state from a snapshot and the batches after it. It may
+//! drop producers that have no batch left (`ProducerStateManager.truncateAndReload`; `sim/forgotten-at-a-restart.txt`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,14 +14,14 @@ use crate::{id::NodeId, replica::partition::Partition};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memories {
-    /// Where each replica's log ended when it was last looked at; `i64::MAX` once its process has ended.
+    /// Each replica's log end offset at its last check; `i64::MAX` once its process has exited.
     ends: BTreeMap<NodeId, i64>,
-    /// Where a replica's log started when it began anew or reloaded: of what was written before it may know nothing.
+    /// Each replica's log start offset when it last reset its log or reloaded. It may have no state for earlier writes.
     begins: BTreeMap<NodeId, i64>,
-    /// Where a replica's log ended when it last reloaded its producers. A snapshot has but the last batch of each
-    /// (`UnifiedLog.rebuildProducerState`).
+    /// Each replica's log end offset when it last reloaded its producer state. A snapshot holds only each producer's
+    /// last batch (`UnifiedLog.rebuildProducerState`).
     reloads: BTreeMap<NodeId, i64>,
-    /// Offsets of batches whose producers had written before, and their leaders did not know.
+    /// Offsets of batches appended by a leader that had lost the producer's earlier state.
     failed_at: BTreeSet<i64>,
 }
 
@@ -29,7 +29,7 @@ impl Memories {
     pub(super) fn look(&mut self, id: NodeId, partition: &Partition) {
         let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
         let before = self.ends.insert(id, end).unwrap_or(0);
-        // Without a record nothing else moves the end forward.
+        // Only a log reset advances the end offset of an empty log.
         if start == end && end > before {
             self.begins.insert(id, end);
         }
@@ -43,12 +43,12 @@ impl Memories {
         self.ends.entry(id).and_modify(|end| *end = i64::MAX);
     }
 
-    /// Before this offset that leader may know only what a snapshot holds.
+    /// The offset before which this leader may have only the producer state from a snapshot.
     pub(super) fn reloaded_at(&self, leader: Option<NodeId>) -> i64 {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
     }
 
-    /// From where that leader remembers. `None`: from the first record.
+    /// The offset from which this leader has producer state. `None` means from the first record.
     pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
         self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
     }

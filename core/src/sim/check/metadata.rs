@@ -1,13 +1,13 @@
-//! The metadata log is one: voters and observers agree batch for batch (log matching), what is committed stays as it is
-//! and is in the log of every leader that comes after (leader completeness), and whoever has replayed it up to an offset
-//! sees the same cluster (KIP-500: the image is a function of the log).
+//! Metadata log invariants: voters and observers agree batch for batch (log matching); committed batches never change
+//! and are in every later leader's log (leader completeness); and nodes that replay to the same offset have the same
+//! image (KIP-500: the image is a function of the log).
 
 use std::collections::BTreeMap;
 
 use super::{Findings, log_matching::LogMatching, shared_map::SharedMap};
 use crate::{disk::MemDisk, id::NodeId, metadata::image::MetadataImage, raft::Raft, wire::batch::Batch};
 
-/// Images are compared with those of this many offsets before the newest.
+/// The number of recent images kept for comparison.
 const KEPT_IMAGES: usize = 1000;
 
 #[derive(Clone, Debug, Default)]
@@ -18,15 +18,15 @@ pub(super) struct MetadataCheck {
     end: i64,
     /// High watermark up to which each replica was compared.
     compared: BTreeMap<NodeId, i64>,
-    /// Newest epoch at whose beginning a leader was looked at.
+    /// The newest epoch whose leader has been checked for completeness.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
-    /// Offset of the last image that was looked at, by node.
+    /// The offset of the last image checked, by node.
     seen: BTreeMap<NodeId, i64>,
 }
 
 impl MetadataCheck {
-    /// Looks at what is new on a replica. Returns the batches that nobody had committed before, in order.
+    /// Checks a replica's new batches. Returns, in order, those seen committed for the first time.
     pub(super) fn log(&mut self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) -> Vec<Batch> {
         let mut committed = Vec::new();
         let (start, end) = (raft.log_start_offset(), raft.log_end_offset());
@@ -65,10 +65,11 @@ impl MetadataCheck {
         committed
     }
 
-    /// Log matching says that what comes before an equal batch is equal, so the last committed batch tells all.
+    /// Checks leader completeness. By log matching, equal batches have equal prefixes, so comparing the last committed
+    /// batch is enough.
     fn leader_is_complete(&self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) {
         let Some(&(offset, committed)) = self.committed.before(i64::MAX) else { return };
-        // A snapshot holds what is committed.
+        // The batch is covered by a snapshot, which holds only committed state.
         if offset < raft.log_start_offset() {
             return;
         }

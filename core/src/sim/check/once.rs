@@ -1,12 +1,15 @@
-//! Exactly once into the log: whatever numbers an idempotent producer sends a record under, it is stored once, also when the
-//! producer has raised its epoch meanwhile (KIP-98, KIP-360).
+//! Invariant: an idempotent producer's record is stored once, whatever sequence numbers it is sent with, even across a
+//! producer epoch bump (KIP-98, KIP-360).
 //!
-//! Kafka promises no more once a producer has given a batch up of which it does not know whether it was stored: then the
-//! ones that follow get new numbers, and those of them that were stored are stored again (`TransactionManager.canRetry`;
-//! the documentation of `KafkaProducer` advises to look at the log then). The story `sim/stored-twice.txt` shows it. And a
-//! broker that was started again, or has cut its log, knows but the last batch of each producer
-//! (`ProducerStateManager.readSnapshot`): an earlier one that is sent again is out of order there, gets a new epoch, and is
-//! stored again. Nor does it promise it where the leader has forgotten the producer (see [`super::memories`]).
+//! Kafka does not guarantee this in three cases:
+//!
+//! - The producer failed a batch without knowing whether it was stored. Later batches are renumbered, and those already
+//!   stored are stored again (`TransactionManager.canRetry`; the `KafkaProducer` documentation advises inspecting the
+//!   log). See the scripted test `sim/stored-twice.txt`.
+//! - The broker restarted or truncated, and knows only each producer's last batch
+//!   (`ProducerStateManager.readSnapshot`). The retry of an earlier batch is out of order, gets a new epoch, and is
+//!   stored again.
+//! - The leader has lost the producer's state (see [`super::memories`]).
 
 use std::collections::BTreeMap;
 
@@ -17,14 +20,14 @@ use crate::{
     wire::batch::{Batch, HEADER_LEN},
 };
 
-/// The batches of a partition by what is in them.
+/// A partition's batches, indexed by content.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Once {
-    /// By time, producer id and content: offset and epoch.
+    /// The offset and producer epoch, by timestamp, producer id and content checksum.
     stored: SharedMap<(i64, i64, u32), (i64, i16)>,
 }
 
-/// When the process of each server last ended (Unix milliseconds).
+/// The time at which each server's process last exited (Unix milliseconds).
 pub(super) type Restarts = BTreeMap<NodeId, i64>;
 
 impl Once {
@@ -38,11 +41,11 @@ impl Once {
         found: &mut Findings,
     ) {
         let h = &batch.header;
-        // Records of one instant differ in a few digits, which a checksum always tells apart.
+        // Records with the same timestamp differ in a few digits, which a checksum always distinguishes.
         let content = crc32c::crc32c(&batch.bytes[HEADER_LEN..]);
         let now = (h.base_offset, h.producer_epoch);
         let Some(before) = self.stored.insert((h.base_timestamp, h.producer_id, content), now) else { return };
-        // Another epoch is another transaction, in which an application does again what was aborted (`exactly_once`).
+        // A new epoch means a new transaction, in which the application may redo aborted work (`exactly_once`).
         if h.is_transactional() && before.1 != now.1 {
             return;
         }
@@ -57,7 +60,7 @@ impl Once {
         }
     }
 
-    /// Everything from this offset on was lost.
+    /// Drops the batches lost from this offset onwards.
     pub(super) fn lose(&mut self, from: i64) {
         self.stored.retain(|_, (offset, _)| *offset < from);
     }

@@ -1,5 +1,5 @@
-//! Of which records producers are sure: of those that they made after they last gave up one without knowing whether it was
-//! stored. Kafka promises neither order nor uniqueness of the others.
+//! Tracks which records the idempotence guarantees cover: those created after the producer last failed a batch without
+//! knowing whether it was stored. Kafka guarantees neither ordering nor uniqueness for the others.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +10,14 @@ use crate::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Producers {
-    /// By producer id and partition: when a batch was last given up (Unix milliseconds).
+    /// The time of the last failed batch (Unix milliseconds), by producer id and partition.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
-    /// By producer and partition: how many records it had been given then.
+    /// The producer's record count at that time, by producer and partition.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 
 impl Producers {
-    /// A batch that had been sent was given up, when the producer had been given `records`.
+    /// Records that a batch failed after being sent, when the producer had accepted `records` records.
     pub(super) fn gave_up(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);
@@ -25,17 +25,17 @@ impl Producers {
         }
     }
 
-    /// It numbers its records anew when it is back.
+    /// Resets a producer that exited, since it numbers its records from the start again.
     pub(super) fn ended(&mut self, producer: NodeId) {
         self.records.retain(|(node, _), _| *node != producer);
     }
 
-    /// Whether that producer is sure of what it made at this time.
+    /// Whether the guarantees cover this producer's records created at `made_ms`.
     pub(super) fn are_sure(&self, producer_id: i64, partition: &TopicPartition, made_ms: i64) -> bool {
         self.unsure.get(&(producer_id, partition.clone())).is_none_or(|&since| made_ms > since)
     }
 
-    /// Whether that producer is sure of the record with this handle.
+    /// Whether the guarantees cover the record with this handle.
     pub(super) fn is_sure(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
         self.records.get(&(producer, partition.clone())).is_none_or(|&records| handle >= records)
     }

@@ -1,7 +1,7 @@
-//! Election safety and vote once (`kafka-reference` has them from the TLA+ of KIP-595 and KIP-996): at most one leader an
-//! epoch, over all of history; a voter grants its vote in an epoch to one candidate only, also across restarts, and only
-//! to one whose log is as up to date as its own; its epoch never goes back; the quorum's high watermark never passes the
-//! end of the log.
+//! Quorum election invariants, which `kafka-reference` takes from the TLA+ specifications of KIP-595 and KIP-996. Each
+//! epoch has at most one leader. A voter votes for only one candidate per epoch, even across restarts, and only for one
+//! whose log is at least as up to date as its own. A voter's epoch never decreases, and the high watermark never
+//! exceeds the log end offset.
 
 use std::collections::BTreeMap;
 
@@ -12,14 +12,14 @@ use crate::{controller::Controller, disk::MemDisk, id::NodeId, raft::Raft, wire:
 pub(super) struct Quorum {
     leaders: BTreeMap<i32, NodeId>,
     votes: BTreeMap<(NodeId, i32), i32>,
-    /// Epoch and vote that each voter was last seen to have on its disk: they outlive its process, and a loss of power.
+    /// The epoch and vote last seen on each voter's disk. They must survive a restart or power loss.
     held: BTreeMap<NodeId, (i32, Option<NodeId>)>,
 }
 
 impl Quorum {
     pub(super) fn check(&mut self, id: NodeId, controller: &Controller, found: &mut Findings) {
         let raft = controller.raft();
-        // The file does not keep the directory of who was voted for.
+        // The file does not store the candidate's directory id.
         if let Some(now) = raft.durable_vote().map(|(epoch, voted)| (epoch, voted.map(|key| key.id)))
             && let Some(before) = self.held.insert(id, now)
             && (now.0 < before.0 || (now.0 == before.0 && before.1.is_some() && now.1 != before.1))
@@ -49,7 +49,7 @@ impl Quorum {
         }
     }
 
-    /// `voter` told a candidate yes. Logs are compared by their last epochs, then by their ends (Raft 5.4.1).
+    /// Checks a vote granted by `voter`. Logs are compared by last epoch, then by end offset (Raft 5.4.1).
     pub(super) fn vote_granted(
         &mut self,
         voter: NodeId,
@@ -62,7 +62,7 @@ impl Quorum {
         if !asked.pre_vote {
             self.vote_once(voter, epoch, candidate, found);
         }
-        // Before its answer left, the voter may have copied from whoever won without it.
+        // Before its response was sent, the voter may have fetched from a leader that won without its vote.
         let batches = raft.batches(disk, raft.log_start_offset(), usize::MAX);
         let own = batches.iter().map(|b| &b.header).rfind(|h| asked.pre_vote || h.partition_leader_epoch < epoch);
         let own = own.map_or((-1, -1), |last| (last.partition_leader_epoch, last.next_offset()));

@@ -1,5 +1,5 @@
-//! Consistent reads: two reads of one offset, at any time and from any replica, give the same record. And whole ones: from
-//! one record a consumer goes on to the next, unless that was deleted.
+//! Read invariants: two reads of an offset, at any time and from any replica, return the same record, and a consumer
+//! skips no record unless it was deleted.
 
 use std::collections::BTreeMap;
 
@@ -15,16 +15,17 @@ use crate::{
 pub(super) struct Reads {
     /// Hash of the record that was read at each offset; the newest 100,000 of each partition.
     records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
-    /// Of each consumer: the generation in which it read, and how far it came.
+    /// The generation and offset of each consumer's last read, by partition.
     came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
-    /// When the topic was made that has this name now (Unix milliseconds), where there was another before.
+    /// The creation time (Unix milliseconds) of topics that were deleted and recreated.
     made: BTreeMap<TopicPartition, i64>,
-    /// Everything before it may have been deleted.
+    /// The offset before which records may have been deleted.
     deleted: BTreeMap<TopicPartition, i64>,
 }
 
 impl Reads {
-    /// Whether it may be of a topic that had this name before. Then it says nothing of where the consumer goes on.
+    /// Whether the record may belong to a deleted topic of the same name. If so, the consumer's tracked position is
+    /// cleared.
     pub(super) fn is_of_former(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
         let is_older = self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made);
         if is_older {
@@ -42,16 +43,16 @@ impl Reads {
         if !self.records.contains_key(&record.partition) {
             self.records.insert(record.partition.clone(), SharedMap::default());
         }
-        let records = self.records.get_mut(&record.partition).expect("just made");
+        let records = self.records.get_mut(&record.partition).expect("inserted above");
         if records.first_said(record.offset, hash) != hash {
-            let detail = format!("{} offset {} was another record before", record.partition, record.offset);
+            let detail = format!("{} offset {} returned a different record earlier", record.partition, record.offset);
             found.add("reads are consistent", detail);
         }
         records.keep_last(100_000);
     }
 
-    /// `generation`: in a new one a consumer begins where its group has come to. `next_to_read`: it passes over markers, and perhaps
-    /// over transactions.
+    /// Checks that a consumer skipped no record. In a new `generation` it restarts from the group's committed offset.
+    /// `next_to_read` skips markers and possibly aborted transactions.
     pub(super) fn goes_on(
         &mut self,
         id: NodeId,
@@ -81,19 +82,19 @@ impl Reads {
         }
     }
 
-    /// What lies before it may have been deleted.
+    /// The offset before which records may have been deleted.
     pub(super) fn first_kept(&self, partition: &TopicPartition) -> i64 {
         self.deleted.get(partition).copied().unwrap_or(0)
     }
 
-    /// What was fetched of the old topic may still be given to somebody.
+    /// Records that a topic was recreated. Records already fetched from the old topic may still be delivered.
     pub(super) fn made_again(&mut self, partition: &TopicPartition, now_ms: i64) {
         self.lose(partition, 0);
         self.deleted.remove(partition);
         self.made.insert(partition.clone(), now_ms);
     }
 
-    /// What a consumer no longer reads it may begin anew.
+    /// Clears the positions of partitions that the consumer no longer owns, since it may restart them elsewhere.
     pub(super) fn owns(&mut self, id: NodeId, owned: &[&TopicPartition]) {
         self.came_to.retain(|(node, partition), _| *node != id || owned.contains(&partition));
     }
@@ -102,12 +103,12 @@ impl Reads {
         self.came_to.retain(|(node, _), _| *node != id);
     }
 
-    /// Somebody has consumers read this from elsewhere.
+    /// Clears the tracked positions in a partition after a seek.
     pub(super) fn sought(&mut self, partition: &TopicPartition) {
         self.came_to.retain(|(_, p), _| p != partition);
     }
 
-    /// Forgets what was read from this offset on.
+    /// Drops the reads from this offset onwards.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         self.sought(partition);
         if let Some(records) = self.records.get_mut(partition) {
