@@ -1,4 +1,4 @@
-//! The two handles every component may use: the cluster and what is being looked at.
+//! Yew contexts available to every component: the cluster and the UI state dispatcher.
 
 use std::rc::Rc;
 
@@ -32,15 +32,15 @@ pub fn use_marked() -> Marked {
     use_context::<Marked>().unwrap_or_default()
 }
 
-/// Records that stand out. Beside the handles, since only records are drawn anew when it changes.
+/// Highlighted records. This is a separate context so that a change re-renders only the records.
 #[derive(Clone, Default, PartialEq)]
 pub struct Marked {
-    /// The one that is inspected.
+    /// The record selected in the inspector.
     pub picked: Option<RecordId>,
     pub mishaps: Rc<[Mishap]>,
 }
 
-/// A click that chooses something, stable between renders.
+/// Returns a click handler that dispatches `choice()`.
 #[hook]
 pub fn use_click<F: Fn() -> Choose + 'static>(choice: F) -> Callback<MouseEvent> {
     let choose = use_choose();

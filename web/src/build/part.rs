@@ -1,4 +1,4 @@
-//! One line of a scenario as fields: what most people look for, what is said, and the rest in a list.
+//! One scenario line as form fields. Common and explicitly set keys get a field; the rest are in a drop-down list.
 
 use web_sys::{HtmlInputElement, HtmlSelectElement};
 use yew::prelude::*;
@@ -8,12 +8,12 @@ use crate::{
     icon::Icon,
 };
 
-/// What somebody does to a line.
+/// An edit to a scenario line.
 pub enum Put {
-    /// Without a value it is as by default.
+    /// Sets a key. `None` restores its default.
     Choice(&'static str, Option<String>),
     Name(String),
-    /// Takes it away.
+    /// Removes the line.
     Nothing,
 }
 
@@ -23,7 +23,7 @@ pub struct PartProps {
     pub put: Callback<Put>,
 }
 
-/// What is shown although nobody has said it.
+/// Whether a key gets a field even if it is not set.
 fn is_looked_for(kind: &str, key: &str) -> bool {
     let keys: &[&str] = match kind {
         "broker" => &["broker.rack"],
@@ -41,7 +41,7 @@ fn is_looked_for(kind: &str, key: &str) -> bool {
 #[component]
 pub fn Part(props: &PartProps) -> Html {
     let PartProps { line, put } = props;
-    // Taken out of the list, and not said yet.
+    // Keys that were picked from the drop-down list but have no value yet.
     let wanted = use_state(Vec::<&'static str>::new);
     let is_shown = |c: &&Choice| c.said || is_looked_for(line.kind, c.key) || wanted.contains(&c.key);
     let (shown, others): (Vec<&Choice>, Vec<&Choice>) = line.choices.iter().partition(is_shown);
@@ -71,7 +71,7 @@ pub fn Part(props: &PartProps) -> Html {
     }
 }
 
-/// Its name; of topics, and of what is told to happen, one that can be changed.
+/// Renders the line's name, which is editable for topics, traffic, load and faults.
 fn named(line: &Line, put: &Callback<Put>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),
@@ -118,9 +118,9 @@ fn field(choice: &Choice, whose: &str, put: &Callback<Put>) -> Html {
         html! { <input class="field" aria-label={name} aria-description={unit(key)} placeholder={choice.default.clone()} {value} {onchange} {onkeydown} /> }
     } else {
         let onchange = put.reform(move |event: Event| said(event.target_unchecked_into::<HtmlSelectElement>().value()));
-        // A text may say what stands in no list.
+        // The scenario text may set a value that is not among the options.
         let other = Some(choice.value.as_str()).filter(|value| !values.contains(value));
-        // Once somebody has chosen, `selected` counts for nothing: the list is told its value.
+        // The browser ignores `selected` once the user has chosen an option, so set the element's value too.
         let option = |value: &str| html! { <option value={value.to_owned()} selected={choice.value == value}>{ value }</option> };
         html! { <select class="field" aria-label={name} ~value={choice.value.clone()} {onchange}>{ for other.into_iter().chain(values.iter().copied()).map(option) }</select> }
     };

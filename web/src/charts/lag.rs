@@ -14,7 +14,8 @@ type Points = Vec<(f64, f64)>;
 
 /// The title and points of one chart per group, and of one for all consumers without a group.
 pub(super) fn series(events: &[Event], past: &Past<'_>) -> Vec<(String, Points)> {
-    // The view has the last word, unless it shows a later time. An offset commit's event precedes its effect slightly.
+    // The view supplies the last point, unless it shows a later time. An offset commit's event slightly precedes its
+    // effect.
     let ending_at = |mut points: Points, lag: Option<i64>| {
         points.extend(lag.filter(|_| past.after.is_empty()).map(|lag| (secs(past.now), lag as f64)));
         points

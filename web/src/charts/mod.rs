@@ -1,4 +1,4 @@
-//! Charts over simulated time, computed from the events and drawn with plotters; each says in words what it shows.
+//! Charts over simulated time, computed from the events and drawn with plotters. Each has a text description.
 
 mod lag;
 mod plot;
@@ -17,14 +17,14 @@ use crate::{
 use plot::Look;
 use series::{Chart, Past};
 
-/// A chart is drawn anew when time has moved by this share of its width.
+/// During playback, a chart is redrawn each time the clock advances by its width divided by this number.
 const STEPS: u64 = 200;
 
 #[derive(Properties, PartialEq)]
 pub struct MetricsProps {
     pub snapshot: Rc<Snapshot>,
     pub partition: TopicPartition,
-    /// Colours are read from the styles; another theme means drawing again.
+    /// Colours are read from the stylesheet, so a theme change requires a redraw.
     pub theme: Theme,
 }
 
@@ -39,7 +39,7 @@ pub fn Metrics(props: &MetricsProps) -> Html {
     }
 }
 
-/// The log of one partition, small, for the inspector.
+/// A small chart of one partition's log, for the inspector.
 #[component]
 pub fn Spark(props: &MetricsProps) -> Html {
     let s = &props.snapshot;
@@ -76,7 +76,7 @@ fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<
 /// Computes charts from events.
 type Source = fn(&[Event], &TopicPartition, &Past<'_>) -> Vec<Chart>;
 
-/// The charts of the run that is shown, and behind them those of the run that it is a variation of.
+/// Returns the charts of the current run, with those of its baseline run behind them.
 fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source: Source) -> Vec<Chart> {
     let past = Past { from: s.from, now, view: &s.view, after: &[] };
     let charts = lab.story(|story| source(story.until(now), partition, &past));
@@ -87,7 +87,7 @@ fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source
     charts.into_iter().map(|chart| chart.behind(&before)).collect()
 }
 
-/// The present; while it moves, in steps too small to see.
+/// The current time. During playback it is rounded down to invisibly small steps, to limit redraws.
 fn instant(s: &Snapshot) -> Time {
     if !s.playing {
         return s.now;
@@ -112,7 +112,7 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
     }
 }
 
-/// What each line is, with its value now: a word and a mark, never colour alone.
+/// Renders each line's name, marker and current value, so that colour is never the only cue.
 fn legend(chart: &Chart) -> Html {
     html! {
         <p class="keys small">{ for chart.lines.iter().map(|line| html! {

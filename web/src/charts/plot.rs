@@ -1,11 +1,11 @@
-//! A chart as SVG, drawn by plotters with the colours of the page's own styles.
+//! Renders a chart as SVG with plotters, in the colours of the page's stylesheet.
 
 use plotters::prelude::*;
 use yew::AttrValue;
 
 use super::series::{Chart, Line};
 
-/// How large, and with how much around it.
+/// A chart's size and whether it has axes.
 #[derive(Clone, Copy)]
 pub struct Look {
     width: u32,
@@ -18,7 +18,8 @@ impl Look {
     pub const SPARK: Self = Self { width: 306, height: 44, axes: false };
 }
 
-/// The drawing as an `<svg>` element. A chart that cannot be drawn is left empty: its words are there all the same.
+/// Returns the chart as an `<svg>` element. If drawing fails, the result is empty and only the chart's text description
+/// is shown.
 pub fn draw(chart: &Chart, look: Look) -> AttrValue {
     let mut svg = String::new();
     if paint(chart, look, &mut svg).is_err() {
@@ -68,7 +69,7 @@ fn paint(chart: &Chart, look: Look, svg: &mut String) -> Result<(), Box<dyn std:
     Ok(())
 }
 
-/// A value holds until the next one: corners, not slopes.
+/// Converts points to a step line, in which each value holds until the next.
 fn stairs(line: &Line, to: f64) -> Vec<(f64, f64)> {
     let mut corners: Vec<(f64, f64)> = Vec::with_capacity(line.points.len() * 2 + 1);
     for &(at, value) in &line.points {
@@ -83,7 +84,7 @@ fn stairs(line: &Line, to: f64) -> Vec<(f64, f64)> {
     corners
 }
 
-/// A token of the styles, as `#RRGGBB`. Outside of a browser everything is grey.
+/// Reads a CSS custom property of the form `#RRGGBB`. Falls back to grey outside a browser.
 fn colour(token: &str) -> RGBColor {
     let value = || {
         let window = web_sys::window()?;

@@ -1,4 +1,4 @@
-//! What the charts show: values over simulated time, read from the events of the branch that is on the screen.
+//! The chart data: values over simulated time, computed from the events of the current branch.
 
 use lab_core::{
     id::TopicPartition,
@@ -10,12 +10,12 @@ use lab_core::{
 use super::lag;
 use crate::model;
 
-/// Points of one line; more cannot be seen.
+/// The maximum number of points in a line. More would not be visible.
 const MOST_POINTS: usize = 600;
-/// Rows of the table beside a chart.
+/// The number of rows in a chart's data table.
 const MOST_ROWS: usize = 12;
 
-/// Which ink a line is drawn with.
+/// The colour of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ink {
     Plain,
@@ -34,7 +34,7 @@ impl Ink {
         }
     }
 
-    /// The token in the styles.
+    /// The CSS custom property of this colour.
     pub fn token(self) -> &'static str {
         match self {
             Self::Plain => "--ink-2",
@@ -45,13 +45,13 @@ impl Ink {
     }
 }
 
-/// One value over time: it holds from each point to the next. Seconds, and the unit of the chart.
+/// One time series. Each point is a time in seconds and a value that holds until the next point.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
     pub name: &'static str,
     pub ink: Ink,
     pub points: Vec<(f64, f64)>,
-    /// The ground under the line is filled.
+    /// Whether the area under the line is filled.
     pub filled: bool,
 }
 
@@ -59,19 +59,19 @@ pub struct Line {
 pub struct Chart {
     pub title: String,
     pub lines: Vec<Line>,
-    /// The same lines of the run that this one is a variation of.
+    /// The same lines for the baseline run.
     pub before: Vec<Line>,
     pub seconds: (f64, f64),
-    /// The axis reaches at least so high, so that small numbers do not look large.
+    /// The minimum upper bound of the value axis, so that small values do not look large.
     pub least_top: f64,
 }
 
-/// The stretch of time to be shown, and the cluster at its end or after it.
+/// The time range to chart, and a cluster view from its end or later.
 pub struct Past<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// What happens after it, as far as it is known: the first change of an ISR says what it was before.
+    /// Known events after the range. The first ISR change among them gives the earlier ISR.
     pub after: &'a [Event],
 }
 
@@ -130,7 +130,7 @@ fn isr(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Chart {
     past.chart(format!("In-sync replicas of {partition}"), lines, 3.0)
 }
 
-/// Points of each line: seconds, and the value from then on.
+/// The points of each line: a time in seconds and the value from then on.
 #[derive(Default)]
 struct Readings {
     end: Vec<(f64, f64)>,
@@ -148,7 +148,7 @@ impl Readings {
                 EventKind::BecameLeader { start_offset, .. } => {
                     let start = *start_offset as f64;
                     end.push((at, start));
-                    // Records were lost: what is not in the log is not below its high watermark.
+                    // Records were lost, and the high watermark cannot exceed the log end offset.
                     if high.last().is_some_and(|(_, high)| *high > start) {
                         high.push((at, start));
                     }
@@ -173,7 +173,7 @@ fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
     let mut add = |second: u64, records: f64| match points.last_mut() {
         Some((at, sum)) if *at as u64 == second => *sum += records,
         _ => {
-            // Silence between is a value as well.
+            // Record a gap without acknowledgements as zero.
             if let Some((last, _)) = points.last().copied()
                 && (last as u64) + 1 < second
             {
@@ -187,7 +187,7 @@ fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
             add(event.at.as_ms() / 1000, f64::from(records));
         }
     }
-    // So is the silence since, once it has lasted a whole second.
+    // Likewise for a trailing gap, once it has lasted a whole second.
     let silent = points.last().map(|(last, _)| last + 1.0).filter(|since| since + 1.0 <= secs(now));
     points.extend(silent.map(|since| (since, 0.0)));
     points
@@ -197,7 +197,8 @@ pub(super) fn secs(at: Time) -> f64 {
     at.0 as f64 / 1e6
 }
 
-/// Keeps what can be seen: one point for each sliver of the axis, and the value that held when it begins.
+/// Clips the points to the visible range, starting with the value at its start, and downsamples them to about
+/// `MOST_POINTS`.
 fn clip(points: Vec<(f64, f64)>, (from, to): (f64, f64)) -> Vec<(f64, f64)> {
     let before = points.iter().rev().find(|(at, _)| *at <= from).map(|(_, value)| (from, *value));
     let sliver = (to - from) / MOST_POINTS as f64;
@@ -223,19 +224,19 @@ impl Line {
 }
 
 impl Chart {
-    /// Draws another run behind: the same chart of it.
+    /// Adds the lines of the baseline run's chart with the same title.
     pub fn behind(mut self, before: &[Self]) -> Self {
         let same = before.iter().find(|chart| chart.title == self.title);
         self.before = same.map_or_else(Vec::new, |chart| chart.lines.clone());
         self
     }
 
-    /// The newest value of a line in the run behind.
+    /// The latest value of this line in the baseline run.
     pub fn was(&self, line: &Line) -> Option<String> {
         self.before.iter().find(|before| before.name == line.name).map(Line::now)
     }
 
-    /// What the chart shows, as sentences.
+    /// Returns a text description of the chart.
     pub fn words(&self) -> String {
         let line = |line: &Line| {
             let Some((first, last)) = line.points.first().zip(line.points.last()) else {
@@ -251,7 +252,7 @@ impl Chart {
         format!("{} from {from:.1} s to {to:.1} s. {}.", self.title, lines.join("; "))
     }
 
-    /// The same as a table: evenly spaced instants, the newest last.
+    /// Returns the chart as table rows at evenly spaced times, oldest first.
     pub fn rows(&self) -> Vec<(String, Vec<String>)> {
         let (from, to) = self.seconds;
         let instant = |i: usize| from + (to - from) * i as f64 / (MOST_ROWS - 1) as f64;
@@ -260,7 +261,7 @@ impl Chart {
         (0..MOST_ROWS).map(|i| row(instant(i))).collect()
     }
 
-    /// Upper end of the axis of values.
+    /// The upper bound of the value axis.
     pub fn top(&self) -> f64 {
         let values = self.lines.iter().chain(&self.before).flat_map(|line| &line.points).map(|(_, value)| *value);
         values.fold(self.least_top, f64::max) * 1.1

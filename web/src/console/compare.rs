@@ -1,4 +1,4 @@
-//! Two branches side by side: what differs at the same instant, and what happened in only one of them.
+//! Two branches side by side: their differences at the same instant, and the events that occurred in only one of them.
 
 use std::rc::Rc;
 
@@ -23,13 +23,13 @@ pub struct CompareProps {
 pub fn Compare(props: &CompareProps) -> Html {
     let lab = use_lab();
     let branches = &props.snapshot.branches;
-    // At first: the branch that is shown, beside the one it left.
+    // Initially compare the current branch with its parent.
     let (left, right) = first_pair(branches);
     let (left, right) = (use_state(|| left), use_state(|| right));
     let heads: Vec<_> = branches.iter().map(|branch| branch.head.0 / 1_000_000).collect();
     let found = {
         let (lab, pair) = (lab.clone(), (*left, *right));
-        // Playing moves a head all the time; once a second is often enough for a table.
+        // Playback moves the head continuously; recomputing once per simulated second is enough.
         use_memo((pair, heads), move |((left, right), _)| lab.compare(*left, *right))
     };
     if branches.len() < 2 {
@@ -71,7 +71,7 @@ pub fn Compare(props: &CompareProps) -> Html {
                         <tbody>
                             { for MEASURES.iter().enumerate().map(|(i, measure)| {
                                 let [left, right] = found.outcomes.map(|outcome| (measure.of)(&outcome));
-                                // The first is what people look for, also when it is the same.
+                                // Always show the first metric, even if it is equal, because users look for it.
                                 if left == right && i > 0 { return Html::default() }
                                 html! { <tr key={measure.name}><td><b>{ "total" }</b></td><td class="dim">{ measure.name }</td><td>{ left }</td><td>{ right }</td></tr> }
                             }) }
@@ -118,7 +118,7 @@ fn played_on(name: &str, side: &Side) -> String {
     }
 }
 
-/// What happened in one of them and not in the other.
+/// Lists the events that occurred only in this branch.
 fn only(name: &str, side: &Side) -> Html {
     let line = |(event, words): (&Happened, &String)| {
         html! { <li key={event.id.0}><span class="mono dim">{ pace::seconds(event.at) }</span>{ " " }{ words }</li> }

@@ -1,4 +1,4 @@
-//! What Tab makes of a line.
+//! Tab completion for the console.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +6,8 @@ use lab_core::{tool, view::ClusterView};
 
 use crate::{model::rack::racks, words::VERBS};
 
-/// The line with its last word finished as far as it is clear, and what it may go on with where that is not. `None`: nothing
-/// begins so.
+/// Completes the last word of `line` as far as it is unambiguous. Returns the new line and any remaining candidates, or
+/// `None` if nothing matches.
 pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)> {
     let names = |kind: &str| {
         let names = match kind {

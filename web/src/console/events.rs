@@ -1,4 +1,4 @@
-//! The newest events as sentences; choosing one goes there and asks why.
+//! The list of recent events. Selecting one seeks to it and opens the Why tab.
 
 use std::rc::Rc;
 

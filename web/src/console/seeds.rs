@@ -1,4 +1,4 @@
-//! One setting over many seeds: how the runs end as they are, and with it. Is it the setting, or was it luck?
+//! Compares runs with and without one setting over many seeds, to separate the setting's effect from chance.
 
 use std::rc::Rc;
 
@@ -13,15 +13,15 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// Beside the largest value, for as many dots as there are seeds.
+/// Space reserved to the right of the largest value, enough for one dot per seed.
 const ROOM: f64 = 9.0 * DOT;
-/// Dots that stand on each other; more of one value stand beside them.
+/// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
 const TALLEST: usize = 6;
 
 #[derive(Properties, PartialEq)]
 pub struct SeedsProps {
     pub setting: String,
-    /// The session whose acts are done with each seed, as in a link.
+    /// The session, in link form, whose actions are replayed with each seed.
     pub session: String,
 }
 
@@ -104,10 +104,10 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     }
 }
 
-/// The figure that the setting changed on most seeds.
+/// Returns the index of the metric that the setting changed on the most seeds.
 fn most_changed(ended: &[Ended]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
-    // Of equals the first: `max_by_key` takes the last.
+    // Reversed so that the first wins a tie, because `max_by_key` returns the last.
     (0..MEASURES.len()).rev().max_by_key(|i| changed(&MEASURES[*i])).unwrap_or(0)
 }
 
@@ -135,7 +135,7 @@ fn sentence(ended: &[Ended], measure: &Measure, setting: &str) -> String {
     )
 }
 
-/// A dot for each run, above its value; equal ones stand on each other. Each is a link that opens its run.
+/// Renders a dot plot with one dot per run, stacking equal values. Each dot links to its run.
 fn plot(ended: &[Ended], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);

@@ -1,4 +1,4 @@
-//! A command line: Kafka's own tools, and the lab's words for what happens to machines and links.
+//! The console: Kafka's CLI tools, and the lab's own commands for faults in nodes and links.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -28,11 +28,11 @@ pub(crate) enum Line {
     Command(String),
     Said(String),
     Refused(String),
-    /// A tool of Kafka's, and what it prints; that grows while the tool runs.
+    /// A Kafka tool's command line and output, which grows while the tool runs.
     Tool(Rc<Typed>),
 }
 
-/// Does what a line says, and how it is answered.
+/// Executes one of the lab's own commands and returns the response to print.
 fn obey(lab: &Lab, command: &str) -> Line {
     match command {
         "help" => Line::Said(words::help(&lab.view())),
@@ -75,7 +75,7 @@ fn confirmation(lab: &Lab, action: &Action) -> String {
     }
 }
 
-/// Lines as they stand there, and the commands for the arrow keys.
+/// The console's scrollback, which also serves as the command history.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct Screen {
     lines: Vec<Line>,
@@ -97,9 +97,9 @@ impl Reducible for Screen {
                 let is_it = |line: &Line| matches!(line, Line::Tool(old) if old.runs && old.line == typed.line);
                 match lines.iter().rposition(is_it) {
                     Some(at) => lines[at] = Line::Tool(typed),
-                    // It was begun before this terminal was opened.
+                    // The tool was started before this terminal was opened.
                     None if typed.runs => lines.push(Line::Tool(typed)),
-                    // Somebody went back to where it was the newest.
+                    // The user rewound to a time when this was the latest command.
                     None => {}
                 }
             }
@@ -111,7 +111,7 @@ impl Reducible for Screen {
 }
 
 impl Screen {
-    /// What was typed so many commands ago; 1 is the last.
+    /// Returns the command entered `ago` commands earlier; 1 is the latest.
     fn command(&self, ago: usize) -> Option<&str> {
         let mut commands = self.lines.iter().rev().filter_map(|line| match line {
             Line::Command(text) if !text.is_empty() => Some(text.as_str()),
@@ -127,7 +127,7 @@ pub struct TerminalProps {
     /// Takes the focus when it appears.
     #[prop_or(true)]
     pub focus: bool,
-    /// The newest command for a tool.
+    /// The latest tool command and its output.
     pub typed: Option<Rc<Typed>>,
 }
 
@@ -135,7 +135,7 @@ pub struct TerminalProps {
 pub fn Terminal(props: &TerminalProps) -> Html {
     let lab = use_lab();
     let screen = use_screen(props.typed.clone());
-    // How far back the arrow keys have gone.
+    // The current position in the command history.
     let ago = use_mut_ref(|| 0);
     let (input, output) = (use_node_ref(), use_node_ref());
     {
@@ -184,7 +184,7 @@ pub fn Terminal(props: &TerminalProps) -> Html {
     }
 }
 
-/// Whether a line pipes, redirects or goes on with another command.
+/// Whether a line uses a pipe, a redirection or a command separator.
 fn wants_shell(line: &str) -> bool {
     line.split_whitespace().any(|word| ["|", ">", ">>", "<", "&&", "||", ";", "&"].contains(&word))
 }
@@ -215,7 +215,7 @@ fn print(key: usize, line: &Line) -> Html {
     }
 }
 
-/// Takes a line: for the tool that runs, if one does, or as a command.
+/// Returns the callback that sends a line to the running tool, or executes it as a command if no tool is running.
 fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<String> {
     let (lab, screen) = (lab.clone(), screen.dispatcher());
     Callback::from(move |text: String| {
@@ -236,7 +236,7 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
     })
 }
 
-/// Tab completes, the arrow keys bring back what was typed, and what runs is told by Ctrl+C and Ctrl+D.
+/// Returns the key handler: Tab completes, the arrow keys recall history, and Ctrl+C and Ctrl+D go to the running tool.
 fn keys(
     lab: &Lab,
     screen: &UseReducerHandle<Screen>,

@@ -1,4 +1,4 @@
-//! The same seed with another value of a setting: what would have happened?
+//! The form that reruns the same seed with a different setting.
 
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::seeds::{SEEDS, Seeds};
 use crate::{backend::settings, context::use_lab};
 
-/// Experiments that say much in a minute.
+/// Suggested settings whose effect shows within a minute.
 const TRY: [&str; 7] = [
     "min.insync.replicas=1",
     "acks=0",

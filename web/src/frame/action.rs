@@ -23,7 +23,7 @@ pub(super) struct ActionProps {
     pub is_summary: bool,
 }
 
-/// What the primary button does.
+/// The action of the primary button.
 #[derive(Clone, PartialEq)]
 enum Primary {
     /// Performs the step's action and plays.
@@ -32,10 +32,10 @@ enum Primary {
     LockIn,
     Next,
     BackToMyRun,
-    /// Opens an address.
+    /// Navigates to a URL fragment.
     Go(String, String),
     Restart,
-    /// There is nothing to press until the learner has acted or answered, or a live cluster has got there.
+    /// Disabled until the learner has acted or answered, or until a live cluster has reached the expected state.
     Wait(&'static str),
 }
 
@@ -75,7 +75,7 @@ impl Primary {
         }
     }
 
-    /// What follows the summary.
+    /// Returns the action that follows the summary.
     fn after(course: &CourseView) -> Self {
         match LIST.iter().find(|entry| entry.number > course.number) {
             _ if !course.passed => Self::Restart,
@@ -111,7 +111,7 @@ impl Primary {
     }
 }
 
-/// Forgets the stored place, so that the page loads the lesson from its start.
+/// Deletes the saved position and reloads, so that the lesson starts from the beginning.
 fn restart(lab: &Lab) {
     lab.lesson().iter().for_each(|lesson| Left::forget(&lesson.name));
     let _ = gloo::utils::window().location().reload();

@@ -74,7 +74,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     }
 }
 
-/// The part that an event is on, in the text or in the scene.
+/// Returns the part that a DOM event targets, in the text or in the scene.
 fn part_at(event: &Event) -> Option<Part> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-part]").ok()??;
     Some(Part::parse(&element.get_attribute("data-part")?))

@@ -1,4 +1,4 @@
-//! The text side of a scene lesson: where the learner is, the step's words or the summary, and the action below them.
+//! The text pane of a scene lesson: the learner's position, the step's text or the summary, and the action bar.
 
 use std::rc::Rc;
 
@@ -61,7 +61,7 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     }
 }
 
-/// Where the learner is in the lesson.
+/// Returns the position label, such as "Step 2 of 6".
 pub(super) fn place(course: &CourseView) -> String {
     if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }

@@ -1,4 +1,4 @@
-//! An incident's choice of what to look at: the scene, the partition or topic, and the consumer group.
+//! The selectors of an incident: the scene, the partition or topic, and the consumer group.
 
 use lab_core::view::ClusterView;
 use lab_lessons::Scene;
@@ -23,7 +23,7 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
         let onclick = move |_| choose.dispatch(Choose::Scene(Some(scene)));
         html! { <button aria-pressed={(scene == subject.scene).to_string()} {onclick}>{ scene.name() }</button> }
     };
-    // In the scene's order, which draws the progress of the first.
+    // Use the same order as the scene, which shows the progress of the first group.
     let mut groups: Vec<String> = Vec::new();
     for id in view.consumers().filter_map(|consumer| consumer.group_id.as_ref()) {
         groups.extend((!groups.contains(id)).then(|| id.clone()));
@@ -54,7 +54,7 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     }
 }
 
-/// A list of names, if there is a choice.
+/// Renders a drop-down list if there is more than one name.
 fn select(label: &'static str, names: Vec<String>, chosen: Option<&String>, onchoose: Callback<usize>) -> Html {
     let onchange =
         onchoose.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().selected_index() as usize);

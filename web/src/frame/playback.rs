@@ -15,13 +15,13 @@ use crate::{
     ui::Choose,
 };
 
-/// Marks on the slider for the newest actions.
+/// The maximum number of recent actions marked on the slider.
 const MAX_MARKS: usize = 12;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct PlaybackProps {
     pub snapshot: Rc<Snapshot>,
-    /// The full timeline is open over it. The bar keeps its space, so that the scene does not move.
+    /// Whether the full timeline covers the bar. The bar keeps its space, so that the scene does not move.
     pub is_covered: bool,
 }
 
