@@ -71,7 +71,8 @@ struct InvitationProps {
     partition: TopicPartition,
 }
 
-/// The one action. It stays one button, so that it keeps the focus when it comes to offer the lesson.
+/// The home page's call to action. It remains the same button when it switches to offering the lesson, so that it keeps
+/// the focus.
 #[component]
 fn Invitation(props: &InvitationProps) -> Html {
     let (lab, view) = (use_lab(), &props.snapshot.view);

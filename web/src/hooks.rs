@@ -1,5 +1,5 @@
-//! Hooks that hold a browser resource and give it back: frames, media queries, the window's width,
-//! an element's size, keys.
+//! Hooks that acquire and release browser resources: animation frames, media queries, window width, element size and
+//! key events.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -8,14 +8,14 @@ use wasm_bindgen::{JsCast, closure::Closure};
 use web_sys::{Element, ResizeObserver};
 use yew::prelude::*;
 
-/// A tab that was hidden comes back with one long frame; nobody wants to watch a minute in one step.
+/// Caps a frame's elapsed time. Otherwise a tab that was hidden would jump far ahead in its first frame.
 const LONGEST_FRAME_MS: f64 = 250.0;
-/// Narrower than this the page is laid out for a phone.
+/// Below this width the page uses the phone layout.
 const PHONE_PX: f64 = 900.0;
 
 type FrameClosure = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 
-/// Calls `on_frame` with the milliseconds since the last frame, while `running`. Not running means no frames at all.
+/// Calls `on_frame` with the milliseconds since the last frame. No frames are requested unless `running` is set.
 #[hook]
 pub fn use_animation_frame(running: bool, on_frame: Callback<f64>) {
     use_effect_with((running, on_frame), |(running, on_frame)| {
@@ -76,7 +76,7 @@ fn window_width() -> f64 {
 /// Width and height of an element in CSS pixels, as it changes.
 #[hook]
 pub fn use_size(node: &NodeRef) -> (f64, f64) {
-    // Until it is there: what a large window leaves.
+    // An estimate for a large window, used until the element is measured.
     let size = use_state(|| (window_width(), 600.0));
     {
         let (size, node) = (size.setter(), node.clone());

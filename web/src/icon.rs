@@ -1,4 +1,4 @@
-//! Icons from the sprite in index.html, and the key that does the same. Neither is ever the only name of a control.
+//! Icons from the sprite in index.html, and keyboard shortcut hints. Neither is ever a control's only name.
 
 use yew::prelude::*;
 
@@ -20,7 +20,7 @@ pub(crate) fn Glyph(props: &IconProps) -> Html {
     html! { <svg class={classes!("ui-glyph", props.class.clone())} aria-hidden="true"><use href={format!("#g-{}", props.name)} /></svg> }
 }
 
-/// The crown of a leader; `was`: of one that led.
+/// The leader's crown. `was` marks a former leader.
 #[component]
 pub fn Crown(props: &CrownProps) -> Html {
     let class = classes!("crown", props.was.then_some("was"));
@@ -38,7 +38,7 @@ pub struct HotkeyProps {
     pub name: &'static str,
 }
 
-/// The key's name beside a control's own. The styles write it, so that it is no part of the name people call it by.
+/// A shortcut hint next to a control's label. CSS generates the text, so it is not part of the accessible name.
 #[component]
 pub fn Hotkey(props: &HotkeyProps) -> Html {
     html! { <kbd aria-hidden="true" data-key={props.name} /> }

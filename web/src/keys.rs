@@ -14,7 +14,7 @@ use crate::{
     ui::{Choose, Dialog, Dock, Layout, Tab, UiHandle},
 };
 
-/// For the help dialog: keys and what they do.
+/// The shortcuts and their descriptions, for the help dialog.
 pub const KEYS: [(&str, &str); 23] = [
     ("Space", "play or pause; a focused button is pressed with Enter"),
     ("→ ←", "next, previous event"),
@@ -63,7 +63,7 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
     if !ui.settings.shortcuts || event.ctrl_key() || event.meta_key() || event.alt_key() {
         return;
     }
-    // The keys of a slider belong to the slider. Space is always Play: a focused button has Enter.
+    // A focused slider keeps its own keys. Space toggles playback, since Enter presses a focused button.
     let has_scene = snapshot.course.is_some();
     let is_taken = match key.as_str() {
         "ArrowRight" | "ArrowLeft" | "Home" | "End" => range,
@@ -77,7 +77,7 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
     }
 }
 
-/// `false`: the key is none.
+/// Performs the shortcut for a key. Returns `false` if the key has none.
 fn shortcut(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, ui: &UiHandle, snapshot: &Snapshot) -> bool {
     let shift = event.shift_key();
     match event.key().as_str() {
@@ -124,7 +124,7 @@ fn toggle(ui: &UiHandle, dock: Dock) {
     ui.dispatch(Choose::Dock(if ui.dock == Some(dock) { None } else { Some(dock) }));
 }
 
-/// The broker, controller or consumer that holds the focus.
+/// Applies `action` to the focused broker, controller or consumer.
 fn on_node(target: Option<&Element>, snapshot: &Snapshot, lab: &Lab, action: fn(NodeId, ProcessState) -> Action) {
     let group = target.and_then(|target| target.closest("[data-node]").ok().flatten());
     let id = group.and_then(|group| group.get_attribute("data-node")).and_then(|id| id.parse().ok()).map(NodeId);

@@ -1,4 +1,5 @@
-//! A step's text. A tied word is drawn like its part of the scene, and pointing at either lights both.
+//! Renders a step's text. A term tied to a part of the scene is styled like that part, and pointing at either
+//! highlights both.
 
 use lab_lessons::{Inline, Part, Variables, glossary, inline};
 use yew::prelude::*;
@@ -17,7 +18,7 @@ impl<'a> Prose<'a> {
         Self { variables, pointed, explained: Vec::new() }
     }
 
-    /// The sentences whose values are known, or nothing if there are none.
+    /// Renders the sentences of `text` whose variables have values. Returns `None` if there are none.
     pub(super) fn tell(&mut self, text: &str) -> Option<Html> {
         let text = Some(self.variables.tell(text)).filter(|text| !text.is_empty())?;
         let mut piece = |piece| match piece {

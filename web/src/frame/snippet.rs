@@ -1,4 +1,4 @@
-//! A step's Java code, with the line that the step is about lit.
+//! A step's Java code, with the current line highlighted.
 
 use lab_lessons::Snippet;
 use yew::prelude::*;

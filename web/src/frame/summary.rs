@@ -1,4 +1,4 @@
-//! The last card of a lesson: the takeaway, the what-if comparison, and what there is to read beyond the steps.
+//! The last card of a lesson: the takeaway, the what-if comparison, and further reading.
 
 use std::rc::Rc;
 
@@ -69,7 +69,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
 }
 
-/// Whether an incident was solved in few enough moves to test out of its module.
+/// Returns the message that says whether an incident was solved in few enough moves to test out of its module.
 fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
     let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.most_acts());
     match moves {

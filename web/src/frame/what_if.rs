@@ -12,7 +12,7 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Glyph, lesson::filled, scene::pauses};
 
-/// The page is drawn before each run, so that it shows the progress.
+/// The delay before each run, which lets the page render its progress.
 const BEFORE_RUN_MS: u32 = 30;
 
 #[derive(Properties, PartialEq)]

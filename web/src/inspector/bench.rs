@@ -1,5 +1,5 @@
-//! Changing what is inspected, where it is shown: the settings of a topic, as an administrator asks for them, and the links
-//! of a node. Lessons have buttons of their own.
+//! Controls that change the inspected item: a topic's configuration, through an admin request, and a node's network
+//! links. Lessons have their own buttons instead.
 
 use std::rc::Rc;
 
@@ -58,7 +58,7 @@ fn Topic(props: &TopicProps) -> Html {
                 return;
             };
             let (topic, key, value) = (topic.clone(), key.value(), value.value());
-            // Said here in Kafka's words, before the brokers are asked.
+            // Validate locally, with Kafka's error message, before sending the request.
             match table::key(Scope::Topic, &key).map(|known| known.parse(&value)) {
                 Some(Err(why)) => lab.say(why),
                 _ => lab.wish(&Action::Admin { command: AdminCommand::Config { topic, key, value } }),

@@ -1,4 +1,4 @@
-//! The first facts of what is selected, in two columns above the tabs.
+//! Key facts about the selection, in two columns above the tabs.
 
 use std::rc::Rc;
 

@@ -1,4 +1,4 @@
-//! What is selected, three ways: its state, why it is so, and the bytes that made it so.
+//! The inspector, with three tabs for the selection: its state, its causes, and the protocol bytes.
 
 mod bench;
 mod facts;
@@ -81,7 +81,7 @@ pub struct TabsProps {
     pub tab: Tab,
 }
 
-/// The three ways of looking. Arrows move between them, as the pattern for tab lists has it.
+/// The inspector's tab list. Arrow keys move between tabs, as in the ARIA tabs pattern.
 #[component]
 pub fn Tabs(props: &TabsProps) -> Html {
     let choose = use_choose();

@@ -1,4 +1,4 @@
-//! One record: what is in it, who has it, and its journey as far as it was recorded.
+//! Inspection of one record: its contents, the replicas that have it, and its recorded lifecycle.
 
 use std::rc::Rc;
 
@@ -43,7 +43,7 @@ pub fn Journey(props: &JourneyProps) -> Html {
     }
 }
 
-/// Why there is no journey to tell of.
+/// Returns the reason why no lifecycle is available.
 fn unknown(snapshot: &Snapshot) -> &'static str {
     match (&snapshot.live, &snapshot.no_faults) {
         (None, _) => "The record was written before the oldest retained event.",
@@ -54,7 +54,7 @@ fn unknown(snapshot: &Snapshot) -> &'static str {
     }
 }
 
-/// Each replica, and what it knows of the record.
+/// Renders, for each replica, whether it has the record and sees it as committed.
 fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     let view = &snapshot.view;
     let headline = model::headlines(view).into_iter().find(|h| h.partition.name == id.partition);
@@ -81,7 +81,7 @@ fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     }
 }
 
-/// The first facts of a record, as far as a log still shows it.
+/// Returns the key facts about a record, as far as a log in the view still has it.
 pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
     let mut rows = vec![("offset", html! { id.offset })];
     let Some(found) = id.find(view) else {

@@ -1,4 +1,4 @@
-//! Who changed the setting that a decision went by: a cause that no chain of frames leads to.
+//! Finds who changed a setting that a decision depended on. Such a cause is not in the chain of frames.
 
 use lab_core::trace::{Event, EventKind};
 use yew::prelude::*;
@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// The newest change of a setting before something went by it, and what brought the change about.
+/// The latest change of a setting before an event that depended on it, and the action that caused the change.
 pub(super) struct Setter {
     key: &'static str,
     told: Vec<Event>,
@@ -25,7 +25,7 @@ impl Setter {
     }
 }
 
-/// A setter for each setting that one of these events went by, and that somebody changed.
+/// Returns the latest change of each setting that one of these events depended on, if it was ever changed.
 pub(super) fn setters(lab: &Lab, chain: &[Event]) -> Vec<Setter> {
     let mut setters: Vec<Setter> = Vec::new();
     for event in chain {
@@ -34,7 +34,7 @@ pub(super) fn setters(lab: &Lab, chain: &[Event]) -> Vec<Setter> {
             if setters.iter().any(|setter| setter.key == *key) {
                 continue;
             }
-            // What a topic says for itself counts before what brokers have for all.
+            // A topic-level override takes precedence over the broker-level value.
             let of_topic = newest(lab, event, key, |resource| topic.as_deref() == Some(resource));
             let changed = of_topic.or_else(|| newest(lab, event, key, |resource| resource.contains("broker")));
             let Some(changed) = changed else { continue };

@@ -1,4 +1,4 @@
-//! Everything the view knows of what is selected: replicas in order of preference, epochs, what waits, settings.
+//! The State tab: the selection's replicas in order of preference, epochs, delayed requests and settings.
 
 use std::rc::Rc;
 
@@ -103,7 +103,7 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
     }
 }
 
-/// The newest files of the log.
+/// Renders the log's newest segments.
 fn segments(r: &ReplicaView, h: &Headline) -> Html {
     let row = |(i, base): (usize, &i64)| {
         let last = r.segments.get(i + 1).map_or_else(|| "active".into(), |next| (next - 1).to_string());
@@ -118,7 +118,7 @@ fn segments(r: &ReplicaView, h: &Headline) -> Html {
     }
 }
 
-/// What has to happen before the high watermark moves on.
+/// Renders the conditions for the high watermark to advance.
 pub fn until(h: &Headline, leader: Option<&ReplicaView>) -> Html {
     let Some(r) = leader else { return Html::default() };
     if r.high_watermark >= r.log_end_offset || h.partition.leader < 0 {
@@ -154,7 +154,7 @@ pub fn until(h: &Headline, leader: Option<&ReplicaView>) -> Html {
     }
 }
 
-/// Values that are not Kafka's own.
+/// Renders the lab's settings that differ from Kafka's defaults.
 fn presets(view: &ClusterView) -> Html {
     if view.presets.is_empty() {
         return Html::default();
@@ -169,7 +169,7 @@ fn presets(view: &ClusterView) -> Html {
     }
 }
 
-/// What it holds in its partitions of `__transaction_state`.
+/// Renders the transactions in the broker's partitions of `__transaction_state`.
 fn transactions(broker: &BrokerView) -> Html {
     let row = |t: &TransactionView| {
         let partitions = t.partitions.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

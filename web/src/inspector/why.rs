@@ -1,4 +1,4 @@
-//! Why? The chain of causes behind what is selected: five clauses at most, the whole chain on demand.
+//! The Why tab: the causal chain behind the selection. It shows at most five events, and the whole chain on request.
 
 use std::rc::Rc;
 
@@ -16,9 +16,9 @@ use crate::{
     ui::{Choose, Selection},
 };
 
-/// Clauses shown at first.
+/// The number of events shown initially.
 const CLAUSES: usize = 5;
-/// A chain longer than this is cut; nobody reads further.
+/// The maximum length of a causal chain.
 const LONGEST: usize = 60;
 
 #[derive(Properties, PartialEq)]
@@ -40,7 +40,7 @@ pub fn Why(props: &WhyProps) -> Html {
     };
     let chain = causes(&lab, start, partition.as_ref());
     let mut told: Vec<&Event> = chain.iter().filter(|event| is_clause(event, partition.as_ref())).collect();
-    // Each voter learns that the same records are committed: once is enough.
+    // Every voter reports the same commit, so show it only once.
     told.dedup_by(|a, b| [a, b].iter().all(|e| matches!(e.kind, EventKind::MetadataHighWatermark { .. })));
     let short = !*whole && (told.len() > CLAUSES || told.len() < chain.len());
     let shown: Vec<&Event> = if *whole { chain.iter().collect() } else { shorten(&told) };
@@ -77,15 +77,16 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// What it was to a record, where a record's journey is told. Going there leaves the record selected.
+    /// The lifecycle stage, if the event is shown in a record's lifecycle. Seeking to it then keeps the record
+    /// selected.
     #[prop_or_default]
     pub what: Option<&'static str>,
-    /// It lies ahead of the instant that is shown.
+    /// Whether the event is later than the current time.
     #[prop_or_default]
     pub is_ahead: bool,
 }
 
-/// An event as one line of a list, which leads there.
+/// A list item for one event. Clicking it seeks to the event.
 #[component]
 pub fn Clause(props: &ClauseProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
@@ -173,8 +174,8 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
     chain
 }
 
-/// What stands behind an event that no single frame brought about: a committed decision was first made, and a silence
-/// began when something befell the broker.
+/// Returns the cause of an event that no single frame triggered: the decision behind a metadata commit, the fault
+/// behind a fencing, or the election behind a loss or truncation.
 fn behind(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
     let before = |wanted: &dyn Fn(&Event) -> bool| {
         lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())
@@ -194,7 +195,7 @@ fn behind(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Optio
                 before(&|e| matches!(&e.kind, EventKind::LinkCut { a, b, .. } if a == broker || b == broker))
             })
         }
-        // Whoever was elected instead of one that had the records.
+        // The cause is the election of a leader that lacked the records.
         EventKind::RecordsLost { partition: p, leader_epoch: epoch, .. } => before(
             &|e| matches!(&e.kind, EventKind::PartitionChanged { partition, leader_epoch, .. } if partition == p && leader_epoch == epoch),
         ),
@@ -206,8 +207,8 @@ fn behind(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Optio
     }
 }
 
-/// Frames and replays carry a cause from node to node, and one batch may decide on many partitions; the clauses are
-/// what was decided and done here.
+/// Whether an event belongs in the short chain. Frames and metadata replays only carry a cause between nodes, and one
+/// batch may also contain decisions about other partitions.
 fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     match &event.kind {
         EventKind::Sent(_) | EventKind::MetadataReplayed { .. } => false,
@@ -215,7 +216,7 @@ fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     }
 }
 
-/// At most [`CLAUSES`]: the newest ones and the origin.
+/// Keeps at most [`CLAUSES`] events: the newest ones and the root cause.
 fn shorten<'a>(told: &[&'a Event]) -> Vec<&'a Event> {
     if told.len() <= CLAUSES {
         return told.to_vec();

@@ -1,4 +1,5 @@
-//! Hex and fields of one message, joined: the field under the pointer or the focus lights its bytes, and the reverse.
+//! The hex dump and decoded fields of one message. Hovering over or focusing a field highlights its bytes, and vice
+//! versa.
 
 use std::rc::Rc;
 
@@ -15,7 +16,7 @@ use yew::prelude::*;
 
 use super::meaning;
 
-/// Bytes and fields shown; the rest is counted.
+/// The maximum number of bytes shown. The remainder is only counted.
 const SHOWN: usize = 4096;
 const MOST_FIELDS: usize = 400;
 
@@ -23,9 +24,9 @@ const MOST_FIELDS: usize = 400;
 pub struct BytesProps {
     pub bytes: Bytes,
     pub facts: FrameFacts,
-    /// Bytes in a row.
+    /// Bytes per row.
     pub row: usize,
-    /// Fields stand under headings, in columns, with a sentence for the one that is lit.
+    /// Whether to use the wide layout: fields in columns under headings, and a description of the highlighted one.
     #[prop_or_default]
     pub roomy: bool,
 }
@@ -44,7 +45,7 @@ pub fn BytesOf(props: &BytesProps) -> Html {
         let chosen = chosen.clone();
         Callback::from(move |index: usize| chosen.set(Some(index)))
     };
-    // With room for it, the field that says most is lit before anybody asks.
+    // The wide layout initially highlights the most informative field.
     let first = || notes.iter().enumerate().map(|(i, n)| (meaning::weight(&n.path), usize::MAX - i)).max();
     let lit = chosen.or_else(|| first().filter(|(weight, _)| props.roomy && *weight > 0).map(|(_, i)| usize::MAX - i));
     // A click on a byte brings its field into view and gives it the focus.
@@ -69,12 +70,12 @@ pub fn BytesOf(props: &BytesProps) -> Html {
     }
 }
 
-/// Names the fields of a message in the document.
+/// Returns the prefix of the DOM ids of a message's fields.
 fn id_of(facts: &FrameFacts) -> AttrValue {
     if facts.response { "answer".into() } else { "question".into() }
 }
 
-/// What the lit field is and does.
+/// Renders the description of the highlighted field.
 fn sentence(notes: &[Note], lit: Option<usize>) -> Html {
     let Some(note) = lit.and_then(|lit| notes.get(lit)) else { return Html::default() };
     let length = note.range.len();

@@ -1,6 +1,6 @@
-//! What the fields that matter most are for, in a sentence each.
+//! One-sentence descriptions of the most important protocol fields.
 
-/// Kafka's name of a field, in the form of our paths, and what it does.
+/// Kafka's field names, in snake case as in our paths, with their descriptions.
 const MEANINGS: [(&str, &str); 20] = [
     ("fetch_offset", "is also an acknowledgement: a follower that fetches from this offset has every record below it."),
     ("high_watermark", "updates the follower's own high watermark when this response arrives."),
@@ -30,23 +30,23 @@ const MEANINGS: [(&str, &str); 20] = [
     ("crc", "covers everything after it; the receiver of the batch verifies it."),
 ];
 
-/// The sentence for the field at the end of a path, if it has one.
+/// Returns the description of the field at the end of a path, if there is one.
 pub fn of(path: &str) -> Option<&'static str> {
     let leaf = leaf(path);
     MEANINGS.iter().find(|(name, _)| *name == leaf).map(|(_, sentence)| *sentence)
 }
 
-/// `fetch_offset` of `topics[0].partitions[2].fetch_offset`.
+/// Returns the last component of a path: `fetch_offset` for `topics[0].partitions[2].fetch_offset`.
 pub fn leaf(path: &str) -> &str {
     path.rsplit('.').next().unwrap_or(path)
 }
 
-/// `topics[0].partitions[2]` of the same, and `frame` of a field that stands alone.
+/// Returns a path without its last component, or `message` for a top-level field.
 pub fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("message", |(parent, _)| parent)
 }
 
-/// How much a path deserves to be the one that is lit at first: higher is more.
+/// Returns the field's priority for being highlighted initially. The highest wins.
 pub fn weight(path: &str) -> usize {
     let leaf = leaf(path);
     MEANINGS.iter().position(|(name, _)| *name == leaf).map_or(0, |at| MEANINGS.len() - at)

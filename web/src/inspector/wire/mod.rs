@@ -1,6 +1,6 @@
-//! The bytes of a message: every byte belongs to a field, every field shows its bytes. Question and answer are paired.
+//! The Wire tab: a message's bytes, each linked to the field that it belongs to. Requests and responses are paired.
 //!
-//! In the inspector there is room for one message; [`Room`] takes the stage's place and shows both halves side by side.
+//! The inspector has space for one message; [`Room`] replaces the stage and shows request and response side by side.
 
 mod bytes;
 mod meaning;
@@ -28,9 +28,9 @@ use crate::{
 use bytes::BytesOf;
 pub use room::Room;
 
-/// Messages offered in the list.
+/// The number of messages in the list.
 const LISTED: usize = 40;
-/// Bytes in a row where there is little room.
+/// Bytes per row in the narrow view.
 const ROW: usize = 8;
 
 #[derive(Properties, PartialEq)]
@@ -122,7 +122,7 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// The way to the other half: the question of an answer, the answer to a question.
+/// Renders the link from a request to its response, or from a response to its request.
 fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Html {
     let pair = pair::of(lab, snapshot, chosen, facts);
     let other = if facts.response { pair.question } else { pair.answer };
@@ -138,7 +138,7 @@ fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFact
 #[derive(Properties, PartialEq)]
 struct OtherProps {
     id: EventId,
-    /// What is shown now is the response.
+    /// Whether the current message is the response.
     response: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Which question belongs to which answer: the same connection, API and correlation id.
+//! Pairs a request with its response by connection, API key and correlation id.
 
 use lab_core::{
     id::EventId,
@@ -16,14 +16,14 @@ pub struct Half {
     pub facts: FrameFacts,
 }
 
-/// A question and its answer, as far as they have been sent and are shown.
+/// A request and its response. Either is `None` if it has not been sent or is hidden.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
     pub question: Option<Half>,
     pub answer: Option<Half>,
 }
 
-/// The pair that a message belongs to. The newest fitting partner is the right one: correlation ids count up.
+/// Returns the pair that a message belongs to. Correlation ids increase, so the newest match is the right one.
 pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
     let fits = |other: &FrameFacts| {
         other.correlation_id == facts.correlation_id

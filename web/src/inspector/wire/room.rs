@@ -1,4 +1,4 @@
-//! The wide mode of Wire: question and answer side by side, in the place of stage and inspector.
+//! The wide mode of the Wire tab: request and response side by side, replacing the stage and the inspector.
 
 use std::rc::Rc;
 
@@ -21,7 +21,7 @@ use crate::{
     ui::{Choose, Ui},
 };
 
-/// Bytes in a row.
+/// Bytes per row.
 const ROW: usize = 16;
 
 #[derive(Properties, PartialEq)]
@@ -36,7 +36,7 @@ pub fn Room(props: &RoomProps) -> Html {
     let back = use_click(|| Choose::Wide(false));
     let snapshot = &props.snapshot;
     let frames = listed(&lab, snapshot);
-    // What nobody chose is the newest pair that is complete.
+    // Default to the newest complete pair.
     let newest = frames.iter().rev().find(|(_, facts)| facts.response).or(frames.last());
     let chosen = props.ui.frame.or(newest.map(|(id, _)| *id));
     let found = chosen.and_then(|id| {

@@ -1,4 +1,4 @@
-//! A question and its answer over time: two life lines, the way of each message, and what happened in between.
+//! A sequence diagram of a request and its response: two lifelines, both messages, and the wait between them.
 
 use std::rc::Rc;
 
@@ -17,12 +17,12 @@ const ASKED: f64 = 72.0;
 #[derive(Properties, PartialEq)]
 pub struct SequenceProps {
     pub pair: Pair,
-    /// Knows who asks whom.
+    /// Supplies the names of the two nodes.
     pub view: Rc<ClusterView>,
     pub now: Time,
 }
 
-/// Instants are spread evenly: what matters is their order, and the true times are written beside them.
+/// The sequence diagram. Instants are evenly spaced to show their order, and labelled with their actual times.
 #[component]
 pub fn Sequence(props: &SequenceProps) -> Html {
     let Pair { question, answer } = &props.pair;
@@ -51,7 +51,7 @@ pub fn Sequence(props: &SequenceProps) -> Html {
     }
 }
 
-/// One message on its way; the part it has not flown yet is dashed.
+/// Renders one message's path. The part not yet travelled is dashed.
 fn flight(half: &Half, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
     let arrives = half.facts.arrives_at;
     let whole = arrives.0.saturating_sub(half.sent_at.0).max(1) as f64;
