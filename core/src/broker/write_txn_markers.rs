@@ -1,5 +1,5 @@
-//! WriteTxnMarkers: a transaction ends in the partitions that this broker leads. Each gets a control batch; in
-//! `__consumer_offsets` it is the group coordinator that writes it (`KafkaApis.handleWriteTxnMarkersRequest`).
+//! WriteTxnMarkers: appends a commit or abort marker to partitions that this broker leads. For `__consumer_offsets`,
+//! the group coordinator writes the marker (`KafkaApis.handleWriteTxnMarkersRequest`).
 
 use std::collections::BTreeMap;
 
@@ -29,15 +29,15 @@ use crate::{
     },
 };
 
-/// No log takes a marker that does not say its transaction version (`TransactionVersion.TV_UNKNOWN`).
+/// The log rejects a marker with an unknown transaction version (`TransactionVersion.TV_UNKNOWN`).
 const TV_UNKNOWN: i8 = -1;
 
-/// A request whose markers are on their way to all in-sync replicas.
+/// A request that is waiting for its markers to reach all in-sync replicas.
 #[derive(Clone, Debug)]
 pub struct Marking {
     reply: Reply,
     parts: Vec<Part>,
-    /// The parts that the replicas write, in the order in which they were told.
+    /// The indexes in `parts` of the markers passed to the replica manager, in order.
     produced: Vec<usize>,
 }
 
@@ -46,7 +46,7 @@ pub struct Marking {
 struct Part {
     producer_id: i64,
     partition: TopicPartition,
-    /// `None`: not known yet.
+    /// The result, or `None` while the write is pending.
     error: Option<ErrorCode>,
 }
 
@@ -60,7 +60,7 @@ impl Api for WriteTxnMarkersRequest {
             (marker.producer_id < 0 || marker.producer_epoch < 0) && marker.topics.iter().any(known)
         };
         if self.markers.iter().any(is_impossible) {
-            // No such batch can be written (`MemoryRecordsBuilder.setProducerState`), which ends the whole request.
+            // Kafka cannot build such a batch (`MemoryRecordsBuilder.setProducerState`), which fails the whole request.
             let response = self.refuse(reply.version, ErrorCode::UnknownServerError);
             return broker.conns.answer::<Self>(ctx, &reply, &response);
         }
@@ -115,7 +115,8 @@ impl Guarded for WriteTxnMarkersRequest {
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> WriteTxnMarkersResponse {
-        // Of each producer the last marker is answered, also one for no partition (`WriteTxnMarkersRequest.getErrorResponse`).
+        // The response covers the last marker of each producer, even one without partitions
+        // (`WriteTxnMarkersRequest.getErrorResponse`).
         let last: BTreeMap<_, _> = self.markers.iter().map(|marker| (marker.producer_id, marker)).collect();
         let markers = last.into_iter().map(|(producer_id, marker)| {
             let parts = marker.topics.iter().flat_map(|topic| {
@@ -139,7 +140,7 @@ fn planned(now_ms: i64, key: PartitionKey, name: &str, end: EndMarker, transacti
 }
 
 impl Broker {
-    /// The replicas have the markers, or have refused them.
+    /// Records the replica manager's result for each marker.
     pub(super) fn markers_written(&mut self, ctx: &mut Ctx, conn: ConnId, response: &ProduceResponse) {
         let Some(marking) = self.marking.get_mut(&conn) else { return };
         let errors = response.responses.iter().flat_map(|topic| &topic.partition_responses).map(|part| part.error_code);
@@ -149,7 +150,8 @@ impl Broker {
         self.maybe_answer_marking(ctx, conn);
     }
 
-    /// The group coordinator has. What it says of itself is said of the leader: the transaction coordinator knows nothing of groups.
+    /// Records the group coordinator's result for a marker. Coordinator errors become NOT_LEADER_OR_FOLLOWER, because
+    /// the transaction coordinator knows only about partition leaders.
     pub(super) fn group_marked(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,
@@ -174,7 +176,7 @@ impl Broker {
     }
 }
 
-/// Each producer once, with its topics.
+/// Builds the response, grouped by producer and topic.
 fn response(parts: Vec<Part>) -> WriteTxnMarkersResponse {
     let mut markers: Vec<WritableTxnMarkerResult> = Vec::new();
     for Part { producer_id, partition: TopicPartition { topic, partition }, error } in parts {
@@ -189,7 +191,7 @@ fn response(parts: Vec<Part>) -> WriteTxnMarkersResponse {
         });
         let error_code = error.unwrap_or(ErrorCode::UnknownServerError).code();
         let partitions = &mut topics[at].partitions;
-        // Of two markers for one partition the later one is answered.
+        // If a partition has two markers, the later result wins.
         partitions.retain(|known| known.partition_index != partition);
         partitions.push(WritableTxnMarkerPartitionResult { partition_index: partition, error_code });
     }

@@ -1,5 +1,5 @@
-//! Batches of one partition: filling, waiting, in flight (`RecordAccumulator`, and the part of `TransactionManager` that
-//! numbers batches).
+//! The producer's batches for one partition: open, queued or in flight (`RecordAccumulator`, and the part of
+//! `TransactionManager` that assigns sequence numbers).
 
 use std::collections::VecDeque;
 
@@ -12,28 +12,28 @@ use crate::{
     wire::batch::{self, BatchBuilder},
 };
 
-/// Overhead of a record beside key, value and headers, estimated from above as Kafka does.
+/// An upper bound on a record's size excluding its key, value and headers, as in Kafka.
 const RECORD_OVERHEAD: usize = 21;
 /// A larger batch is not copied for a preview.
 const MAX_PREVIEWED_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Debug)]
 pub(super) struct Batch {
-    /// Names it in answers.
+    /// Identifies the batch when its response arrives.
     pub(super) serial: u64,
     content: Content,
     pub(super) handles: Vec<u64>,
-    /// What its records were counted for in `buffer.memory`.
+    /// The bytes that its records count against `buffer.memory`.
     pub(super) counted_bytes: usize,
     pub(super) created_ms: u64,
     pub(super) attempts: u32,
-    /// Where it was sent last.
+    /// The broker that the batch was last sent to.
     pub(super) leader: i32,
-    /// Not sent again before.
+    /// The earliest time for a retry.
     pub(super) not_before_ms: u64,
-    /// Producer id, epoch and first sequence: drawn when it is first sent.
+    /// The producer ID, producer epoch and base sequence, assigned when the batch is first sent.
     pub(super) numbered: Option<(i64, i16, i32)>,
-    /// The event of its first record, or of what last happened to it.
+    /// The trace event of the batch's first record, or of its latest state change.
     pub(super) cause: Option<EventId>,
 }
 
@@ -55,7 +55,7 @@ impl Batch {
         }
     }
 
-    /// Its first records, for views.
+    /// Returns the first records, for display.
     pub(super) fn preview(&self) -> Vec<RecordPreview> {
         let bytes = match &self.content {
             Content::Sealed(bytes) => bytes.clone(),
@@ -65,7 +65,7 @@ impl Batch {
         batch::Batch::parse(&bytes).as_ref().map(RecordPreview::of).unwrap_or_default()
     }
 
-    /// The bytes to send, with these numbers in them.
+    /// Closes the batch and returns its bytes, with the given producer ID, epoch and base sequence.
     pub(super) fn seal(&mut self, numbered: Option<(i64, i16, i32)>, is_transactional: bool) -> Bytes {
         if let Content::Filling(builder) = &mut self.content {
             let mut builder = std::mem::take(builder);
@@ -86,7 +86,8 @@ impl Batch {
         }
     }
 
-    /// Writes new numbers over the old ones, for a batch that is sure not to have been stored (KIP-360).
+    /// Overwrites the producer ID, epoch and base sequence of a batch that is known not to have been appended
+    /// (KIP-360).
     fn renumber(&mut self, numbered: Option<(i64, i16, i32)>) {
         let Content::Sealed(bytes) = &mut self.content else { return };
         let (id, epoch, sequence) = numbered.unwrap_or((-1, -1, -1));
@@ -109,7 +110,7 @@ pub(super) fn advance(sequence: i32, count: i32) -> i32 {
     ((i64::from(sequence) + i64::from(count)) & i64::from(i32::MAX)) as i32
 }
 
-/// Whether `sequence` is `other` or comes after it. Sequences wrap: compare by distance.
+/// Whether `sequence` is equal to or later than `other`, allowing for wraparound.
 fn follows(sequence: i32, other: i32) -> bool {
     sequence.wrapping_sub(other) & i32::MAX < i32::MAX / 2
 }
@@ -117,18 +118,19 @@ fn follows(sequence: i32, other: i32) -> bool {
 /// All of one partition's batches.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
-    /// To be sent, oldest first; those that were sent before come first, in order of their sequences.
+    /// Batches waiting to be sent, oldest first. Retries come first, in sequence order.
     pub(super) pending: VecDeque<Batch>,
-    /// Sent and not answered, in order of their sequences.
+    /// Batches awaiting a response, in sequence order.
     pub(super) in_flight: VecDeque<Batch>,
-    /// Producer id and epoch that its numbers belong to.
+    /// The producer ID and epoch that the sequence numbers belong to.
     pub(super) producer: Option<(i64, i16)>,
     pub(super) next_sequence: i32,
     /// Highest sequence that was acknowledged.
     pub(super) acked_sequence: Option<i32>,
-    /// A batch was given up and nobody knows whether it was stored: no new numbers until the old ones are resolved.
+    /// Whether a batch expired with an unknown outcome. No new sequence numbers are assigned until the earlier ones are
+    /// resolved.
     pub(super) unresolved: bool,
-    /// Numbers have a gap that the broker will not take: begin again at 0 with the next epoch.
+    /// Whether the sequence has a gap that the broker will reject, and must restart at 0 with the next producer epoch.
     pub(super) renumber: bool,
     pub(super) acked_offset: Option<i64>,
 }
@@ -139,7 +141,8 @@ impl Queue {
         self.pending.back().is_none_or(|last| !matches!(last.content, Content::Filling(_)) || last.size() >= limit)
     }
 
-    /// Adds a record to the last batch, or to a new one when that is full or was sent. Says by how many bytes batches have grown.
+    /// Appends a record to the last batch, or to a new one if the last is full or was already sent. Returns the number
+    /// of bytes added.
     pub(super) fn push(
         &mut self,
         record: &Record,
@@ -175,7 +178,7 @@ impl Queue {
         batch.size() - before
     }
 
-    /// Puts a batch back, in order of its sequence.
+    /// Re-enqueues a batch in sequence order.
     pub(super) fn requeue(&mut self, batch: Batch) {
         let before = |b: &Batch| match (b.numbered, batch.numbered) {
             (Some((_, _, theirs)), Some((_, _, ours))) => follows(ours, theirs),
@@ -191,7 +194,7 @@ impl Queue {
         self.in_flight.remove(at)
     }
 
-    /// A batch was acknowledged that ends with this sequence: perhaps long after those that followed it
+    /// Records the last sequence of an acknowledged batch. Acknowledgements can arrive out of order
     /// (`TxnPartitionEntry.maybeUpdateLastAckedSequence`).
     pub(super) fn acked(&mut self, sequence: i32) {
         if self.acked_sequence.is_none_or(|acked| follows(sequence, acked)) {
@@ -199,7 +202,7 @@ impl Queue {
         }
     }
 
-    /// Producer id, epoch and sequence that a batch is sent with: those that it had before, or the next ones.
+    /// Returns the producer ID, epoch and base sequence for a batch, assigning the next sequence if it has none yet.
     pub(super) fn number(&mut self, batch: &Batch, idempotent: bool) -> Option<(i64, i16, i32)> {
         let producer = self.producer.filter(|_| idempotent);
         batch.numbered.or_else(|| {
@@ -210,18 +213,18 @@ impl Queue {
         })
     }
 
-    /// Batches that carry numbers and are not done.
+    /// Whether any batch is in flight, or is queued with a sequence already assigned.
     pub(super) fn has_numbered(&self) -> bool {
         !self.in_flight.is_empty() || self.pending.front().is_some_and(|b| b.numbered.is_some())
     }
 
-    /// Whether `sequence` is the one the broker waits for, as far as is known here.
+    /// Whether `sequence` is the next one that the broker expects, judging by the acknowledgements.
     pub(super) fn is_next(&self, sequence: i32) -> bool {
         sequence == self.acked_sequence.map_or(0, |acked| advance(acked, 1))
     }
 
-    /// Whether the first pending batch may be sent without overtaking one before it: what was sent before goes again
-    /// one at a time, and new ones wait for it.
+    /// Whether the first pending batch can be sent without reordering. Retries are sent one at a time, and new batches
+    /// wait for them.
     pub(super) fn in_order(&self) -> bool {
         let Some(first) = self.pending.front() else { return false };
         if self.renumber {
@@ -234,7 +237,7 @@ impl Queue {
     }
 }
 
-/// What a record may take in a batch.
+/// Returns an upper bound on the record's size in a batch.
 pub(super) fn record_size(record: &Record) -> usize {
     let len = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
     let headers: usize = record.headers.iter().map(|(k, v)| k.len() + len(v) + 10).sum();

@@ -1,4 +1,4 @@
-//! Creates topics: the one thing that a scenario asks of a cluster before its clients begin.
+//! A minimal admin client, which creates a scenario's topics before its other clients start.
 
 use std::collections::VecDeque;
 
@@ -42,7 +42,7 @@ impl Admin {
         }
     }
 
-    /// Why the last topic was not created.
+    /// The most recent error from creating a topic.
     pub fn last_error(&self) -> Option<&str> {
         self.links.request_error().or(self.last_error.as_deref())
     }
@@ -78,7 +78,8 @@ impl Admin {
         self.asked = true;
     }
 
-    /// Done when it exists. Too few brokers is not for ever: they may still be on their way up.
+    /// Handles a CreateTopics response. An existing topic counts as success. INVALID_REPLICATION_FACTOR is retried,
+    /// because brokers may still be starting.
     fn answered(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
         let response = frame::parse_response::<CreateTopicsRequest>(version, frame).ok();
         let answer = response.as_ref().and_then(|(_, response)| response.topics.first());

@@ -10,11 +10,11 @@ use crate::{
     net::NetworkSettings,
 };
 
-/// How many replicas must have a record before the leader answers.
+/// The `acks` setting: how many replicas must have a record before the leader responds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Acks {
-    /// Nobody answers; the record may be lost without notice.
+    /// The broker sends no response, so a record can be lost silently.
     None,
     /// The leader alone.
     Leader,
@@ -24,7 +24,7 @@ pub enum Acks {
 }
 
 impl Acks {
-    /// As in the Produce request.
+    /// The value in a Produce request.
     pub const fn code(self) -> i16 {
         match self {
             Self::None => 0,
@@ -33,7 +33,7 @@ impl Acks {
         }
     }
 
-    /// As in `acks=` of the producer's configuration.
+    /// The value of the producer's `acks` setting.
     pub const fn name(self) -> &'static str {
         match self {
             Self::None => "0",
@@ -56,23 +56,23 @@ impl Acks {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ProducerConfig {
-    /// Who it is in events and views; never sent.
+    /// Identifies the client in events and views. It is never sent to a broker.
     pub id: NodeId,
-    /// Its name in views, and its `client.id`.
+    /// The display name, also used as `client.id`.
     pub name: String,
     pub bootstrap: Vec<Endpoint>,
     /// Seed of the partitioner and of back-off jitter.
     pub seed: u64,
     pub acks: Acks,
     pub enable_idempotence: bool,
-    /// Makes it transactional, with `acks` and `enable_idempotence` at their defaults.
+    /// Makes the producer transactional. Requires `acks` and `enable_idempotence` at their defaults.
     pub transactional_id: Option<String>,
     pub transaction_timeout_ms: i32,
-    /// So long after its first record the application commits a transaction.
+    /// The time from a transaction's first record until the simulated application commits it.
     pub transaction_ms: u64,
-    /// Of so many transactions it aborts one; 0: of none.
+    /// Aborts one in this many transactions. 0 aborts none.
     pub aborts: u64,
-    /// Of so many records of its load one deletes its key; 0: none.
+    /// Makes one in this many generated records a tombstone. 0 makes none.
     pub deletes: u64,
     /// Records without a timestamp of their own are sent with -1 instead of the current time, as by some older clients.
     #[serde(default)]
@@ -84,7 +84,7 @@ pub struct ProducerConfig {
     pub max_in_flight_requests_per_connection: usize,
     pub request_timeout_ms: u64,
     pub delivery_timeout_ms: u64,
-    /// So often a batch is sent once more.
+    /// The maximum number of retries per batch.
     pub retries: u32,
     pub retry_backoff_ms: u64,
     pub retry_backoff_max_ms: u64,
@@ -92,8 +92,8 @@ pub struct ProducerConfig {
     pub reconnect_backoff_max_ms: u64,
     pub socket_connection_setup_timeout_ms: u64,
     pub metadata_max_age_ms: u64,
-    /// Whether its metadata requests create missing topics, as Kafka's producer always asks. The simulator's do not:
-    /// its topics are created by the admin, and a race between the two would decide their partitions.
+    /// Whether metadata requests auto-create missing topics, as those of Kafka's producer always do. The simulator
+    /// disables this, because a race with its admin client would decide the partition count.
     pub allow_auto_topic_creation: bool,
 }
 
@@ -135,16 +135,16 @@ impl Default for ProducerConfig {
 #[serde(default)]
 pub struct ConsumerConfig {
     pub id: NodeId,
-    /// Its name in views, and its `client.id`.
+    /// The display name, also used as `client.id`.
     pub name: String,
     pub bootstrap: Vec<Endpoint>,
     /// Seed of back-off jitter.
     pub seed: u64,
-    /// The group by which it shares `topics` with others; without one all their partitions are its own.
+    /// The consumer group. Without one, the consumer reads all partitions of `topics`.
     pub group_id: Option<String>,
     /// Makes it a static member (KIP-345).
     pub group_instance_id: Option<String>,
-    /// The one it likes best first.
+    /// The supported assignors, in order of preference.
     pub partition_assignment_strategy: Vec<Assignor>,
     pub session_timeout_ms: u64,
     pub heartbeat_interval_ms: u64,
@@ -152,14 +152,14 @@ pub struct ConsumerConfig {
     pub max_poll_records: usize,
     pub enable_auto_commit: bool,
     pub auto_commit_interval_ms: u64,
-    /// How long `commitSync` waits.
+    /// The timeout of `commitSync`.
     pub default_api_timeout_ms: u64,
-    /// All partitions of these topics are assigned to it, or its share of them in the group.
+    /// The subscribed topics. The consumer reads all their partitions, or those that its group assigns to it.
     pub topics: Vec<String>,
-    /// These partitions too.
+    /// Additional, manually assigned partitions.
     pub partitions: Vec<TopicPartition>,
     pub auto_offset_reset: OffsetReset,
-    /// `isolation.level=read_committed`: records of transactions that are open or were aborted are left out.
+    /// `isolation.level=read_committed`: records of open or aborted transactions are not returned.
     pub read_committed: bool,
     pub fetch_min_bytes: i32,
     pub fetch_max_bytes: i32,
@@ -173,9 +173,9 @@ pub struct ConsumerConfig {
     pub socket_connection_setup_timeout_ms: u64,
     pub metadata_max_age_ms: u64,
     pub allow_auto_topic_creation: bool,
-    /// Fetching pauses while this many records wait to be polled for.
+    /// Fetching pauses while this many records are buffered.
     pub max_buffered_records: usize,
-    /// The application, where it is simulated. `None`: whoever drives the consumer calls [`super::Consumer::poll`].
+    /// The simulated application. If `None`, the driver calls [`super::Consumer::poll`] itself.
     pub application: Option<PollingConfig>,
 }
 
@@ -218,11 +218,11 @@ impl Default for ConsumerConfig {
     }
 }
 
-/// Those whose users may set all of it.
+/// Implements `network` for the configs that expose all network settings.
 macro_rules! network_of {
     ($($config:ident),*) => {
         $(impl $config {
-            /// How it speaks to brokers.
+            /// The settings for this client's `NetworkClient`.
             pub(super) fn network(&self) -> NetworkSettings {
                 NetworkSettings {
                     client_id: self.name.clone(),
@@ -264,7 +264,7 @@ impl Default for AdminConfig {
 }
 
 impl AdminConfig {
-    /// How it speaks to brokers.
+    /// The settings for this client's `NetworkClient`.
     pub(crate) fn network(&self) -> NetworkSettings {
         NetworkSettings {
             client_id: self.name.clone(),

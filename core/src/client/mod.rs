@@ -1,5 +1,5 @@
-//! Producer, consumer and admin as machines over real frames. The page's simulator and the command line drive the same
-//! ones: a driver hands them [`crate::seam::Input`]s and collects results from their pull queues.
+//! The producer, consumer and admin clients, as state machines that exchange real protocol frames. The simulator and
+//! the CLI run the same clients: a driver feeds them [`crate::seam::Input`]s and pulls the results from their queues.
 
 mod config;
 mod settings;
@@ -34,7 +34,7 @@ pub use producer::{Delivery, Producer, Record, SendError};
 pub use registry::{Client, ClientConfig, Results, client_settings};
 pub use settings::{CONSUMER_SETTINGS, PRODUCER_SETTINGS};
 
-/// How far a partition was read, and the epoch of the last record: -1 when nobody knows it (`OffsetAndMetadata`).
+/// A consumed position and the leader epoch of the last record, or -1 if the epoch is unknown (`OffsetAndMetadata`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct OffsetAndEpoch {
     offset: i64,

@@ -1,10 +1,10 @@
-//! What an application is made of, and its settings: Kafka's names of its consumer and its producer, and a few of its own.
+//! The application's configuration: Kafka's consumer and producer settings, plus a few of its own.
 
 use serde::{Deserialize, Serialize};
 
 use crate::client::{CONSUMER_SETTINGS, ConsumerConfig, PRODUCER_SETTINGS, ProducerConfig};
 
-/// Names that [`ApplicationConfig::set`] knows. The last five are the lab's own.
+/// The settings that [`ApplicationConfig::set`] accepts. The last five are specific to Kafka Lab.
 pub const APPLICATION_SETTINGS: [&str; 22] = [
     "auto.offset.reset",
     "batch.size",
@@ -32,19 +32,20 @@ pub const APPLICATION_SETTINGS: [&str; 22] = [
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ApplicationConfig {
-    /// Id, name and addresses are those of the application.
+    /// The consumer's config, whose ID, name and bootstrap servers also identify the application.
     pub consumer: ConsumerConfig,
     pub producer: ProducerConfig,
-    /// The topic that it writes to.
+    /// The output topic.
     pub into: String,
-    /// How long it works on each record.
+    /// The processing time per record.
     pub processing_ms: u64,
-    /// What it writes and how far it has read count together, or not at all. Without: at least once.
+    /// Whether output and consumed offsets are committed atomically. Otherwise processing is at-least-once.
     pub exactly_once: bool,
 }
 
 impl ApplicationConfig {
-    /// One that works for the group of its name, and whose predecessor is shut out when it is started again.
+    /// Creates a config that uses the consumer's name as both group ID and transactional ID, so that a restart fences
+    /// the previous instance.
     pub fn new(consumer: ConsumerConfig, producer: ProducerConfig) -> Self {
         let name = consumer.name.clone();
         Self {
@@ -62,7 +63,7 @@ impl ApplicationConfig {
         }
     }
 
-    /// One of [`APPLICATION_SETTINGS`] as [`Self::set`] reads it.
+    /// Returns one of [`APPLICATION_SETTINGS`] in the format that [`Self::set`] accepts.
     pub fn get(&self, name: &str) -> String {
         match name {
             "exactly-once" => if self.exactly_once { "on" } else { "off" }.into(),
@@ -73,7 +74,8 @@ impl ApplicationConfig {
         }
     }
 
-    /// The error says what may stand there. What consumers and producers call the same is said of both.
+    /// Changes a setting. One that both the consumer and the producer have applies to both. The error lists the valid
+    /// values.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         match name {
             "exactly-once" => {

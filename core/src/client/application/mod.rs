@@ -1,9 +1,9 @@
-//! An application that reads records, makes others of them and writes those: orders become payments. Consumer and producer are
-//! those of everybody else; here is the loop around them that people write, as in Kafka's own `TransactionalMessageCopier`.
+//! A consume-transform-produce application that turns orders into payments. It uses the regular consumer and producer,
+//! in a loop like that of Kafka's `TransactionalMessageCopier`.
 //!
-//! With `exactly-once` what it writes and how far it has read are in one transaction (KIP-98, KIP-447). When that cannot be
-//! committed, it goes back to where it was and does the records again. What it did outside of Kafka it does again, too:
-//! no transaction takes that back.
+//! With `exactly-once`, its output and its consumed offsets are committed in one transaction (KIP-98, KIP-447). If the
+//! commit fails, it rewinds and reprocesses the records. Side effects outside Kafka are then repeated, because no
+//! transaction can undo them.
 
 mod config;
 mod work;
@@ -29,26 +29,26 @@ pub struct Application {
     processing_ms: u64,
     exactly_once: bool,
     doing: Doing,
-    /// Read and not worked off.
+    /// Records that were polled but not yet processed.
     given: VecDeque<FetchedRecord>,
-    /// Where that begins.
+    /// The first offset of the last poll, by partition.
     given_from: BTreeMap<TopicPartition, i64>,
-    /// How far it has read, when its transaction is committed.
+    /// The offsets that the current transaction commits.
     read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// Records that its producer had given up before it began with these.
+    /// The producer's count of failed records at the time of the last poll.
     failed_before: u64,
-    /// What it did outside of Kafka: a payment for each record.
+    /// The number of side effects outside Kafka: one payment per processed record.
     effects: u64,
-    /// For records that it had done before.
+    /// The number of side effects repeated for reprocessed records.
     effects_again: u64,
-    /// How far it has ever worked in each partition.
+    /// The offset after the highest record ever processed, by partition.
     worked_to: BTreeMap<TopicPartition, i64>,
     committed: u64,
     aborted: u64,
-    /// Given to it since somebody last asked.
+    /// Records polled since the driver last collected the results.
     read: Vec<FetchedRecord>,
     closing: bool,
-    /// Why it cannot go on.
+    /// The fatal error, if any.
     failed: Option<String>,
 }
 
@@ -123,12 +123,12 @@ impl Application {
         }
     }
 
-    /// What became of its batches, and what it was given.
+    /// Takes the delivery reports and the consumed records.
     pub(super) fn take_results(&mut self) -> Results {
         Results { deliveries: self.producer.take_deliveries(), records: std::mem::take(&mut self.read) }
     }
 
-    /// It was asked to end, or had to, and has left its group.
+    /// Whether the application has shut down or failed, and has left its group.
     pub fn is_closed(&self) -> bool {
         self.consumer.is_closed()
     }
@@ -137,7 +137,7 @@ impl Application {
 impl Machine for Application {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         match input {
-            // It ends when it has done what it was given.
+            // Finish processing the polled records first.
             Input::Shutdown => self.closing = true,
             Input::Command(Command::Consumer(ConsumerCommand::Processing { ms })) => self.processing_ms = ms,
             Input::Command(command) => self.consumer.handle(ctx, Input::Command(command)),

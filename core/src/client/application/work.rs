@@ -1,4 +1,4 @@
-//! The loop: poll, work on each record, and see to it that what was written counts, and how far was read with it.
+//! The application's loop: poll, process each record, then commit the output and the consumed offsets.
 
 use std::collections::VecDeque;
 
@@ -13,27 +13,27 @@ use crate::{
     trace::EventKind,
 };
 
-/// The header by which each record that it writes names the one that it was made of.
+/// The header in which each output record names its input record.
 const SOURCE: &str = "source";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Doing {
-    /// It waits for records.
+    /// Waiting for records.
     Polling,
-    /// It will be done with the first record at this time.
+    /// Processing the first record, until `done_ms`.
     Working { done_ms: u64 },
     /// The transaction is being committed or aborted.
     Ending,
-    /// At least once: what it wrote is to be acknowledged first, ...
+    /// At-least-once only: waiting for the output to be acknowledged.
     Flushing,
-    /// ... then it commits how far it has read.
+    /// At-least-once only: committing the consumed offsets.
     Committing,
-    /// It says goodbye to its group.
+    /// Leaving the group.
     Leaving,
 }
 
 impl Application {
-    /// Does all that can be done now.
+    /// Runs the loop until it has to wait.
     pub(super) fn go_on(&mut self, ctx: &mut Ctx<'_>) {
         while self.failed.is_none() && self.step(ctx) {}
         if self.failed.is_none() && self.producer.is_fenced() {
@@ -41,13 +41,13 @@ impl Application {
         }
     }
 
-    /// Whether there may be more to do.
+    /// Runs one step. Returns whether another may be possible.
     fn step(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.doing {
             Doing::Polling => self.poll(ctx),
             _ if self.producer.is_fenced() => false,
             Doing::Working { .. } if self.producer.is_aborting() => {
-                // The next call of the producer would throw.
+                // In Java, the next call to the producer would throw.
                 self.given.clear();
                 self.doing = Doing::Ending;
                 true
@@ -92,19 +92,19 @@ impl Application {
         true
     }
 
-    /// One record: what it is turned into is written, and something is done that Kafka knows nothing of.
+    /// Processes one record: produces its output and performs a side effect outside Kafka.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
         let Some(record) = self.given.front() else { return self.finish(ctx) };
         match self.producer.send(ctx, self.transformed(record)) {
             Ok(_) => {}
-            // `send` blocks.
+            // In Java, `send` would block.
             Err(SendError::BufferFull) => return false,
             Err(error) => {
                 self.fail(ctx, error.to_string());
                 return false;
             }
         }
-        let FetchedRecord { partition, offset, .. } = self.given.pop_front().expect("looked at above");
+        let FetchedRecord { partition, offset, .. } = self.given.pop_front().expect("checked above");
         self.effects += 1;
         let worked_to = self.worked_to.entry(partition.clone()).or_default();
         self.effects_again += u64::from(offset < *worked_to);
@@ -128,7 +128,7 @@ impl Application {
         }
     }
 
-    /// All that it was given is done.
+    /// Starts the commit once all polled records are processed.
     fn finish(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.exactly_once {
             if let Some(offsets) = self.consumer.group_offsets() {
@@ -160,11 +160,11 @@ impl Application {
         true
     }
 
-    /// To where it was before it was given what does not count: there its group's committed offsets are. It does not ask for them, as
-    /// a coordinator that was deposed and has not heard of it would tell old ones.
+    /// Rewinds to the start of the last poll, which is where the group's committed offsets are. It does not fetch them,
+    /// because a deposed coordinator could return stale ones.
     fn go_back(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
-            // What was taken away meanwhile somebody else does.
+            // The seek fails for a revoked partition, which another member will process.
             let _ = self.consumer.seek(ctx, &partition, OffsetReset::Offset(offset));
         }
     }
@@ -184,7 +184,7 @@ impl Application {
         true
     }
 
-    /// Nothing can be done about this: it leaves its group and ends. Whoever runs it may start it again.
+    /// Records a fatal error, leaves the group and stops. The application can then be restarted.
     fn fail(&mut self, ctx: &mut Ctx<'_>, why: String) {
         self.failed = Some(why);
         self.leave(ctx);
@@ -196,7 +196,7 @@ impl Application {
     }
 }
 
-/// Of a record that an application wrote: its group, and what it was made of.
+/// Parses an output record's source header into the group, partition and offset of its input record.
 pub fn source_of(headers: &[(String, Option<Bytes>)]) -> Option<(String, TopicPartition, i64)> {
     let source = headers.iter().find(|(name, _)| name == SOURCE)?.1.as_ref()?;
     let (rest, offset) = std::str::from_utf8(source).ok()?.rsplit_once('@')?;

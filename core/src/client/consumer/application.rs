@@ -1,8 +1,7 @@
-//! A simulated application: the loop around `poll()` that people write. It works on each record for as long as it is
-//! told, and commits offsets the way it was written to. With one here, a consumer can be slow, can lose records and can
-//! read them twice, as it happens to people.
+//! A simulated application: a typical `poll()` loop with a configurable processing time and offset commit strategy. It
+//! lets a consumer be slow, lose records or process them twice, as real applications do.
 //!
-//! As in Java, whatever concerns the group happens inside `poll()`, but for the heartbeats.
+//! As in Java, all group activity except heartbeats happens inside `poll()`.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,10 +16,10 @@ use crate::{
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PollingConfig {
-    /// How long it works on each record.
+    /// The processing time per record.
     pub processing_ms: u64,
     pub commits: OffsetCommits,
-    /// How many records it processes at once. 0 is the same as 1.
+    /// The number of records processed concurrently. 0 is the same as 1.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub workers: usize,
     /// Records with this value take ten times as long.
@@ -32,19 +31,19 @@ fn is_zero(number: &usize) -> bool {
     *number == 0
 }
 
-/// When the application commits offsets itself. It should, when `enable.auto.commit` is off.
+/// The application's strategy for manual offset commits, which it needs if `enable.auto.commit` is off.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OffsetCommits {
     #[default]
     Never,
-    /// `commitSync` of what it was given, then the work: a crash in between loses records.
+    /// `commitSync`, then process the records. A crash in between loses them.
     Before,
-    /// The work, then `commitSync`: a crash in between lets the next one do it again.
+    /// Process the records, then `commitSync`. A crash in between causes reprocessing.
     After,
-    /// The work, then `commitAsync`, and `commitSync` in the listener that hears of revoked partitions.
+    /// Process the records, then `commitAsync`. The rebalance listener calls `commitSync` when partitions are revoked.
     Async,
-    /// Only in that listener.
+    /// Commit only in the rebalance listener, when partitions are revoked.
     OnRevoke,
     /// `commitAsync` past the highest finished record, whenever one finishes. With several workers, a crash loses records.
     Highest,
@@ -53,7 +52,7 @@ pub enum OffsetCommits {
 }
 
 impl OffsetCommits {
-    /// As a scenario writes it.
+    /// Parses the name used in scenarios.
     pub fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "never" => Self::Never,
@@ -94,9 +93,9 @@ pub(super) struct Application {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Doing {
-    /// It waits for records.
+    /// Waiting for records.
     Polling,
-    /// It waits for the answer to its `commitSync`.
+    /// Waiting for `commitSync` to complete.
     Committing,
     /// The next record will be finished at this time.
     Working { done_ms: u64 },
@@ -134,7 +133,7 @@ impl Application {
         if let Doing::Working { done_ms } = self.doing { Some(done_ms) } else { None }
     }
 
-    /// With the next record, or if there is none, to the next poll.
+    /// Starts the next records, or returns to polling if there are none.
     fn go_on(&mut self, now_ms: u64) {
         let next = self.pool.start_records(&self.config, now_ms);
         self.doing = next.map_or(Doing::Polling, |done_ms| Doing::Working { done_ms });
@@ -142,7 +141,7 @@ impl Application {
 }
 
 impl Consumer {
-    /// Lets the application do what its time has come for, until it polls again.
+    /// Finishes the records whose processing time has elapsed, and commits offsets as configured.
     pub(super) fn work(&mut self, ctx: &mut Ctx<'_>) {
         let waits = self.waits_for_commit();
         let Some(application) = &mut self.application else { return };
@@ -154,7 +153,7 @@ impl Consumer {
             && done_ms <= ctx.ms()
         {
             let (partition, offset) = application.pool.finish_record(done_ms);
-            // Whoever takes no time over a record tells nothing by it.
+            // Instant processing is not worth a trace event.
             if application.config.processing_ms > 0 {
                 ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
             }
@@ -182,7 +181,7 @@ impl Consumer {
         }
     }
 
-    /// Gives the application what it polls for. Whether it has something to do now.
+    /// Passes buffered records to the application if it is polling. Returns whether it now has work to do.
     pub(super) fn give(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let waits = self.waits_for_commit();
         match &self.application {
@@ -207,7 +206,7 @@ impl Consumer {
         true
     }
 
-    /// What a simulated application was given since the last call.
+    /// Takes the records returned to the simulated application since the last call.
     pub fn take_records(&mut self) -> Vec<FetchedRecord> {
         std::mem::take(&mut self.given)
     }
@@ -216,7 +215,7 @@ impl Consumer {
         self.membership.as_ref().is_some_and(Membership::waits_for_commit)
     }
 
-    /// `commitSync` or `commitAsync` of the positions. Without a group there is nothing to commit to.
+    /// Commits the current positions with `commitSync` or `commitAsync`. Does nothing without a group.
     pub(in crate::client) fn commit_by_hand(&mut self, ctx: &Ctx<'_>, sync: bool) {
         let positions = self.positions();
         if let Some(membership) = &mut self.membership {

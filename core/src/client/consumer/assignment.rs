@@ -1,4 +1,4 @@
-//! What the consumer reads: everything it was told to, or what its group gives it.
+//! The consumer's assignment: all configured partitions, or those that its group assigns.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ use crate::{
 };
 
 impl Consumer {
-    /// Where the application is. Whoever closes a consumer has done with what it was given.
+    /// Returns whether the application is inside `poll()`. A driver that closes the consumer counts as inside, since it
+    /// has finished its records.
     pub(super) fn where_application_is(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),
@@ -22,7 +23,7 @@ impl Consumer {
         }
     }
 
-    /// Takes all partitions of the wanted topics, as they become known.
+    /// Assigns all partitions of the configured topics, as their metadata arrives.
     pub(super) fn assign(&mut self, now_ms: i64) {
         let config = &self.config;
         let all = config.topics.iter().flat_map(|name| {
@@ -35,7 +36,7 @@ impl Consumer {
         }
     }
 
-    /// Reads what the group says, or everything.
+    /// Applies the group's assignment changes, or assigns all partitions if there is no group.
     pub(super) fn follow_group(&mut self, ctx: &mut Ctx<'_>) {
         let (positions, poll) = (self.positions(), self.where_application_is());
         let Some(membership) = &mut self.membership else { return self.assign(ctx.now.wall_ms) };
@@ -47,28 +48,29 @@ impl Consumer {
         for change in membership.take_changes() {
             match change {
                 Change::Assigned(partition, committed) => {
-                    // Who is behind that epoch does not lead (`ConsumerUtils.refreshCommittedOffsets`; KIP-320).
+                    // A leader with an older epoch than the committed one is stale
+                    // (`ConsumerUtils.refreshCommittedOffsets`; KIP-320).
                     if let Some(committed) = committed {
                         self.metadata.seen(&partition, committed.leader_epoch);
                     }
                     self.positions.insert(partition, Position::start(start, committed, ctx.now.wall_ms));
                 }
-                // What was fetched of them and not handed out yet goes too: another member will read it.
+                // Buffered records of revoked partitions are dropped too, because another member will read them.
                 Change::Revoked(_) if bug!(RevokedReadOn) => {}
                 Change::Revoked(partitions) => self.positions.retain(|p, _| !partitions.contains(p)),
             }
         }
     }
 
-    /// How far the application was given each partition. Only groups want to know.
+    /// Returns the position of each partition, for offset commits. Empty without a group.
     pub(super) fn positions(&self) -> BTreeMap<TopicPartition, OffsetAndEpoch> {
         let position = |(p, position): (&TopicPartition, &Position)| Some((p.clone(), position.reached()?));
         if self.membership.is_some() { self.positions.iter().filter_map(position).collect() } else { BTreeMap::new() }
     }
 
-    /// A partition without a position, and nobody who says where to begin, a record that cannot be read, or a group that
-    /// will not have it: `poll()` throws, and a simulated application ends (`NoOffsetForPartitionException`,
-    /// `OffsetOutOfRangeException`, `CorruptRecordException`, `FencedInstanceIdException`).
+    /// Stops the consumer on an error that `poll()` throws in Java: a partition with no position and no reset policy, a
+    /// corrupt record, or a fatal group error (`NoOffsetForPartitionException`, `OffsetOutOfRangeException`,
+    /// `CorruptRecordException`, `FencedInstanceIdException`).
     pub(super) fn fail_if_lost(&mut self, ctx: &mut Ctx<'_>) {
         if self.where_application_is() != Poll::Inside || self.failed.is_some() {
             return;
@@ -76,7 +78,7 @@ impl Consumer {
         let lost = self.positions.iter().find(|(_, p)| p.is_lost()).map(|(partition, _)| {
             format!("there is no offset to read {partition} from, and auto.offset.reset is none")
         });
-        // A driver asks for itself, and may seek.
+        // A driver checks for corrupt records itself, and may seek past them.
         let unreadable = if self.application.is_some() { self.unreadable() } else { None };
         let thrown = self.membership.as_ref().and_then(Membership::thrown);
         let thrown = thrown.or(self.links.request_error()).map(str::to_owned);
@@ -87,20 +89,21 @@ impl Consumer {
         }
     }
 
-    /// It was asked to end and has said goodbye to its group.
+    /// Whether the consumer has shut down and left its group.
     pub fn is_closed(&self) -> bool {
         let done = self.where_application_is() == Poll::Inside;
         self.closing && done && self.membership.as_ref().is_none_or(Membership::has_left)
     }
 
-    /// Its place in a group, for the checkers: group, generation of the assignment, member or instance id and what it may read.
+    /// Returns the group ID, the assignment's generation, the member or instance ID, and the owned partitions. For the
+    /// invariant checkers.
     pub fn ownership(&self) -> Option<(&str, i32, &str, Vec<&TopicPartition>)> {
         let m = self.membership.as_ref()?;
         let (member_id, generation, owned) = m.owned();
         Some((m.group_id(), generation, member_id, owned.collect()))
     }
 
-    /// Its offset commits, for the checkers.
+    /// Returns the offset commit counts, for the invariant checkers.
     pub fn offset_commits(&self) -> OffsetCommitCounts {
         self.membership.as_ref().map_or_else(Default::default, Membership::offset_commits)
     }

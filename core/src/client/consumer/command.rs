@@ -1,5 +1,4 @@
-//! What an application does with its consumer besides polling: it seeks, and pauses partitions. Simulated ones may be told
-//! to.
+//! Consumer operations other than polling: seek, pause and resume. A simulated application runs them on command.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +11,7 @@ use crate::{
 };
 
 impl Consumer {
-    /// Goes on reading elsewhere: at an offset, the beginning, the end, a time (`seek`, `seekToBeginning`, `seekToEnd`).
+    /// Moves the position to an offset, the beginning, the end or a timestamp (`seek`, `seekToBeginning`, `seekToEnd`).
     ///
     /// # Errors
     /// The partition is not assigned to this consumer.
@@ -23,7 +22,7 @@ impl Consumer {
         Ok(())
     }
 
-    /// Stops giving out records of a partition that it keeps, or goes on (`pause`, `resume`).
+    /// Pauses or resumes a partition, which stays assigned (`pause`, `resume`).
     ///
     /// # Errors
     /// The partition is not assigned to this consumer.
@@ -34,20 +33,20 @@ impl Consumer {
         Ok(())
     }
 
-    /// How far it has come, for a transaction that is to count together with that (`KafkaConsumer.groupMetadata`).
+    /// Returns the positions and group metadata to commit in a transaction (`KafkaConsumer.groupMetadata`).
     pub(in crate::client) fn group_offsets(&self) -> Option<GroupOffsets> {
         let positions = self.positions();
         self.membership.as_ref().map(|membership| membership.offsets_for_transaction(positions))
     }
 
-    /// The transaction with [`Self::group_offsets`] was committed.
+    /// Records that the transaction containing [`Self::group_offsets`] was committed.
     pub(in crate::client) fn committed_in_transaction(&mut self, offsets: BTreeMap<TopicPartition, OffsetAndEpoch>) {
         if let Some(membership) = &mut self.membership {
             membership.committed_in_transaction(offsets);
         }
     }
 
-    /// What its simulated application is told.
+    /// Runs a command for the simulated application.
     pub(super) fn command(&mut self, ctx: &mut Ctx<'_>, command: ConsumerCommand) {
         let done = match command {
             ConsumerCommand::Processing { ms } => {

@@ -1,4 +1,4 @@
-//! Fetches: one in flight to each leader, for every partition that it leads (`Fetcher`).
+//! Fetching: one request in flight per leader, covering all its assigned partitions (`Fetcher`).
 
 use std::collections::BTreeSet;
 
@@ -49,7 +49,7 @@ impl Consumer {
                 let asked = FetchPartition {
                     partition: partition.partition,
                     current_leader_epoch: known.map_or(-1, |l| l.epoch),
-                    fetch_offset: position.fetch_offset.expect("wanted"),
+                    fetch_offset: position.fetch_offset.expect("only partitions with a position are fetched"),
                     last_fetched_epoch: position.last_epoch,
                     log_start_offset: -1,
                     partition_max_bytes: self.config.max_partition_fetch_bytes,
@@ -94,7 +94,8 @@ impl Consumer {
             self.links.add_broker(endpoint.node_id, address);
         }
         for (partition, fetch_offset) in partitions {
-            // It was taken away and given back, and another leader may have been asked since (`FetchCollector.handleInitializeSuccess`).
+            // Stale: the partition was revoked and reassigned, and may have been fetched from another leader since
+            // (`FetchCollector.handleInitializeSuccess`).
             if self.positions.get(partition).is_none_or(|position| position.asked != Some(*fetch_offset)) {
                 continue;
             }
@@ -116,13 +117,13 @@ impl Consumer {
         let error = ErrorCode::from_code(answer.error_code);
         let Some(position) = self.positions.get_mut(partition) else { return };
         if position.asked.take() != position.fetch_offset {
-            // While it was fetched it was sought elsewhere.
+            // A seek happened while the fetch was in flight.
             position.busy = false;
             return;
         }
         match error {
             ErrorCode::None if answer.diverging_epoch.epoch >= 0 => {
-                // What was read is gone from the log (KIP-320): go back to where the logs part.
+                // The log was truncated (KIP-320), so rewind to the point of divergence.
                 let end = answer.diverging_epoch.end_offset;
                 position.fetch_offset = position.fetch_offset.map(|o| o.min(end));
                 position.records.retain(|record| record.offset < end);
@@ -154,14 +155,14 @@ impl Consumer {
         }
     }
 
-    /// Takes the records of an answer that lie at or after where the fetch began. Those before an unreadable one are given
-    /// to the application first (`CompletedFetch`).
+    /// Buffers the response's records from the fetch offset on. Records that precede a corrupt one are still returned
+    /// to the application (`CompletedFetch`).
     fn take(&mut self, partition: &TopicPartition, answer: &PartitionData) {
-        let position = self.positions.get_mut(partition).expect("its answer is here");
+        let position = self.positions.get_mut(partition).expect("the caller checked the assignment");
         let mut aborted = Aborted::new(answer);
         for batch in batch::batches(&answer.records.bytes()) {
             let taken = match batch {
-                // The last batch of an answer may be cut short; the next fetch begins with it.
+                // The last batch of a response may be partial. The next fetch starts with it.
                 Err(BatchError::Incomplete { .. }) => break,
                 Err(error) => Err(error),
                 Ok(batch) if aborted.has(&batch) => {
@@ -181,8 +182,8 @@ impl Consumer {
         }
     }
 
-    /// The first partition whose next record cannot be read, when all before it was given to the application: `poll()`
-    /// throws, in Java with every call until the application seeks past it.
+    /// Describes the first partition whose next record is corrupt, once all earlier records were returned. In Java,
+    /// every `poll()` then throws until the application seeks past the record.
     pub fn unreadable(&self) -> Option<String> {
         self.positions.iter().find_map(|(partition, position)| {
             let why = position.unreadable.as_ref().filter(|_| position.records.is_empty())?;
@@ -196,7 +197,7 @@ impl Consumer {
         self.positions.get(&record.partition).is_some_and(|position| position.is_log_append_time(record.offset))
     }
 
-    /// What waits, at most `max.poll.records`, a partition after the other (`FetchCollector`).
+    /// Drains up to `max.poll.records` buffered records, one partition at a time (`FetchCollector`).
     pub(super) fn hand_out(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         let mut records = Vec::new();
         for _ in 0..self.ready.len() {
@@ -207,7 +208,7 @@ impl Consumer {
             if count > 0 {
                 position.given_epoch = position.records[count - 1].leader_epoch;
                 records.extend(position.records.drain(..count));
-                // Nobody is given what was compacted or aborted between them.
+                // Trace each contiguous run, since compacted and aborted records leave gaps.
                 for run in records[records.len() - count..].chunk_by(|a, b| a.offset + 1 == b.offset) {
                     let (from, to) = (run[0].offset, run[run.len() - 1].offset);
                     ctx.out.trace(|| EventKind::RecordsRead { partition: partition.clone(), from, to });
@@ -222,10 +223,10 @@ impl Consumer {
     }
 }
 
-/// The transactions in an answer that were aborted (`CompletedFetch.abortedProducerIds`): the log has their records, and who reads
-/// only what is committed leaves them out.
+/// The aborted transactions in a fetch response (`CompletedFetch.abortedProducerIds`). Their records remain in the log,
+/// and a `read_committed` consumer skips them.
 struct Aborted {
-    /// That begin further on: first offset and producer, the last one first.
+    /// The first offset and producer ID of the transactions not yet reached, in descending order.
     ahead: Vec<(i64, i64)>,
     producers: BTreeSet<i64>,
 }
@@ -238,7 +239,7 @@ impl Aborted {
         Self { ahead, producers: BTreeSet::new() }
     }
 
-    /// Whether the next batch belongs to one. Its marker is its end.
+    /// Whether the next batch belongs to an aborted transaction. The producer's marker ends the transaction.
     fn has(&mut self, batch: &Batch) -> bool {
         let header = &batch.header;
         while let Some((_, producer_id)) = self.ahead.pop_if(|(first, _)| *first <= header.last_offset()) {
@@ -252,7 +253,7 @@ impl Aborted {
     }
 }
 
-/// Moves the position past each record of the batch that can be read, and past the batch if all can.
+/// Buffers the batch's valid records and advances the fetch offset past them, or past the whole batch if all are valid.
 fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch) -> Result<(), BatchError> {
     let header = &batch.header;
     let mut next = position.fetch_offset.expect("it was fetched");

@@ -1,4 +1,4 @@
-//! Where to begin in a partition: asked of its leader with ListOffsets (`OffsetFetcher`).
+//! Looks up a partition's starting offset from its leader with ListOffsets (`OffsetFetcher`).
 
 use bytes::Bytes;
 
@@ -35,7 +35,7 @@ impl Consumer {
                 let asked = ListOffsetsPartition {
                     partition_index: partition.partition,
                     current_leader_epoch: known.map_or(-1, |l| l.epoch),
-                    timestamp: position.reset_to.expect("it is not lost"),
+                    timestamp: position.reset_to.expect("the partition has a reset target"),
                 };
                 wanted.push((partition.clone(), asked.timestamp));
                 match request.topics.iter_mut().find(|t| t.name == partition.topic) {
@@ -64,9 +64,9 @@ impl Consumer {
                 topic.partitions.iter().find(|p| p.partition_index == partition.partition)
             });
             match answer {
-                // It was taken away while it was asked about.
+                // The partition was revoked while the request was in flight.
                 _ if !self.positions.contains_key(partition) => {}
-                // It was sought elsewhere meanwhile.
+                // A seek happened while the request was in flight.
                 _ if self.positions[partition].fetch_offset.is_some()
                     || self.positions[partition].reset_to != Some(*timestamp) =>
                 {
@@ -79,7 +79,7 @@ impl Consumer {
                     self.metadata.seen(partition, p.leader_epoch);
                 }
                 Some(p) if p.error_code == 0 => {
-                    let position = self.positions.get_mut(partition).expect("it was asked for");
+                    let position = self.positions.get_mut(partition).expect("the partition is assigned");
                     position.busy = false;
                     position.begin_at_end();
                 }

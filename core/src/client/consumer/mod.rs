@@ -1,8 +1,8 @@
-//! A consumer, with assigned partitions or as a member of a group (`KafkaConsumer`, `Fetcher`, `OffsetFetcher`).
+//! The consumer, with manually assigned partitions or as a group member (`KafkaConsumer`, `Fetcher`, `OffsetFetcher`).
 //!
-//! It finds the leader of each partition, asks where to begin (ListOffsets), then keeps one fetch in flight to each
-//! leader. Fetches carry the leader epoch it knows, so that an old leader refuses them (KIP-320). It uses no fetch
-//! sessions (KIP-227): every fetch names its partitions.
+//! It finds each partition's leader, looks up the starting offset (ListOffsets), then keeps one fetch in flight per
+//! leader. Fetches carry the current leader epoch, so that a stale leader rejects them (KIP-320). It does not use fetch
+//! sessions (KIP-227): every fetch lists its partitions.
 
 mod application;
 mod assignment;
@@ -35,7 +35,7 @@ use crate::{
     wire::error::ErrorCode,
 };
 
-/// One record read.
+/// A consumed record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchedRecord {
     pub partition: TopicPartition,
@@ -51,9 +51,9 @@ pub struct FetchedRecord {
 #[derive(Clone, Debug)]
 enum Tag {
     Metadata,
-    /// Each with the time that was asked for: when the answer comes, another may be wanted.
+    /// The partitions and their requested timestamps, to detect a seek while the request was in flight.
     ListOffsets(Vec<(TopicPartition, i64)>),
-    /// Each with its offset.
+    /// The partitions and their fetch offsets.
     Fetch(Vec<(TopicPartition, i64)>),
 }
 
@@ -62,25 +62,25 @@ pub struct Consumer {
     config: ConsumerConfig,
     links: Links<Tag>,
     metadata: Metadata,
-    /// Its place in a group, by which it gets partitions.
+    /// The group membership, which determines the assigned partitions.
     membership: Option<Membership>,
     positions: BTreeMap<TopicPartition, Position>,
     /// Leaders with a fetch in flight.
     fetching: BTreeSet<Peer>,
-    /// Partitions of which something waits to be given to the application, in the order in which it came.
+    /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
-    /// A driver is the application, and is in `poll()` now.
+    /// Whether a driver that acts as the application is inside `poll()`.
     polling: bool,
     polled_ms: u64,
-    /// Given to the simulated application.
+    /// Records returned to the simulated application.
     given: Vec<FetchedRecord>,
     rng: fastrand::Rng,
     wake_ms: Option<u64>,
     read: u64,
     closing: bool,
     last_error: Option<String>,
-    /// Why the application cannot go on.
+    /// The fatal error, if any.
     failed: Option<String>,
 }
 
@@ -121,13 +121,13 @@ impl Consumer {
         consumer
     }
 
-    /// Whether it leaves out what is not committed (`isolation.level`).
+    /// Whether `isolation.level` is `read_committed`.
     pub fn reads_committed(&self) -> bool {
         self.config.read_committed
     }
 
-    /// For drivers, which are the application themselves: what was fetched, at most `max.poll.records`, in offset order
-    /// within a partition. To be called again before `max.poll.interval.ms` has passed.
+    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. For drivers that act as
+    /// the application, which must call it again within `max.poll.interval.ms`.
     pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         self.polled_ms = ctx.ms();
         self.polling = true;
@@ -136,24 +136,24 @@ impl Consumer {
         self.hand_out(ctx)
     }
 
-    /// Whether the application was given every assigned partition up to the high watermark of its last answer.
+    /// Whether the application has consumed every assigned partition up to the last known high watermark.
     pub fn at_end(&self) -> bool {
         let at_end = |p: &Position| p.high_watermark >= 0 && p.position().is_some_and(|o| o >= p.high_watermark);
         let known = self.config.topics.iter().all(|topic| self.metadata.topic(topic).is_some());
         known && !self.positions.is_empty() && self.positions.values().all(at_end)
     }
 
-    /// The topic cannot be read, and why; `None` while it can or nobody knows.
+    /// The topic's metadata error, or `None` if there is none or its metadata has not arrived.
     pub fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 
-    /// Why the consumer has stopped for good: the exception that `poll()` throws in Java.
+    /// The error that stopped the consumer permanently: the exception that `poll()` throws in Java.
     pub fn fatal_error(&self) -> Option<&str> {
         self.failed.as_deref()
     }
 
-    /// The error because of which it is retrying now. Unlike the view's `last_error`, it is cleared on recovery.
+    /// The error that the consumer is currently retrying. Unlike the view's `last_error`, it is cleared on recovery.
     pub fn retry_cause(&self) -> Option<String> {
         let group = self.membership.as_ref().and_then(Membership::retry_cause).map(str::to_owned);
         let partition = self.positions.iter().find_map(|(name, position)| {
@@ -254,7 +254,7 @@ impl Consumer {
         }
     }
 
-    /// Partitions that may be asked about now and for which `wanted` holds, by leader.
+    /// Groups by leader the partitions that match `wanted` and are neither in flight nor backing off.
     fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {
@@ -293,7 +293,7 @@ impl Consumer {
 impl Machine for Consumer {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
         match input {
-            // The application ends what it does; then a member commits and says goodbye.
+            // The application finishes its records; then a group member commits its offsets and leaves.
             Input::Shutdown => self.closing = true,
             Input::Command(Command::Consumer(command)) => self.command(ctx, command),
             input => {

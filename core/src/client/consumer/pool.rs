@@ -70,7 +70,7 @@ impl Pool {
         self.finished.clone()
     }
 
-    /// For a partition without unfinished records, the offset after its last record.
+    /// Returns the lowest unfinished offset of each partition, or the offset after its last record if all are finished.
     pub(super) fn lowest_unfinished(&self) -> Offsets {
         let mut offsets = self.finished.clone();
         for Task { place: (partition, offset), leader_epoch, .. } in self.tasks.iter().rev() {
