@@ -10,7 +10,7 @@ use std::{
     process::{Command, ExitCode},
 };
 
-/// What the page is made from, relative to the workspace.
+/// The page's sources, relative to the workspace.
 const SOURCES: [&str; 6] = ["Cargo.lock", "core", "lessons", "static", "web", "xtask/src"];
 
 fn main() -> ExitCode {

@@ -1,6 +1,6 @@
-//! Questions of a lesson that is taken on real processes. These have no copy in which a thing could be tried, so another
-//! cluster stands in: the lesson's own scenario in the simulator, at the lesson's beginning, with a seed that makes the
-//! lesson's values those of the real cluster, as far as there is one. What differs is named, for the learner to read.
+//! Questions for a lesson taken on a real cluster, which cannot be forked. A simulated cluster stands in: the lesson's
+//! scenario at its start, with the seed whose facts best match the real cluster's. Remaining differences are shown to
+//! the learner.
 
 use lab_core::{
     seam::Time,
@@ -13,19 +13,19 @@ use crate::{
     quiz::{Question, Reveal},
 };
 
-/// So many seeds are looked at; each costs a page the time of a lesson's beginning.
+/// The number of seeds to try. For each, the page has to simulate up to the lesson's start.
 const SEEDS: u64 = 12;
 
-/// The cluster that a question is asked of instead.
+/// A simulated cluster that a question is asked about in place of the real one.
 #[derive(Clone, Debug)]
 pub struct StandIn {
-    /// What it is and what was done in it: a link, or a world to ask.
+    /// The scenario, seed and actions, from which a link or a world can be built.
     pub session: Session,
     pub progress: Progress,
     pub differs: Vec<Difference>,
 }
 
-/// A value of the lesson that is another on the real cluster.
+/// A fact of the lesson that differs between the simulated and the real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     pub name: String,
@@ -33,7 +33,7 @@ pub struct Difference {
     pub real: String,
 }
 
-/// The most similar of some simulated clusters. `facts` are the lesson's on the real one.
+/// Finds the simulated cluster that best matches `facts`, the lesson's facts on the real cluster.
 pub fn stand_in(lesson: &Lesson, template: &Template, facts: &Variables) -> Result<StandIn, String> {
     let mut best: Option<(u64, Vec<Difference>)> = None;
     for seed in [lesson.seed].into_iter().chain(1..SEEDS) {
@@ -65,7 +65,7 @@ fn differences(lesson: &Lesson, seed: u64, facts: &Variables) -> Result<Vec<Diff
 }
 
 impl StandIn {
-    /// What a learner has to know before the question, in plain words.
+    /// Returns the note that explains the substitution to the learner.
     pub fn says(&self, template: &Template) -> String {
         let Session { scenario, seed, .. } = &self.session;
         let when = if template.at_end { "at the end of the lesson" } else { "at the start of the lesson" };
@@ -82,7 +82,8 @@ impl StandIn {
         )
     }
 
-    /// The session in which the answer happens: the cluster as it was asked about, with all that the question's fork did.
+    /// Returns the session that demonstrates the answer: the stand-in's session followed by the actions of the
+    /// question's fork.
     pub fn answer(&self, question: &Question) -> Session {
         let Reveal { actions, .. } = &question.reveal;
         let mut session = self.session.clone();
@@ -111,7 +112,7 @@ mod tests {
         world
     }
 
-    /// Another simulated cluster plays the real one: what stands in for it has its values, or says which it has not.
+    /// Uses another simulated cluster as the real one, and checks that the stand-in matches its facts.
     #[test]
     fn a_cluster_like_the_real_one_is_found_and_asked() {
         for name in ["first-record", "kill-the-leader", "groups-share-partitions"] {
@@ -125,7 +126,7 @@ mod tests {
                 let (variables, seen) = (found.progress.variables(&lesson), &found.progress.evidence);
                 let question = quiz::ask(&lesson, template, &variables, seen, &world(&found.session), 3).unwrap();
                 assert!(question.options.iter().any(|option| option.right), "{question:?}");
-                // What the link shows is what the fork did.
+                // The link replays the fork's actions.
                 assert_eq!(
                     found.answer(&question).actions.len(),
                     found.session.actions.len() + question.reveal.actions.len()

@@ -1,4 +1,4 @@
-//! What is wrong with a lesson: file, line, problem, cure.
+//! Lesson diagnostics: file, line, problem and fix hint.
 
 use lab_core::{goal::GoalError, sim::Mistake};
 use thiserror::Error;
@@ -6,15 +6,15 @@ use thiserror::Error;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Error)]
 #[error("lessons/{file}:{line}: {problem}; {cure}")]
 pub struct Trouble {
-    /// `kill-the-leader/lesson.toml`
+    /// The path relative to `lessons/`, such as `kill-the-leader/lesson.toml`.
     pub file: String,
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
     pub problem: String,
     pub cure: String,
 }
 
-/// A file of a lesson, to say where in it something is wrong.
+/// A lesson file, used to locate diagnostics.
 #[derive(Clone, Copy)]
 pub(crate) struct Source<'a> {
     pub folder: &'a str,
@@ -23,12 +23,12 @@ pub(crate) struct Source<'a> {
 }
 
 impl Source<'_> {
-    /// At a byte of the file.
+    /// Creates a diagnostic at byte offset `at`.
     pub fn trouble(&self, at: usize, problem: impl Into<String>, cure: impl Into<String>) -> Trouble {
         self.at_line(self.line(at), problem, cure)
     }
 
-    /// The line of a byte of the file.
+    /// Returns the line number of byte offset `at`.
     pub fn line(&self, at: usize) -> usize {
         1 + self.text.bytes().take(at).filter(|b| *b == b'\n').count()
     }
@@ -38,16 +38,16 @@ impl Source<'_> {
         Trouble { file, line, problem: problem.into(), cure: cure.into() }
     }
 
-    /// On a line of a scenario that begins, with its quotes, at a byte of the file.
+    /// Converts a scenario error. `at` is the byte offset of the scenario's opening quotes.
     pub fn scenario(&self, at: usize, mistake: &Mistake) -> Trouble {
-        // TOML takes away an end of line behind three quotes.
+        // TOML drops a newline that directly follows the opening triple quotes.
         let begins_below = self.text[at..].get(3..).is_some_and(|text| text.starts_with(['\n', '\r']));
         let (problem, cure) = mistake.why.split_once("; ").unwrap_or((&mistake.why, "see core/src/sim/scenario.rs"));
         let first = self.trouble(at, problem, cure);
         Trouble { line: first.line + mistake.line - 1 + usize::from(begins_below), ..first }
     }
 
-    /// Inside a quoted expression that begins at a byte of the file.
+    /// Converts an expression error. `at` is the byte offset of the expression's opening quote.
     pub fn goal(&self, at: usize, error: &GoalError) -> Trouble {
         self.trouble(at + error.at + 1, error.problem.clone(), error.cure.clone())
     }

@@ -84,7 +84,7 @@ impl WhatIf {
     /// Simulates one of the two runs from the lesson's start.
     ///
     /// # Errors
-    /// When a line of the run cannot be performed, or a figure cannot be evaluated.
+    /// Fails if a line of the run cannot be performed, or a figure cannot be evaluated.
     pub fn measure(&self, lesson: &Lesson, run: usize, seed: u64) -> Result<Measured, String> {
         let run = &self.runs[run];
         let scenario = match &run.setting {

@@ -1,14 +1,14 @@
-//! The words of a lesson, one file a language: `# Title`, then sections `## key: heading` with their text.
+//! A lesson's text, in one file per language: `# Title`, then sections that start with `## key: heading`.
 //!
-//! A section's text is paragraphs, and items that begin with `- ` or `1. `. Inside stand `code`, **strong** words,
-//! `[ties](part)` and {values}. Numbers belong in braces, so that none can contradict the cluster.
+//! A section has paragraphs and list items, which start with `- ` or `1. `. Inline markup is `code`, **strong**,
+//! `[ties](part)` and `{placeholders}`. Numbers must be placeholders, so that they cannot contradict the cluster.
 
 use crate::trouble::{Source, Trouble};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Words {
     pub title: String,
-    /// One sentence.
+    /// A one-sentence summary.
     pub summary: String,
     sections: Vec<Section>,
 }
@@ -66,7 +66,7 @@ impl Words {
         self.section(key).is_some()
     }
 
-    /// What stands after the key. Empty where there is nothing.
+    /// Returns the heading of the section `key`, or an empty string if there is none.
     pub fn heading(&self, key: &str) -> &str {
         self.section(key).map_or("", |section| &section.heading)
     }
@@ -107,13 +107,13 @@ fn extend(text: Option<&mut String>, line: &str) {
     }
 }
 
-/// A piece of a text with its dress.
+/// A span of text with its inline formatting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Inline {
     Plain(String),
     Code(String),
     Strong(String),
-    /// `[text](part)`: words that are tied to a part of the scene.
+    /// `[text](part)`: text that is tied to a part of the scene.
     Tie {
         text: String,
         part: String,
@@ -160,8 +160,8 @@ fn emphasis(text: &str) -> Vec<Inline> {
     pieces
 }
 
-/// Numbers written by hand: in the state they may be others. Code, values in braces and names (KIP-848, Kafka 4.3.1) are
-/// no such numbers.
+/// Reports hard-coded numbers, which may contradict the cluster's state. Code, placeholders and names (KIP-848, Kafka
+/// 4.3.1) are exempt.
 pub(crate) fn loose_numbers(source: &Source<'_>) -> Vec<Trouble> {
     let mut found = Vec::new();
     for (number, line) in source.text.lines().enumerate() {

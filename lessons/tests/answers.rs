@@ -9,7 +9,7 @@ use lab_lessons::{
 
 const FILE: &str = include_str!("../asked.md");
 
-/// What is wrong with an answer's link and evidence.
+/// Returns an error for each link or evidence of `answer` that does not resolve.
 fn broken_references(answer: &Answer) -> Vec<String> {
     let link =
         Evidence { kind: EvidenceKind::Text, lesson: answer.link.lesson.clone(), name: answer.link.step.clone() };

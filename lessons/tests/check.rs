@@ -1,5 +1,5 @@
-//! `kafka-lab lesson check` finds what is wrong: a lesson with a mistake is named with file, line and cure, and a wrong engine
-//! is noticed. That every lesson is whole it says itself.
+//! Tests that `kafka-lab lesson check` reports an invalid lesson with file, line and fix hint, and detects a
+//! misbehaving simulator. The command itself validates the real lessons.
 
 use lab_lessons::{
     FOLDERS, Folder, Lesson,
@@ -22,7 +22,7 @@ const RELEASED: Folder = Folder {
     quiz: include_str!("kill-the-leader-0.2.0/quiz.toml"),
 };
 
-/// Without the questions whose answers take minutes of the cluster's time.
+/// The lesson without the questions that take minutes of simulated time.
 fn kill_the_leader() -> Folder {
     without_questions(&["returns", "skipped"])
 }
@@ -80,7 +80,7 @@ fn a_lesson_in_the_format_of_0_2_0_still_loads() {
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table of mistakes")]
 fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
-    // File, what is written, what is written instead, what the line is found by, the sentence.
+    // Each case: file, original text, replacement, text that locates the line, expected message.
     let cases = [
         ("lesson.toml", "minutes = 8", "minuts = 8", "minuts", "unknown field `minuts`"),
         ("lesson.toml", "minutes = 8", "minutes = 80", "minutes = 80", "must be from 1 to 10"),
@@ -171,21 +171,21 @@ fn each_kind_of_mistake_is_named_with_file_line_and_cure() {
 #[test]
 fn a_lesson_that_promises_what_does_not_happen_is_broken() {
     let cases = [
-        // A right script that no longer does it.
+        // A right script that no longer meets the goals.
         (
             "lesson.toml",
             "\"wait 12s\", \"kill {leader}\", \"wait 13s\"]",
             "\"wait 12s\"]",
             "a right script leaves goals unmet",
         ),
-        // A wrong script that does.
+        // A wrong script that meets them.
         (
             "lesson.toml",
             "do = [\"kill {leader}\", \"wait 15s\"]",
             "do = [\"kill {leader}\", \"wait 15s\", \"start {leader}\", \"wait 15s\", \"stop {now_leader}\", \"wait 3s\"]",
             "a wrong script meets every goal",
         ),
-        // A wrong script that gets another goal's hint.
+        // A wrong script that fails at a different goal.
         ("lesson.toml", "fails = \"stopped\"", "fails = \"compared\"", "the first unmet goal is stopped"),
         // A question with two right answers, and one whose answer is not Kafka's.
         (
@@ -205,18 +205,19 @@ fn a_lesson_that_promises_what_does_not_happen_is_broken() {
 
 #[test]
 fn a_wrong_engine_is_noticed() {
-    // A controller that believes in its brokers for five minutes elects nobody in time.
+    // With a five-minute broker session timeout, the controller elects no new leader in time.
     let patient = check::check_in(&with_two_questions(), once(1), |scenario| {
         scenario.node_config.broker_session_timeout_ms = 300_000;
     });
     let all = patient.troubles.join("\n");
     assert!(all.contains("a right script leaves goals unmet") || all.contains("timed out after"), "{all}");
-    // One copy of each record: the leader's death is the partition's.
+    // With one replica, the partition goes offline when its leader dies.
     let alone = check::check_in(&with_two_questions(), once(1), |scenario| scenario.topics[0].replication_factor = 1);
     assert!(alone.troubles.iter().any(|trouble| trouble.contains("script")), "{:?}", alone.troubles);
 }
 
-/// The log holds nothing at the beginning and three records later: what is false then is found only by who asks then.
+/// The log is empty at the start and has three records later, so the error shows only if the question is also asked
+/// later.
 #[test]
 fn a_question_that_is_false_at_some_moment_is_found() {
     let lesson = broken_in(folder("first-record"), "quiz.toml", "offset > 1000000", "offset >= 2");
@@ -234,7 +235,7 @@ fn an_answer_that_its_words_do_not_explain_is_found() {
     assert!(all.contains("but `expects` is 77"), "{all}");
 }
 
-/// Here it is the right one, which is missed.
+/// The omitted option is the right one here, so the check reports it missing.
 #[test]
 fn an_option_whose_claim_is_false_is_not_offered() {
     let option = "name = \"together\"\n";
@@ -251,7 +252,7 @@ fn a_sentence_that_nobody_ever_reads_is_found() {
     assert!(all.lines().any(|line| expected.iter().all(|&part| line.contains(part))), "{all}");
 }
 
-/// Somebody who was asked already is not asked the same again.
+/// A follow-up must differ from its question.
 #[test]
 fn a_follow_up_that_changes_nothing_is_found() {
     let from = "name = \"gap\"\nconcept = \"fencing\"\nlevel = \"I\"\n";

@@ -1,4 +1,4 @@
-//! The part of the lesson format that scenes add, and the places that learners stored before a lesson was rewritten.
+//! Tests of the scene-related lesson format, and of positions that learners saved before a lesson was rewritten.
 
 use lab_core::sim::Scenario;
 use lab_lessons::{FOLDERS, Folder, Lesson};

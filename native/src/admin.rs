@@ -1,4 +1,4 @@
-//! A plain blocking client of any Kafka cluster, for one question at a time: what the command line's tables come from.
+//! A simple blocking client for any Kafka cluster, with one request in flight. The CLI's admin commands use it.
 
 use std::{
     io::{self, Read, Write},
@@ -33,12 +33,12 @@ const CLIENT_ID: &str = "kafka-lab";
 const CONNECT_WITHIN: Duration = Duration::from_secs(5);
 const CONTROLLER_WITHIN: Duration = Duration::from_secs(30);
 const ANSWER_WITHIN: Duration = Duration::from_secs(65);
-/// More than any answer of a sane cluster.
+/// The maximum response size, well above any legitimate response.
 const ANSWER_MAX: usize = 256 << 20;
 /// The last version of OffsetCommit and OffsetFetch that identifies topics by name (KIP-848).
 pub(crate) const OFFSETS_BY_NAME: i16 = 9;
 
-/// A connection to one broker that knows which versions it speaks.
+/// A connection to one broker, with the API versions that the broker supports.
 #[derive(Debug)]
 pub struct Client {
     stream: TcpStream,
@@ -47,20 +47,20 @@ pub struct Client {
     to: Endpoint,
 }
 
-/// `HOST:PORT,HOST:PORT`.
+/// Parses a bootstrap list: `HOST:PORT,HOST:PORT`.
 pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
     let all = bootstrap.split(',').map(|text| {
         // Kafka's clients accept a listener's URL here.
         let text = text.trim().strip_prefix("PLAINTEXT://").unwrap_or(text);
         let endpoint = properties::address_of(text).filter(|endpoint| !endpoint.host.is_empty());
         endpoint.ok_or_else(|| {
-            Failure::usage(format!("--bootstrap {bootstrap}: HOST:PORT is wanted, as in 127.0.0.1:9092"))
+            Failure::usage(format!("--bootstrap {bootstrap}: expected HOST:PORT, such as 127.0.0.1:9092"))
         })
     });
     all.collect()
 }
 
-/// Kafka's error code as a failure; `text` is the server's own sentence.
+/// Converts a Kafka error code into a failure. `text` is the broker's error message, if any.
 pub fn refused(what: &str, code: i16, text: Option<&str>) -> Failure {
     let code = ErrorCode::from_code(code);
     let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| code.message());
@@ -68,7 +68,7 @@ pub fn refused(what: &str, code: i16, text: Option<&str>) -> Failure {
 }
 
 impl Client {
-    /// Connects to the first of the addresses that answers.
+    /// Connects to the first reachable bootstrap address.
     pub fn connect(bootstrap: &str) -> Outcome<Self> {
         let mut last = String::new();
         for endpoint in endpoints(bootstrap)? {
@@ -78,12 +78,12 @@ impl Client {
             }
         }
         Err(Failure::new(last)
-            .next("Is the cluster running there? `kafka-lab status` shows one that `kafka-lab up` started."))
+            .next("Check that the cluster is running. `kafka-lab status` shows a cluster started by `kafka-lab up`."))
     }
 
     pub fn connect_to(to: &Endpoint) -> Outcome<Self> {
-        let addresses = (to.host.as_str(), to.port).to_socket_addrs().doing(|| format!("cannot find {to}"))?;
-        let mut result = Err(io::Error::other("it has no address"));
+        let addresses = (to.host.as_str(), to.port).to_socket_addrs().doing(|| format!("cannot resolve {to}"))?;
+        let mut result = Err(io::Error::other("the host has no address"));
         for address in addresses {
             result = TcpStream::connect_timeout(&address, CONNECT_WITHIN);
             if result.is_ok() {
@@ -91,19 +91,20 @@ impl Client {
             }
         }
         let stream = result.doing(|| format!("cannot connect to {to}"))?;
-        stream.set_read_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot talk to {to}"))?;
-        stream.set_write_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot talk to {to}"))?;
-        stream.set_nodelay(true).doing(|| format!("cannot talk to {to}"))?;
+        stream.set_read_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot configure the connection to {to}"))?;
+        stream.set_write_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot configure the connection to {to}"))?;
+        stream.set_nodelay(true).doing(|| format!("cannot configure the connection to {to}"))?;
         let mut client = Self { stream, versions: Vec::new(), correlation_id: 0, to: to.clone() };
         let answer = client.api_versions()?;
         if answer.error_code != 0 {
-            return Err(refused(&format!("{to} does not tell its versions"), answer.error_code, None));
+            return Err(refused(&format!("{to} rejected the ApiVersions request"), answer.error_code, None));
         }
         client.versions = answer.api_keys;
         Ok(client)
     }
 
-    /// A broker that lacks version 3 of the request rejects it in version 0, which every broker has (KIP-511).
+    /// Fetches the broker's API versions. A broker that lacks version 3 rejects the request in version 0, which every
+    /// broker supports (KIP-511).
     fn api_versions(&mut self) -> Outcome<ApiVersionsResponse> {
         let request = ApiVersionsRequest {
             client_software_name: CLIENT_ID.into(),
@@ -140,23 +141,23 @@ impl Client {
         self.negotiate::<DescribeQuorumRequest>(i16::MAX).is_ok()
     }
 
-    /// Connects to a broker that another one told of.
+    /// Connects to a broker listed in a Metadata response.
     pub fn connect_to_broker(broker: &MetadataResponseBroker) -> Outcome<Self> {
         Self::connect_to(&Endpoint { host: broker.host.clone(), port: broker.port as u16 })
     }
 
-    /// The same, that waits for answers no longer than this.
+    /// Sets the timeout for responses.
     pub fn patient(self, within: Duration) -> Outcome<Self> {
-        self.stream.set_read_timeout(Some(within)).doing(|| format!("cannot talk to {}", self.to))?;
+        self.stream.set_read_timeout(Some(within)).doing(|| format!("cannot configure the connection to {}", self.to))?;
         Ok(self)
     }
 
-    /// Asks and waits for the answer, in the newest version that both sides speak.
+    /// Sends a request in the newest version that both sides support, and waits for the response.
     pub fn call<R: Request>(&mut self, request: &R) -> Outcome<R::Response> {
         self.call_up_to(i16::MAX, request)
     }
 
-    /// As [`Self::call`], in no newer version than `max`.
+    /// Like [`Self::call`], but uses at most version `max`.
     pub fn call_up_to<R: Request>(&mut self, max: i16, request: &R) -> Outcome<R::Response> {
         self.call_version(self.negotiate::<R>(max)?, request)
     }
@@ -180,7 +181,7 @@ impl Client {
         if version < theirs.min_version.max(min) {
             let (low, high) = (theirs.min_version, theirs.max_version);
             return Err(Failure::new(format!(
-                "{} speaks {} {low}-{high}, and this program {min}-{max}",
+                "{} supports {} versions {low}-{high}, but kafka-lab needs {min}-{max}",
                 self.to,
                 key.name()
             )));
@@ -196,7 +197,7 @@ impl Client {
     /// Sends a request and returns the frame of its response.
     fn exchange<R: Request>(&mut self, version: i16, request: &R) -> Outcome<Bytes> {
         self.correlation_id += 1;
-        let what = || format!("{} does not answer {}", self.to, R::KEY.name());
+        let what = || format!("{} did not respond to {}", self.to, R::KEY.name());
         let parts = frame::try_request_parts(version, self.correlation_id, CLIENT_ID, request)
             .map_err(|error| Failure::new(frame::encode_error_text::<R>(version, &error)))?;
         let len: usize = parts.iter().map(Part::len).sum();
@@ -205,7 +206,7 @@ impl Client {
         for part in &parts {
             match part {
                 Part::Bytes(part) => bytes.extend_from_slice(part),
-                Part::File(_) => unreachable!("a request of the command line is in memory"),
+                Part::File(_) => unreachable!("CLI requests have no file parts"),
             }
         }
         let mut stream = &self.stream;
@@ -214,8 +215,8 @@ impl Client {
         stream.read_exact(&mut prefix).map_err(read_error).doing(what)?;
         let len = usize::try_from(i32::from_be_bytes(prefix)).ok().filter(|len| *len <= ANSWER_MAX);
         let len =
-            len.ok_or_else(|| Failure::new(format!("{} is no Kafka broker: its answer makes no sense", self.to)))?;
-        // Grows with what comes, not with what is announced.
+            len.ok_or_else(|| Failure::new(format!("{} is not a Kafka broker: invalid response size", self.to)))?;
+        // Grow the buffer as data arrives instead of trusting the size prefix.
         let mut answer = Vec::new();
         stream.take(len as u64).read_to_end(&mut answer).map_err(read_error).doing(what)?;
         Ok(answer.into())
@@ -223,14 +224,14 @@ impl Client {
 
     fn parse<R: Request>(&self, version: i16, response: &Bytes) -> Outcome<R::Response> {
         let (correlation_id, response) = frame::parse_response::<R>(version, response)
-            .doing(|| format!("the answer of {} cannot be read", self.to))?;
+            .doing(|| format!("cannot decode the response from {}", self.to))?;
         if correlation_id != self.correlation_id {
-            return Err(Failure::new(format!("{} answered another question", self.to)));
+            return Err(Failure::new(format!("{} responded with the wrong correlation id", self.to)));
         }
         Ok(response)
     }
 
-    /// Metadata of `topics`, or of all.
+    /// Fetches the metadata of `topics`, or of all topics if `None`.
     pub fn metadata(&mut self, topics: Option<&[String]>) -> Outcome<MetadataResponse> {
         let topics = topics.map(|names| {
             names.iter().map(|name| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() }).collect()
@@ -254,13 +255,13 @@ impl Client {
         groups.iter().map(fetch).collect()
     }
 
-    /// A connection to the broker that leads this partition.
+    /// Connects to the leader of `partition`.
     fn leader_of(&mut self, partition: &TopicPartition) -> Outcome<Self> {
         let metadata = self.metadata(Some(std::slice::from_ref(&partition.topic)))?;
         let all = metadata.topics.iter().flat_map(|topic| &topic.partitions);
         let leader = all.into_iter().find(|p| p.partition_index == partition.partition).map(|p| p.leader_id);
         let broker = metadata.brokers.iter().find(|broker| Some(broker.node_id) == leader);
-        Self::connect_to_broker(broker.ok_or_else(|| Failure::new(format!("nobody leads {partition}")))?)
+        Self::connect_to_broker(broker.ok_or_else(|| Failure::new(format!("partition {partition} has no leader")))?)
     }
 }
 
@@ -280,7 +281,7 @@ impl Ask for &mut Client {
         match result(&self.call(request)?) {
             Some((0, _)) => Ok(()),
             Some((code, text)) => Err(refused(R::KEY.name(), code, text.as_deref())),
-            None => Err(Failure::new(format!("{} did not answer for what was asked", self.to))),
+            None => Err(Failure::new(format!("the response from {} has no result for the request", self.to))),
         }
     }
 }
@@ -309,11 +310,11 @@ pub fn create_topic(
         Some(result) => {
             Err(refused(&format!("cannot create topic {topic}"), result.error_code, result.error_message.as_deref()))
         }
-        None => Err(Failure::new("the broker did not answer for the topic")),
+        None => Err(Failure::new("the broker's response has no result for the topic")),
     }
 }
 
-/// What a person at the page asks of a cluster's clients.
+/// Performs a client action that was requested on the page.
 pub fn perform(bootstrap: &str, action: Action) -> Outcome {
     match action {
         Action::CreateTopic { topic, partitions, replication_factor, configs } => {
@@ -329,6 +330,6 @@ pub fn perform(bootstrap: &str, action: Action) -> Outcome {
             };
             command.ask(&mut client)
         }
-        _ => Err(Failure::new("no client can do this")),
+        _ => Err(Failure::new("a Kafka client cannot perform this action")),
     }
 }

@@ -1,8 +1,8 @@
-//! The replicas of one broker as it tells of them: its own log end, its own high watermark, and the newest records.
+//! Queries one broker for the state of its replicas: log end offset, high watermark and newest records.
 //!
-//! ListOffsets from "replica" -2 is how Kafka's own debugging consumers ask any replica for its log end
-//! (`ListOffsetsRequest.DEBUGGING_REPLICA_ID`); a Fetch of a consumer may go to followers too (KIP-392), and its answer
-//! carries that replica's high watermark and log start.
+//! ListOffsets with replica ID -2 returns any replica's log end offset (`ListOffsetsRequest.DEBUGGING_REPLICA_ID`). A
+//! consumer may also fetch from a follower (KIP-392), and the response carries that replica's high watermark and log
+//! start offset.
 
 use std::collections::BTreeMap;
 
@@ -21,17 +21,17 @@ use crate::{admin::Client, failure::Outcome};
 
 const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
-/// The last version that names topics.
+/// The last Fetch version that identifies topics by name.
 const FETCH_BY_NAME: i16 = 12;
-/// Version 12 and newer carry what old ones ignore; a session is not wanted (KIP-227).
+/// The session epoch of a full fetch that creates no fetch session (KIP-227).
 const NO_SESSION: i32 = -1;
-/// Records shown of a replica.
+/// The number of records shown per replica.
 const TAIL: i64 = 64;
 const TAIL_BYTES: i32 = 64 << 10;
-/// Replicas of a broker whose records are read: of more, a person could not look at them.
+/// The maximum number of replicas per broker whose records are fetched. A viewer could not follow more.
 const TAILS: usize = 60;
 
-/// `before` is what it told last time: what has not changed is not read again.
+/// Returns the state of the broker's replicas. Records already in `before`, the previous result, are not fetched again.
 pub(super) fn replicas(
     client: &mut Client,
     broker: NodeId,
@@ -62,7 +62,7 @@ pub(super) fn replicas(
     Ok(views)
 }
 
-/// Where each replica that this broker has ends, by its own log.
+/// Returns the local log end offset of each replica on this broker.
 fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<TopicPartition, i64>> {
     let mut topics: BTreeMap<&str, Vec<ListOffsetsPartition>> = BTreeMap::new();
     for partition in hosted {
@@ -83,14 +83,14 @@ fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<
     Ok(ends)
 }
 
-/// High watermarks, log starts and new records.
+/// Fetches high watermarks, log start offsets and new records.
 fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     let mut topics: BTreeMap<String, Vec<FetchPartition>> = BTreeMap::new();
     for (number, view) in views.iter_mut().enumerate().filter(|(_, view)| view.log_end_offset >= 0) {
         let end = view.log_end_offset;
         let known = view.tail.last().map_or(-1, |record| record.offset + 1);
         if known > end {
-            // It was truncated, or is another log: what is known of it is wrong.
+            // The log was truncated or replaced, so the cached records are stale.
             view.tail.clear();
         }
         let known = view.tail.last().map_or(view.log_start_offset, |record| record.offset + 1);
@@ -124,7 +124,7 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
                     view.log_start_offset = data.log_start_offset;
                     take(view, &data);
                 }
-                // Its log begins later than was known: the answer of the next look says where.
+                // The log start offset has advanced. The next poll's response will report it.
                 ErrorCode::OffsetOutOfRange => {
                     view.tail.clear();
                     view.log_start_offset = view.log_end_offset;
@@ -136,7 +136,7 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     Ok(())
 }
 
-/// The records of an answer, behind those that were known.
+/// Appends the fetched records to the cached tail, and recomputes its leader epochs.
 fn take(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {
@@ -148,7 +148,7 @@ fn take(view: &mut ReplicaView, data: &PartitionData) {
     view.epochs.clear();
     for record in &view.tail {
         if view.epochs.last().is_none_or(|(epoch, _)| *epoch != record.epoch) {
-            // The oldest record that is seen need not be the first of its epoch.
+            // The oldest cached record is not necessarily the first of its epoch.
             let is_first = !view.epochs.is_empty() || record.offset <= view.log_start_offset;
             view.epochs.push((record.epoch, if is_first { record.offset } else { -1 }));
         }

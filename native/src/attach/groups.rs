@@ -1,4 +1,4 @@
-//! The groups that a broker coordinates, as every client may describe them.
+//! Describes the groups that a broker coordinates, using the public client APIs.
 
 use lab_core::{
     id::{NodeId, TopicPartition},
@@ -12,7 +12,8 @@ use lab_core::{
 
 use crate::{admin::Client, failure::Outcome};
 
-/// Groups of the classic protocol with members and committed offsets; of others (KIP-848) name, state and offsets.
+/// Returns the broker's groups: classic groups with members and committed offsets, and others (KIP-848) with only name,
+/// state and offsets.
 pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcome<Vec<GroupView>> {
     let listed = client.call(&ListGroupsRequest::default())?.groups;
     let consumers = |protocol: &str| protocol == "consumer" || protocol.is_empty();
@@ -47,12 +48,12 @@ fn view(
     listed_state: Option<&str>,
 ) -> GroupView {
     let members = group.members.iter().map(|member| member_view(member, &committed)).collect();
-    // A group of another protocol cannot be described this way; its state was listed.
+    // DescribeGroups fails for a group of another protocol, so use the state from ListGroups.
     let state = if group.error_code == 0 { &group.group_state } else { listed_state.unwrap_or_default() };
     GroupView {
         state: state.parse().unwrap_or_default(),
         id: group.group_id,
-        // Nobody tells it to those who only ask.
+        // DescribeGroups does not report the generation.
         generation: -1,
         protocol: group.protocol_data,
         leader: None,

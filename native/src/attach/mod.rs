@@ -1,5 +1,5 @@
-//! `attach`: any Kafka cluster on the page, Apache's too. It sees what every client may ask for, by asking once a second
-//! while somebody watches. It changes nothing but what the watcher produces or creates.
+//! `attach`: shows any Kafka cluster, including Apache Kafka, on the page. It polls the public client APIs once a
+//! second while a viewer is connected, and modifies the cluster only at a viewer's request.
 
 mod broker;
 mod groups;
@@ -27,10 +27,10 @@ use crate::{
 use news::News;
 use observer::Observer;
 
-/// The cluster is asked this often.
+/// The interval between polls of the cluster.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// A cluster that somebody else runs, and whoever wants to see it.
+/// An externally managed cluster and the channels to its viewers.
 pub struct Attached {
     bootstrap: String,
     observer: Observer,
@@ -40,7 +40,7 @@ pub struct Attached {
 }
 
 impl Attached {
-    /// Asks the cluster once, so that one which cannot be reached is an error now.
+    /// Polls the cluster once, so that an unreachable cluster fails immediately.
     pub fn new(bootstrap: &str) -> Outcome<(Self, Handle)> {
         let mut observer = Observer::new(bootstrap, Clock::start());
         let first = observer.look()?;
@@ -59,7 +59,7 @@ impl Attached {
         Ok((Self { bootstrap: bootstrap.into(), observer, inbox, view, events }, handle))
     }
 
-    /// Looks and answers until the last handle is gone.
+    /// Polls the cluster and handles requests until the last handle is dropped.
     pub async fn run(self) -> Outcome {
         let Self { bootstrap, observer, mut inbox, view, events } = self;
         let (watchers, watched) = watch::channel(0);
@@ -73,17 +73,17 @@ impl Attached {
                         let _ = reply.send(perform(&bootstrap, action).map_err(|failure| failure.to_string()));
                     });
                 }
-                // Its answer is "no longer kept": nobody kept the bytes of other people's messages.
+                // Frames of an external cluster are not captured.
                 Message::Frame(_, reply) => drop(reply.send(None)),
                 _ => {}
             }
         }
         drop(watchers);
-        looking.await.doing(|| "looking at the cluster has failed".into())
+        looking.await.doing(|| "the task that polls the cluster failed".into())
     }
 }
 
-/// Looks while there is somebody to show it to.
+/// Polls the cluster while at least one viewer is connected.
 async fn look_on(
     mut observer: Observer,
     mut watched: watch::Receiver<i32>,
@@ -96,7 +96,7 @@ async fn look_on(
     let mut trouble = String::new();
     while watched.wait_for(|watchers| *watchers > 0).await.is_ok() {
         every.tick().await;
-        // Asking waits for answers, and must not keep the page's own server from answering.
+        // Polling blocks, and must not stall the HTTP server.
         let asked = tokio::task::spawn_blocking(move || {
             let seen = observer.look();
             (observer, seen)
@@ -123,7 +123,7 @@ async fn look_on(
     }
 }
 
-/// What a watcher may do to somebody else's cluster: what any client may.
+/// Performs a viewer's action. Only ordinary client operations are allowed on an external cluster.
 fn perform(bootstrap: &str, action: Action) -> Outcome {
     match action {
         Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => admin::perform(bootstrap, action),
@@ -131,18 +131,18 @@ fn perform(bootstrap: &str, action: Action) -> Outcome {
     }
 }
 
-const FAULTS: &str = "this cluster is run by somebody else: kafka-lab attach only looks, so stop, kill and start its \
-    processes where they run";
+const FAULTS: &str = "kafka-lab attach does not manage this cluster's processes; stop, kill or start them \
+    on the hosts where they run";
 
-/// What the page offers elsewhere and not here.
+/// The page's features that are unavailable on an attached cluster, with the reasons.
 fn cannot() -> Vec<Cannot> {
     let cannot = |what: &str, why: &str| Cannot { what: what.into(), why: why.into() };
     vec![
-        cannot("rewind", "a real cluster runs in real time and cannot go back"),
+        cannot("rewind", "a real cluster runs in real time and cannot be rewound"),
         cannot("fork", "a real cluster cannot be copied while it runs"),
         cannot("faults", FAULTS),
         cannot("load", "load comes from a Kafka client, such as kafka-producer-perf-test"),
         cannot("lesson", "a lesson starts clients and stops brokers: take it in the simulator or on `kafka-lab up`"),
-        cannot("flight", "messages between other people's processes cannot be seen: what is drawn was asked for"),
+        cannot("flight", "messages between an external cluster's nodes are not visible; the diagram shows polled state"),
     ]
 }

@@ -1,4 +1,4 @@
-//! What must have happened between two looks, as events. Whoever only asks learns that something changed and not why.
+//! Infers events from the difference between two polls. Polling shows what changed, but not why.
 
 use std::collections::BTreeMap;
 
@@ -8,16 +8,16 @@ use lab_core::{
     view::{ActiveView, ClusterView, GroupView, PartitionView},
 };
 
-const WHY: &str = "seen by asking, so its cause is not known";
+const WHY: &str = "detected by polling, so the cause is unknown";
 
-/// Numbers the events.
+/// Infers events and numbers them.
 #[derive(Debug, Default)]
 pub(super) struct News {
     told: u64,
 }
 
 impl News {
-    /// What changed from `before` to `after`.
+    /// Returns events for the changes from `before` to `after`.
     pub(super) fn of(&mut self, before: &ClusterView, after: &ClusterView) -> Vec<Event> {
         let mut kinds: Vec<(NodeId, EventKind)> = Vec::new();
         quorum(before, after, &mut kinds);
@@ -29,7 +29,7 @@ impl News {
         members(&before.groups(), &after.groups(), &mut kinds);
         let event = |(node, kind)| {
             self.told += 1;
-            // Node 0 is the world: these numbers are nobody's own.
+            // Event IDs use node 0, which stands for the world, because no real node generated them.
             Event { id: EventId::new(NodeId(0), self.told), at: after.at, node, cause: None, kind }
         };
         kinds.into_iter().map(event).collect()

@@ -1,4 +1,5 @@
-//! What any client may ask of a cluster, put together as a view: brokers, quorum, partitions, and what each broker says.
+//! Builds a cluster view from the public client APIs: brokers, quorum, partitions and each broker's replicas and
+//! groups.
 
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
@@ -27,14 +28,14 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-/// One that does not answer is left alone for this long.
+/// The backoff before an unresponsive broker is retried.
 const AGAIN_AFTER: Duration = Duration::from_secs(5);
-/// A broker that answers later than this is taken for one that does not.
+/// A broker that takes longer than this to respond is considered unresponsive.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
-/// A voter that has not fetched from the leader for this long is shown as down. Its quorum counts it out after
+/// A voter that has not fetched from the leader for this long is shown as down. The quorum's own limit is
 /// `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
-/// Configurations of topics seldom change.
+/// The refresh interval for topic configs, which seldom change.
 const CONFIGS_AFTER: Duration = Duration::from_secs(30);
 const TOPIC: i8 = 2;
 
@@ -43,19 +44,19 @@ pub(super) struct Observer {
     clock: Clock,
     cluster_id: String,
     clients: BTreeMap<NodeId, Client>,
-    /// Until when those that did not answer are left alone.
+    /// The end of the backoff for each unresponsive broker.
     silent: BTreeMap<NodeId, Instant>,
-    /// What each broker last said, and when.
+    /// The last state that each broker reported, and its time.
     said: BTreeMap<NodeId, (Time, BrokerView)>,
     min_insync_replicas: BTreeMap<String, i32>,
     configs_at: Option<Instant>,
 }
 
-/// What one broker said of all of them.
+/// One broker's description of the whole cluster.
 struct Answers {
     cluster: DescribeClusterResponse,
     metadata: MetadataResponse,
-    /// Absent where the cluster is older than KRaft, or says it to nobody.
+    /// `None` if the cluster predates KRaft or DescribeQuorum fails.
     quorum: Option<ResponsePartitionData>,
     /// Under ZooKeeper, the broker that is also the controller.
     zookeeper_controller: Option<NodeId>,
@@ -83,7 +84,7 @@ impl Observer {
         self.clock.time()
     }
 
-    /// The cluster as it is now. An error if none of its brokers answers.
+    /// Polls the cluster's current state. Fails if no broker responds.
     pub(super) fn look(&mut self) -> Outcome<ClusterView> {
         let answers = self.ask_anybody()?;
         self.cluster_id.clone_from(&answers.cluster.cluster_id);
@@ -93,7 +94,7 @@ impl Observer {
             let node = self.broker(broker, &answers, &partitions);
             nodes.insert(node.id, node);
         }
-        // One that holds replicas and is not told of: older clusters do not tell of fenced brokers.
+        // Add brokers that hold replicas but are not listed: older clusters omit fenced brokers.
         for id in partitions.iter().flat_map(|p| &p.replicas) {
             nodes.entry(*id).or_insert_with(|| self.absent(*id));
         }
@@ -126,14 +127,14 @@ impl Observer {
             }
             self.clients.remove(&id);
         }
-        let mut last = Failure::new(format!("--bootstrap {} names nobody", self.bootstrap));
+        let mut last = Failure::new(format!("--bootstrap {} lists no broker", self.bootstrap));
         for endpoint in endpoints(&self.bootstrap)? {
             match Client::connect_to(&endpoint).and_then(|client| ask_cluster(&mut client.patient(ANSWER_WITHIN)?)) {
                 Ok(answers) => return Ok(answers),
                 Err(failure) => last = failure,
             }
         }
-        Err(last.next("Is the cluster running there? --bootstrap takes the addresses of several of its brokers."))
+        Err(last.next("Check that the cluster is running. --bootstrap accepts a comma-separated list of brokers."))
     }
 
     fn partitions(&mut self, metadata: &MetadataResponse) -> Vec<PartitionView> {
@@ -211,7 +212,7 @@ impl Observer {
             }
             Err(_) => {
                 self.clients.remove(&id);
-                // A look that skipped the broker must not extend its back-off, or it would never be retried.
+                // A poll that skipped the broker must not extend its backoff, or it would never be retried.
                 if !self.is_backing_off(id) {
                     self.silent.insert(id, Instant::now() + AGAIN_AFTER);
                 }
@@ -236,7 +237,7 @@ impl Observer {
 
     fn client(&mut self, id: NodeId, address: &Endpoint) -> Outcome<&mut Client> {
         if self.is_backing_off(id) {
-            return Err(Failure::new(format!("broker {id} does not answer")));
+            return Err(Failure::new(format!("broker {id} is not responding")));
         }
         let client = match self.clients.entry(id) {
             Entry::Occupied(client) => client.into_mut(),
@@ -253,7 +254,7 @@ impl Observer {
     }
 }
 
-/// Of a cluster that no longer answers.
+/// Marks every node as down, for a cluster that no longer responds.
 pub(super) fn nobody_answers(view: &mut ClusterView) {
     for node in &mut view.nodes {
         node.process = ProcessState::Down;
@@ -268,7 +269,7 @@ fn ask_cluster(client: &mut Client) -> Outcome<Answers> {
     })?;
     if cluster.error_code != 0 {
         return Err(refused(
-            "the cluster does not describe itself",
+            "cannot describe the cluster",
             cluster.error_code,
             cluster.error_message.as_deref(),
         ));
@@ -286,8 +287,8 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// The voters with what the leader says of them, and the leader with what it holds true of the cluster. Without a quorum
-/// that can be asked, the truth still has to be somebody's: node 0 stands for whoever told it.
+/// Adds the voters as reported by the quorum leader, and attaches the cluster metadata to the leader. If the quorum
+/// cannot be described, node 0 holds the metadata as a placeholder controller.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,
@@ -295,7 +296,7 @@ fn add_controllers(
     now: Time,
 ) {
     let Some(quorum) = quorum else {
-        // A broker may be node 0, too.
+        // A real broker may also have ID 0.
         let nobody = || NodeView { id: NodeId(0), kind: NodeKind::Controller, as_of: now, ..NodeView::default() };
         nodes.entry(NodeId(0)).or_insert_with(nobody).controller = Some(sole_controller(active));
         return;
@@ -317,7 +318,7 @@ fn add_controllers(
             active: if leads { active.take() } else { None },
             ..ControllerView::default()
         };
-        // A node with both roles answers as a broker.
+        // A combined node is already listed as a broker.
         let both = |node: &mut NodeView| node.kind = NodeKind::Combined;
         let node = nodes.entry(id).and_modify(both).or_insert_with(|| {
             let silent = newest - voter.last_fetch_timestamp > VOTER_SILENT_MS;
