@@ -1,4 +1,4 @@
-//! `attach`: the page over a cluster that somebody else runs.
+//! `attach`: serves the page for an externally managed cluster.
 
 use clap::Args;
 use tokio::{
@@ -18,7 +18,7 @@ use crate::{
 pub(super) struct AttachArgs {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Address of the page
+    /// Address to serve the web page on
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
 }
@@ -40,7 +40,7 @@ pub(super) fn run(args: &AttachArgs, page: Files) -> Outcome {
             _ = tokio::signal::ctrl_c() => Ok(()),
         }
     });
-    // Somebody may still be waited for, who does not answer.
+    // Do not wait for a poll that is blocked on an unresponsive broker.
     runtime.shutdown_background();
     result
 }

@@ -1,4 +1,4 @@
-//! `configs describe|set|unset`: of a topic or a broker.
+//! `configs describe|set|unset`, for a topic or a broker.
 
 use clap::{Args, Subcommand};
 use lab_core::{
@@ -26,11 +26,11 @@ const DELETE: i8 = 1;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConfigsCommand {
-    /// Values in force and where they come from
+    /// Show the effective values and their sources
     Describe {
         #[command(flatten)]
         resource: Resource,
-        /// Those too that nobody has set
+        /// Include settings that have their default value
         #[arg(long)]
         all: bool,
         #[command(flatten)]
@@ -38,7 +38,7 @@ pub(super) enum ConfigsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Set keys
+    /// Set configuration values
     Set {
         #[command(flatten)]
         resource: Resource,
@@ -49,7 +49,7 @@ pub(super) enum ConfigsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Return keys to their defaults
+    /// Reset configuration values to their defaults
     Unset {
         #[command(flatten)]
         resource: Resource,
@@ -67,10 +67,10 @@ pub(super) enum ConfigsCommand {
 pub(super) struct Resource {
     #[arg(long)]
     topic: Option<String>,
-    /// Node id of a broker
+    /// Node ID of a broker
     #[arg(long)]
     broker: Option<i32>,
-    /// The default of all brokers
+    /// Use the cluster-wide default for all brokers
     #[arg(long)]
     brokers: bool,
 }
@@ -105,7 +105,7 @@ fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> O
     let wanted = DescribeConfigsResource { resource_type, resource_name, configuration_keys: None };
     let request = DescribeConfigsRequest { resources: vec![wanted], ..Default::default() };
     let answer = connect_for(bootstrap, resource)?.call(&request)?;
-    let result = answer.results.into_iter().next().ok_or_else(|| Failure::new("the broker did not answer"))?;
+    let result = answer.results.into_iter().next().ok_or_else(|| Failure::new("the broker's response has no result"))?;
     if result.error_code != 0 {
         return Err(refused("cannot describe the configuration", result.error_code, result.error_message.as_deref()));
     }
@@ -126,7 +126,7 @@ fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> O
     Ok(())
 }
 
-/// What a broker was started with only that broker knows.
+/// Connects to the broker that `resource` names, if any, because only that broker knows its static configuration.
 fn connect_for(bootstrap: &str, resource: &Resource) -> Outcome<Client> {
     let mut client = Client::connect(bootstrap)?;
     if let Some(id) = resource.broker {
@@ -134,7 +134,7 @@ fn connect_for(bootstrap: &str, resource: &Resource) -> Outcome<Client> {
         let broker = brokers.iter().find(|broker| broker.node_id == id);
         let broker = broker.ok_or_else(|| {
             let ids = print::ids(&brokers.iter().map(|broker| broker.node_id).collect::<Vec<_>>());
-            Failure::new(format!("there is no broker {id} now; there are {ids}"))
+            Failure::new(format!("broker {id} is not available; available brokers: {ids}"))
         })?;
         return Client::connect_to_broker(broker);
     }
@@ -170,11 +170,11 @@ fn alter(bootstrap: &str, resource: &Resource, changes: Vec<(String, Option<Stri
         Some(result) => {
             Err(refused("cannot change the configuration", result.error_code, result.error_message.as_deref()))
         }
-        None => Err(Failure::new("the broker did not answer")),
+        None => Err(Failure::new("the broker's response has no result")),
     }
 }
 
-/// Where a value comes from (KIP-226).
+/// Returns the name of a config source code (KIP-226).
 fn source(code: i8) -> &'static str {
     match code {
         1 => "topic",

@@ -43,24 +43,24 @@ const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 #[derive(Debug, Args)]
 pub(super) struct ConsumeArgs {
     topic: String,
-    /// Share the topic with the other members of this group, from its committed offsets on
+    /// Join this consumer group and resume from its committed offsets
     #[arg(long, value_name = "GROUP", conflicts_with = "partition")]
     group: Option<String>,
-    /// These partitions only
+    /// Read only this partition. May be repeated
     #[arg(long)]
     partition: Vec<i32>,
     /// Where to start: earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
     #[arg(long, default_value = "earliest", value_parser = offset)]
     from: OffsetReset,
-    /// Stop after so many records
+    /// Exit after N records
     #[arg(long, value_name = "N")]
     count: Option<u64>,
-    /// Stop at the end instead of waiting for more
+    /// Exit at the end of the topic instead of waiting for more records
     #[arg(long)]
     exit: bool,
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// One JSON object a record
+    /// Print each record as a JSON object
     #[arg(long)]
     json: bool,
 }
@@ -74,18 +74,18 @@ pub(super) fn offset(text: &str) -> Result<OffsetReset, String> {
             Some(time) => number(time).map(OffsetReset::Timestamp),
             None => number(text).map(OffsetReset::Offset),
         }
-        .ok_or_else(|| "earliest, latest, an offset, or @ and Unix milliseconds is wanted".into()),
+        .ok_or_else(|| "expected earliest, latest, an offset, or @ followed by Unix milliseconds".into()),
     }
 }
 
-/// A topic or partition that is not there is better said than waited for.
+/// Fails if the topic or one of the partitions does not exist, instead of waiting for it.
 pub(super) fn require(bootstrap: &str, topic: &str, partitions: &[i32]) -> Outcome {
     let name = topic.to_owned();
     let metadata = Client::connect(bootstrap)?.metadata(Some(std::slice::from_ref(&name)))?;
     for found in &metadata.topics {
         if found.error_code != 0 {
             return Err(refused(&format!("cannot read topic {topic}"), found.error_code, None)
-                .next("`kafka-lab topics list` names the topics there are."));
+                .next("Run `kafka-lab topics list` to see the available topics."));
         }
         let missing = partitions.iter().find(|p| !found.partitions.iter().any(|q| q.partition_index == **p));
         if let Some(missing) = missing {
@@ -95,7 +95,8 @@ pub(super) fn require(bootstrap: &str, topic: &str, partitions: &[i32]) -> Outco
     Ok(())
 }
 
-/// A person may start the consumer before the producer whose first record creates the topic.
+/// Waits until the topic exists. A user may start the consumer before the producer whose first record creates the
+/// topic.
 fn wait_for_topic(bootstrap: &str, topic: &str) -> Outcome {
     let mut client = Client::connect(bootstrap)?;
     let mut has_told = false;
@@ -200,7 +201,7 @@ async fn next_records(consumer: &RunningConsumer, args: &ConsumeArgs) -> Outcome
             return Err(Failure::new(error));
         }
         if let Some(error) = consumer.unreadable() {
-            return Err(Failure::new(error).next("`--from` with an offset behind it goes on there."));
+            return Err(Failure::new(error).next("To skip it, pass a later offset to `--from`."));
         }
         let mut records = consumer.poll().await;
         // The consumer resets to the start of a partition that ends before the requested offset.

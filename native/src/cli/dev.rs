@@ -1,4 +1,4 @@
-//! `dev`: a throw-away cluster for tests, optionally for the duration of one command.
+//! `dev`: a temporary cluster for tests, optionally for the duration of one command.
 
 use std::{ffi::OsString, io::ErrorKind, os::unix::process::ExitStatusExt, process::ExitStatus, time::Duration};
 
@@ -23,7 +23,7 @@ const GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 pub(super) struct DevArgs {
-    /// Broker i listens on PORT+i-1. 0 picks free ports
+    /// Port of the first broker; broker i listens on PORT+i-1. Use 0 to pick free ports
     #[arg(long, default_value_t = 9092)]
     port: u16,
     /// Number of brokers
@@ -32,10 +32,10 @@ pub(super) struct DevArgs {
     /// Create a topic, with up to three replicas. May be repeated
     #[arg(long, value_name = "NAME[:PARTITIONS]", value_parser = topic)]
     topic: Vec<(String, Option<i32>)>,
-    /// A key of Kafka's server.properties. May be repeated
+    /// Set a broker property, as in Kafka's server.properties. May be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     config: Vec<(String, String)>,
-    /// Run this with KAFKA_BOOTSTRAP_SERVERS set, then stop and exit with its status
+    /// Run this command with KAFKA_BOOTSTRAP_SERVERS set, then stop the cluster and exit with the command's status
     #[arg(last = true)]
     command: Vec<OsString>,
 }
@@ -58,7 +58,7 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
     node::raise_file_limit();
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     runtime.block_on(async {
-        // Before there is anything to clean up.
+        // Install the handlers before there is anything to clean up.
         let mut signals = Signals::install()?;
         let cluster = builder.start()?;
         if let Ok(status) = timeout(Duration::ZERO, signals.next()).await {

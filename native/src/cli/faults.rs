@@ -1,4 +1,4 @@
-//! `status`, and what people do to a running cluster, through its control socket.
+//! `status` and the fault injection commands, which reach a running cluster through its control socket.
 
 use std::path::Path;
 
@@ -14,13 +14,13 @@ use crate::{
     },
 };
 
-/// Does something to a node.
+/// Applies an action to a node.
 pub(super) fn node(one: &OneNode, action: impl FnOnce(NodeId) -> Action) -> Outcome {
     let node = NodeId(one.id);
     act(&one.on, action(node), |status| json!(status.nodes.iter().find(|known| known.id == node)))
 }
 
-/// Does something to links.
+/// Applies an action to network links.
 pub(super) fn links(on: &Running, action: Action) -> Outcome {
     act(on, action, |status| json!(status.links))
 }
@@ -65,7 +65,7 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
         })
         .collect();
     print::table(&["NODE", "PID", "ROLES", "ADDRESS", "STATE", "LEADS", "REPLICAS", "MEMORY"], &rows);
-    let leader = status.quorum.leader.map_or_else(|| "nobody".into(), |leader| leader.to_string());
+    let leader = status.quorum.leader.map_or_else(|| "none".into(), |leader| leader.to_string());
     println!("quorum: leader {leader}, epoch {}, high watermark {}", status.quorum.epoch, status.quorum.high_watermark);
     println!(
         "partitions: {}, under-replicated {}, without a leader {}",

@@ -20,7 +20,7 @@ pub(super) struct FormatArgs {
     /// Kafka's server.properties. KAFKA_* variables override it, as they do for `node`
     #[arg(short, long, value_name = "FILE")]
     config: PathBuf,
-    /// The id that all nodes of the cluster share, as kafka-storage random-uuid prints it [default: a random id]
+    /// The ID shared by all nodes of the cluster, as printed by kafka-storage random-uuid [default: a random ID]
     #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
     cluster_id: Option<String>,
     /// Succeed if the directory is already formatted for this cluster and node
@@ -69,7 +69,7 @@ pub(super) fn check_standalone(config: &ServerConfig) -> Outcome {
 
 pub(super) fn check_cluster_id(id: &str) -> Outcome {
     if lab_core::id::Uuid::parse(id).is_none() {
-        return Err(Failure::usage(format!("--cluster-id {id} is no Kafka id: 22 characters of URL-safe base64")));
+        return Err(Failure::usage(format!("invalid --cluster-id {id}: expected 22 characters of URL-safe base64")));
     }
     Ok(())
 }

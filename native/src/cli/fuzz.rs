@@ -1,5 +1,5 @@
-//! `fuzz`: many seeds with random faults, each under every checker. What breaks a promise is made small; with `--reach`, a
-//! table says what the seeds came by.
+//! `fuzz`: simulates many seeds with random faults, under every invariant checker. A failing run is shrunk to a minimal
+//! one. With `--reach`, prints a coverage table instead.
 
 use std::{
     cell::Cell,
@@ -22,24 +22,26 @@ use serde_json::json;
 use super::print;
 use crate::failure::{Failure, Outcome};
 
-/// Nobody waits longer for a smaller run that breaks the same promise.
+/// The time limit for shrinking a failing run.
 const SHRINKING: Duration = Duration::from_secs(60);
 
-/// So many seeds come by everything that can be reached. Fewer prove nothing.
+/// The number of seeds expected to cover everything reachable. With fewer, missing coverage is not an error.
 const ENOUGH_SEEDS: u64 = 1000;
 
 #[derive(Debug, Args)]
 pub(super) struct FuzzArgs {
-    /// How many seeds
+    /// Number of seeds to run
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// The first seed
+    /// First seed
     #[arg(long, default_value_t = 0)]
     start: u64,
-    /// Name of a scenario; any: each seed draws its own; built: clusters as the page's builder makes them; all: a drawn one, the sandbox and groups in turn
+    /// A scenario name, or one of: any (a random scenario per seed), built (clusters like those of the page's builder),
+    /// all (a random scenario, sandbox and groups in turn)
     #[arg(long, default_value = fuzz::ALL, value_name = "NAME")]
     scenario: String,
-    /// Print how often each event, error and branch of a promise was come by; fail when 1,000 seeds or more miss one
+    /// Print how often each event, error and invariant branch was covered. With 1,000 seeds or more, fail if one was
+    /// never covered
     #[arg(long)]
     reach: bool,
     #[arg(long)]
@@ -52,11 +54,11 @@ pub(super) fn fuzz(args: &FuzzArgs) -> Outcome {
     if args.reach { reach(args) } else { check(args) }
 }
 
-/// Looks for broken promises.
+/// Runs the seeds and reports invariant violations.
 fn check(args: &FuzzArgs) -> Outcome {
     let began = Instant::now();
     let (mut outcomes, panics) = each_seed(args, |seed, bar| {
-        let outcome = fuzz::run(seed, &args.scenario).expect("the name is good");
+        let outcome = fuzz::run(seed, &args.scenario).expect("the scenario name was validated");
         if !outcome.violations.is_empty() {
             bar.suspend(|| complain(&outcome, args.json));
         }
@@ -80,14 +82,14 @@ fn check(args: &FuzzArgs) -> Outcome {
         let seconds = (sim_ms / 1000, wall_ms / 1000);
         println!(
             "{} seeds, {} simulated s in {} s: {faults} faults, {frames} frames, {acknowledged} batches acknowledged, \
-             {broken} seed(s) broke a promise",
+             {broken} seed(s) violated an invariant",
             args.seeds, seconds.0, seconds.1
         );
     }
-    if broken > 0 { Err(Failure::new(format!("{broken} seed(s) broke a promise"))) } else { Ok(()) }
+    if broken > 0 { Err(Failure::new(format!("{broken} seed(s) violated an invariant"))) } else { Ok(()) }
 }
 
-/// Runs every seed once, on all cores. Returns what came out, in no order, and how many seeds panicked.
+/// Runs every seed once, on all cores. Returns the results in arbitrary order, and the number of seeds that panicked.
 fn each_seed<T: Send>(args: &FuzzArgs, run: impl Fn(u64, &ProgressBar) -> T + Sync) -> (Vec<T>, usize) {
     let bar = if args.json { ProgressBar::hidden() } else { ProgressBar::new(args.seeds) };
     bar.set_style(ProgressStyle::with_template("{bar:40} {pos}/{len} seeds, {eta} left").expect("a fixed template"));
@@ -100,9 +102,9 @@ fn each_seed<T: Send>(args: &FuzzArgs, run: impl Fn(u64, &ProgressBar) -> T + Sy
             scope.spawn(|| {
                 while let Some(seed) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|seed| *seed < end) {
                     SEED.set(seed);
-                    // A panic inside core is a broken promise too; the hook has said so.
+                    // A panic in core counts as a violation. The panic hook has already reported it.
                     match std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(seed, &bar))) {
-                        Ok(outcome) => ended.lock().expect("no thread panics with it").push(outcome),
+                        Ok(outcome) => ended.lock().expect("no thread panics while holding the lock").push(outcome),
                         Err(_) => _ = panics.fetch_add(1, Ordering::Relaxed),
                     }
                     bar.inc(1);
@@ -111,21 +113,21 @@ fn each_seed<T: Send>(args: &FuzzArgs, run: impl Fn(u64, &ProgressBar) -> T + Sy
         }
     });
     bar.finish_and_clear();
-    (ended.into_inner().expect("no thread panics with it"), panics.into_inner())
+    (ended.into_inner().expect("no thread panics while holding the lock"), panics.into_inner())
 }
 
 thread_local! {
-    /// What this thread is running.
+    /// The seed that this thread is running.
     static SEED: Cell<u64> = const { Cell::new(0) };
 }
 
-/// A panic says which seed finds it again.
+/// Installs a panic hook that prints the seed and the command to reproduce the panic.
 fn name_seed_of_panics(scenario: &str) {
     let scenario = scenario.to_owned();
     std::panic::set_hook(Box::new(move |panic| {
         let seed = SEED.get();
         println!(
-            "seed {seed} broke a promise:\n  a machine panicked: {panic}\n  `kafka-lab fuzz --scenario {scenario} --seeds 1 --start {seed}` repeats it"
+            "seed {seed} violated an invariant:\n  a state machine panicked: {panic}\n  `kafka-lab fuzz --scenario {scenario} --seeds 1 --start {seed}` reproduces it"
         );
         if cfg!(panic = "abort") {
             std::process::exit(1);
@@ -141,15 +143,15 @@ fn complain(outcome: &fuzz::Outcome, as_json: bool) {
         );
         return;
     }
-    println!("seed {seed} broke a promise:");
+    println!("seed {seed} violated an invariant:");
     outcome.violations.iter().for_each(|violation| println!("  {violation}"));
     println!("  open /#s={link}");
 }
 
-/// Prints the smallest run that breaks the promise as this one does, as far as a minute finds it.
+/// Shrinks the failing run for up to a minute, and prints the smallest run found that violates the same invariant.
 fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
     let bar = if as_json { ProgressBar::hidden() } else { ProgressBar::new_spinner() };
-    bar.set_message(format!("looking for less that breaks the promise as seed {} does", outcome.seed));
+    bar.set_message(format!("shrinking the failing run of seed {}", outcome.seed));
     let began = Instant::now();
     let Some(mut least) = Shrink::new(outcome) else { return };
     while began.elapsed() < SHRINKING && least.step() {
@@ -164,14 +166,14 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
         }));
         return;
     }
-    println!("as seed {} does, this breaks it after {at_ms} ms, in {}:", outcome.seed, least.scenario());
+    println!("shrunk seed {} to a run that fails after {at_ms} ms, in scenario {}:", outcome.seed, least.scenario());
     actions.iter().for_each(|(at_ms, action)| println!("  {at_ms:>7} ms  {action}"));
-    println!("  open it a second before: {link}");
+    println!("  open it one second before the failure: {link}");
 }
 
-/// Prints what the seeds came by.
+/// Prints the coverage of the seeds.
 fn reach(args: &FuzzArgs) -> Outcome {
-    let (runs, _) = each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the name is good"));
+    let (runs, _) = each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the scenario name was validated"));
     let mut all = Reach::default();
     runs.iter().for_each(|run| all.add(run));
     let table = all.table();
@@ -193,6 +195,6 @@ fn reach(args: &FuzzArgs) -> Outcome {
     if missed.is_empty() || args.seeds < ENOUGH_SEEDS {
         return Ok(());
     }
-    let what = format!("{} seeds never came by {}: {}", args.seeds, missed.len(), missed.join("; "));
-    Err(Failure::new(format!("{what}\nlet the fuzz do what leads there, or say in reach/expected.txt why it cannot")))
+    let what = format!("{} seeds left {} item(s) uncovered: {}", args.seeds, missed.len(), missed.join("; "));
+    Err(Failure::new(format!("{what}\nextend the fuzzer to cover them, or explain in reach/expected.txt why it cannot")))
 }

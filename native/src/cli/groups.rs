@@ -29,19 +29,19 @@ use crate::{
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
-/// The coordinator of a new cluster's first group is there after a moment.
+/// The number of attempts to find a coordinator. On a new cluster, it takes a moment to become available.
 const ATTEMPTS: u32 = 50;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum GroupsCommand {
-    /// Names and states of all groups
+    /// List all groups and their states
     List {
         #[command(flatten)]
         bootstrap: Bootstrap,
         #[arg(long)]
         json: bool,
     },
-    /// Members of a group, committed offsets and lag
+    /// Show a group's members, committed offsets and lag
     Describe {
         group: String,
         #[command(flatten)]
@@ -57,16 +57,16 @@ pub(super) enum GroupsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Move the committed offsets of a group that has no members
+    /// Reset the committed offsets of a group that has no members
     ResetOffsets {
         group: String,
-        /// earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
+        /// Where to reset to: earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
         #[arg(long, value_parser = offset)]
         to: OffsetReset,
-        /// This topic only [default: all that the group has committed]
+        /// Reset only this topic [default: all topics with committed offsets]
         #[arg(long)]
         topic: Option<String>,
-        /// Show what would be committed, and commit nothing
+        /// Show the new offsets without committing them
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
@@ -87,7 +87,7 @@ pub(super) fn run(command: GroupsCommand) -> Outcome {
     }
 }
 
-/// Every broker tells of the groups that it coordinates.
+/// Queries every broker, because each lists only the groups that it coordinates.
 fn list(bootstrap: &str, as_json: bool) -> Outcome {
     let brokers = Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers;
     let mut groups = BTreeMap::new();
@@ -95,7 +95,7 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
         let response = Client::connect_to_broker(&broker)?.call(&ListGroupsRequest::default())?;
         if response.error_code != 0 {
             return Err(refused(
-                &format!("broker {} does not list its groups", broker.node_id),
+                &format!("cannot list the groups of broker {}", broker.node_id),
                 response.error_code,
                 None,
             ));
@@ -159,7 +159,7 @@ fn describe(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
         "group {group_id}: {}, {count} member{}, coordinator broker {node_id}{}",
         group.group_state,
         if count == 1 { "" } else { "s" },
-        if group.protocol_data.is_empty() { String::new() } else { format!(", shared out by {}", group.protocol_data) }
+        if group.protocol_data.is_empty() { String::new() } else { format!(", assignor {}", group.protocol_data) }
     ));
     let row = |p: &TopicPartition| {
         let (member, host, client) = owners.get(p).cloned().unwrap_or_else(none);
@@ -181,7 +181,7 @@ fn delete(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
         Some(0) if as_json => print::json(&json!({ "deleted": group_id })),
         Some(0) => print::line(&format!("deleted group {group_id}")),
         Some(code) => return Err(refused(&format!("cannot delete group {group_id}"), code, None)),
-        None => return Err(Failure::new("the broker did not answer for the group")),
+        None => return Err(Failure::new("the broker's response has no result for the group")),
     }
     Ok(())
 }
@@ -201,10 +201,10 @@ fn reset(
         None => before.keys().cloned().collect(),
     };
     if partitions.is_empty() {
-        return Err(Failure::new(format!("group {group_id} has committed nothing")).next("Name a topic with --topic."));
+        return Err(Failure::new(format!("group {group_id} has no committed offsets")).next("Name a topic with --topic."));
     }
     let (starts, ends) = (offsets_at(bootstrap, &partitions, EARLIEST)?, offsets_at(bootstrap, &partitions, LATEST)?);
-    // Behind the newest record there is only the end.
+    // A timestamp after the newest record resolves to the end offset.
     let since = |at| -> Outcome<BTreeMap<TopicPartition, i64>> {
         let found = offsets_at(bootstrap, &partitions, at)?;
         let found = |p| found.get(p).filter(|o| **o >= 0).copied();
@@ -214,11 +214,11 @@ fn reset(
         OffsetReset::Earliest => starts.clone(),
         OffsetReset::Latest => ends.clone(),
         OffsetReset::Offset(offset) => partitions.iter().map(|p| (p.clone(), offset)).collect(),
-        OffsetReset::None => return Err(Failure::new("none is no place to begin at")),
+        OffsetReset::None => return Err(Failure::new("cannot reset offsets to none")),
         OffsetReset::Timestamp(at) => since(at)?,
         OffsetReset::ByDuration(ms) => since(Clock::start().now().wall_ms.saturating_sub_unsigned(ms))?,
     };
-    // An offset that the log does not have is moved to the nearest that it has, as Kafka's tool does.
+    // Clamp each offset to the log's range, as Kafka's tool does.
     let within = |(p, offset): (TopicPartition, i64)| {
         let (start, end) = (starts.get(&p).copied().unwrap_or(0), ends.get(&p).copied().unwrap_or(offset));
         (p, offset.clamp(start, end.max(start)))
@@ -226,8 +226,8 @@ fn reset(
     let wanted: BTreeMap<TopicPartition, i64> = wanted.into_iter().map(within).collect();
     let state = described(&mut coordinator, group_id)?.map_or_else(|| "Dead".into(), |g| g.group_state);
     if !matches!(state.as_str(), "Empty" | "Dead") {
-        return Err(Failure::new(format!("group {group_id} is {state}: its members would not notice a reset"))
-            .next("Stop its consumers first; a consumer that was killed is out when its session has ended."));
+        return Err(Failure::new(format!("group {group_id} is {state}: offsets can be reset only while it has no members"))
+            .next("Stop its consumers first; a killed consumer remains a member until its session times out."));
     }
     if !dry_run {
         commit(&mut coordinator, group_id, &wanted)?;
@@ -248,7 +248,7 @@ fn reset(
     Ok(())
 }
 
-/// As somebody who is no member: generation -1.
+/// Commits offsets from outside the group, with generation -1.
 fn commit(coordinator: &mut Client, group_id: &str, offsets: &BTreeMap<TopicPartition, i64>) -> Outcome {
     let mut topics: BTreeMap<&str, OffsetCommitRequestTopic> = BTreeMap::new();
     for (p, &committed_offset) in offsets {
@@ -272,14 +272,14 @@ fn commit(coordinator: &mut Client, group_id: &str, offsets: &BTreeMap<TopicPart
     let response = coordinator.call_up_to(OFFSETS_BY_NAME, &request)?;
     for topic in &response.topics {
         if let Some(part) = topic.partitions.iter().find(|p| p.error_code != 0) {
-            let what = format!("cannot commit for {}-{}", topic.name, part.partition_index);
+            let what = format!("cannot commit the offset of {}-{}", topic.name, part.partition_index);
             return Err(refused(&what, part.error_code, None));
         }
     }
     Ok(())
 }
 
-/// The broker that coordinates the group, and its id.
+/// Connects to the group's coordinator, and returns the connection and its node ID.
 fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
     let mut any = Client::connect(bootstrap)?;
     let mut last = 0;
@@ -300,13 +300,13 @@ fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
         }
         std::thread::sleep(std::time::Duration::from_millis(200));
     }
-    Err(refused(&format!("no broker coordinates group {group_id}"), last, None))
+    Err(refused(&format!("cannot find the coordinator of group {group_id}"), last, None))
 }
 
 fn describe_classic(coordinator: &mut Client, group_id: &str) -> Outcome<DescribedGroup> {
     let request = DescribeGroupsRequest { groups: vec![group_id.to_owned()], ..Default::default() };
     let group = coordinator.call(&request)?.groups.into_iter().next();
-    group.ok_or_else(|| Failure::new("the broker did not answer for the group"))
+    group.ok_or_else(|| Failure::new("the broker's response has no result for the group"))
 }
 
 /// The group, or `None` if it does not exist.
@@ -346,14 +346,14 @@ fn committed(coordinator: &mut Client, group_id: &str) -> Outcome<BTreeMap<Topic
 
 fn partitions_of(bootstrap: &str, topic: &str) -> Outcome<BTreeSet<TopicPartition>> {
     let metadata = Client::connect(bootstrap)?.metadata(Some(&[topic.to_owned()]))?;
-    let found = metadata.topics.first().ok_or_else(|| Failure::new("the broker did not answer for the topic"))?;
+    let found = metadata.topics.first().ok_or_else(|| Failure::new("the broker's response has no result for the topic"))?;
     if found.error_code != 0 {
         return Err(refused(&format!("cannot read topic {topic}"), found.error_code, None));
     }
     Ok(found.partitions.iter().map(|p| TopicPartition::new(topic, p.partition_index)).collect())
 }
 
-/// The offset at that time in each partition, asked of its leader.
+/// Queries each partition's leader for the offset at `timestamp`.
 fn offsets_at(
     bootstrap: &str,
     partitions: &BTreeSet<TopicPartition>,
@@ -377,7 +377,7 @@ fn offsets_at(
         }
     }
     for (leader, partitions) in by_leader {
-        // Without a leader there is no answer, and the table shows a dash.
+        // Skip partitions without a leader; the table shows a dash for them.
         let Some(broker) = metadata.brokers.iter().find(|b| b.node_id == leader) else { continue };
         let mut client = Client::connect_to_broker(broker)?;
         let topic = |t: consumer_protocol::TopicPartitions| ListOffsetsTopic {

@@ -1,4 +1,4 @@
-//! `kafka-lab lesson`: which lessons there are, and whether each keeps what it promises.
+//! `kafka-lab lesson`: lists and validates lessons.
 
 use std::{io::ErrorKind, path::Path, time::Instant};
 
@@ -17,15 +17,15 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LessonCommand {
-    /// Every lesson: number, name, title, minutes
+    /// List the lessons with their number, name, title and duration
     List {
         /// Print JSON
         #[arg(long)]
         json: bool,
     },
-    /// Run the right and wrong scripts of lessons and compute their questions, on many seeds
+    /// Validate lessons by running their scripts and computing their questions on many seeds
     Check(CheckArgs),
-    /// Print what goals, values and questions can ask
+    /// Print the vocabulary of the expression language for goals, values and questions
     Words,
     /// Report which key points of the common interview questions the lessons teach
     Coverage {
@@ -37,12 +37,12 @@ pub(super) enum LessonCommand {
 
 #[derive(Debug, Args)]
 pub(super) struct CheckArgs {
-    /// Name of the lesson, as `list` prints it, or its folder on disk; all when missing
+    /// A lesson's name, as printed by `list`, or its directory [default: all lessons]
     name: Option<String>,
-    /// On how many seeds
+    /// Number of seeds to run
     #[arg(long, default_value_t = 20)]
     seeds: u64,
-    /// At how many moments of each cluster each question is asked
+    /// Number of moments in each run at which each question is asked
     #[arg(long, default_value_t = 40)]
     moments: usize,
     /// Run the right scripts and the exercises on real clusters, in a temporary directory and on free ports
@@ -163,7 +163,7 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     }
     let print = |troubles: &[String], what: String| {
         if !args.json {
-            println!("{:<24} {} {what}", lesson.name, if troubles.is_empty() { "whole" } else { "BROKEN" });
+            println!("{:<24} {} {what}", lesson.name, if troubles.is_empty() { "ok" } else { "BROKEN" });
             troubles.iter().for_each(|trouble| println!("  {trouble}"));
         }
     };
@@ -199,19 +199,20 @@ fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
         if args.exercises {
             return Err(Failure::new(format!("{name} has no exercise")).next("Write its exercise.toml."));
         }
-        let cause = format!("{name} is taken in the simulator only: it asks for what a real cluster cannot do");
-        return Err(Failure::new(cause).next("`kafka-lab lesson list --json` says native of those that can."));
+        let cause = format!("{name} runs only in the simulator: it needs features that a real cluster lacks");
+        return Err(Failure::new(cause).next("`kafka-lab lesson list --json` marks the supported lessons as native."));
     }
     if args.json {
         println!("{}", serde_json::to_string(&reports).expect("plain data"));
     }
     match reports.iter().filter(|report| !report.scripts.troubles.is_empty()).count() {
         0 => Ok(()),
-        n => Err(Failure::new(format!("{n} of {} lessons are not passed on a real cluster", reports.len()))),
+        n => Err(Failure::new(format!("{n} of {} lessons failed on a real cluster", reports.len()))),
     }
 }
 
-/// Those that were asked for: all, one of them, or one that somebody is writing, beside the others of its course.
+/// Returns the selected lessons: all built-in ones, one of them by name, or a directory on disk, whose course is loaded
+/// too.
 fn chosen(name: Option<&str>) -> Result<Vec<Folder>, Failure> {
     let Some(name) = name else { return Ok(FOLDERS.to_vec()) };
     if let Some(folder) = FOLDERS.iter().find(|folder| folder.name == name) {
@@ -227,11 +228,11 @@ fn chosen(name: Option<&str>) -> Result<Vec<Folder>, Failure> {
         return read
             .and_then(|()| Folder::open(path))
             .map(|folder| vec![folder])
-            .map_err(|error| Failure::new(format!("{name} cannot be read: {error}")));
+            .map_err(|error| Failure::new(format!("cannot read {name}: {error}")));
     }
     let names: Vec<&str> = FOLDERS.iter().map(|folder| folder.name).collect();
     Err(Failure::new(format!(
-        "there is no lesson {name:?}, nor a folder with a lesson.toml; there are {}",
+        "{name:?} is neither a lesson nor a directory with a lesson.toml; available lessons: {}",
         names.join(", ")
     )))
 }
@@ -257,7 +258,7 @@ fn run_check(args: &CheckArgs) -> Outcome {
         }
         broken += usize::from(!report.troubles.is_empty());
         if !args.json {
-            let verdict = if report.troubles.is_empty() { "whole" } else { "BROKEN" };
+            let verdict = if report.troubles.is_empty() { "ok" } else { "BROKEN" };
             println!(
                 "{:<24} {verdict}: {} goals, {} scripts, {} questions on {} seeds, asked {} times",
                 report.lesson, report.goals, report.scripts, report.questions, report.seeds, report.asked
@@ -271,6 +272,6 @@ fn run_check(args: &CheckArgs) -> Outcome {
     }
     match broken {
         0 => Ok(()),
-        n => Err(Failure::new(format!("{n} of {} lessons do not keep what they promise", reports.len()))),
+        n => Err(Failure::new(format!("{n} of {} lessons failed the check", reports.len()))),
     }
 }

@@ -1,4 +1,4 @@
-//! `log dump FILE`: the batches and records of a segment, ours or Apache Kafka's.
+//! `log dump FILE`: prints the batches and records of a segment written by kafka-lab or Apache Kafka.
 
 use std::path::PathBuf;
 
@@ -17,12 +17,12 @@ use crate::failure::{Failure, Outcome, While};
 pub(super) enum LogCommand {
     /// Print the batches and records of a segment
     Dump {
-        /// A .log file
+        /// A segment's .log file
         file: PathBuf,
-        /// Headers of batches only
+        /// Print only the batch headers
         #[arg(long)]
         batches: bool,
-        /// Records are those of __cluster_metadata [default: where the folder's name says so]
+        /// Decode the records as cluster metadata [default: if the path contains __cluster_metadata]
         #[arg(long)]
         metadata: bool,
         #[arg(long)]
@@ -79,7 +79,7 @@ pub(super) fn run(command: LogCommand) -> Outcome {
 
 fn damaged(file: &std::path::Path, position: usize, what: &str) -> Failure {
     Failure::new(format!("{} is damaged at byte {position}: {what}", file.display())).next(
-        "A node cuts a damaged end off when it starts after an unclean stop, and fetches it again from the leader.",
+        "After an unclean shutdown, a node truncates a damaged tail and fetches it again from the leader.",
     )
 }
 

@@ -1,4 +1,4 @@
-//! The command line. One file per command or family of commands; this one has the words and sends each to its file.
+//! The command-line interface. This file defines the commands and dispatches each to its own module.
 
 mod attach;
 mod complete;
@@ -40,7 +40,7 @@ use crate::{
     supervisor::layout,
 };
 
-/// Kafka, written once: simulated in the browser, and as a real cluster on this machine.
+/// Apache Kafka reimplemented in Rust: simulate it in the browser, or run a real cluster on this machine.
 #[derive(Debug, Parser)]
 #[command(name = "kafka-lab", version, max_term_width = 100)]
 struct Cli {
@@ -50,17 +50,17 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Serve the page: the simulator in the browser, without a cluster
+    /// Serve the web page with the in-browser simulator, without starting a cluster
     Serve {
-        /// Address of the page
+        /// Address to serve the web page on
         #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
         http: String,
     },
-    /// Start a real cluster, one process a node, and the page that shows it
+    /// Start a local cluster, with one process per node, and a web page that shows it
     Up(up::UpArgs),
     /// Start a disposable cluster for the lessons' exercises, or run a command against it
     Practice(practice::PracticeArgs),
-    /// Start a throw-away cluster for tests: kafka-lab dev --port 0 -- pytest
+    /// Start a temporary cluster for tests: kafka-lab dev --port 0 -- pytest
     Dev(dev::DevArgs),
     /// Format the data directory of a node
     Format(format::FormatArgs),
@@ -73,73 +73,73 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// SIGKILL a node
+    /// Kill a node without a clean shutdown (SIGKILL)
     Kill(OneNode),
-    /// Stop a node cleanly
+    /// Shut a node down cleanly
     Stop(OneNode),
     /// Start a node that is down
     Start(OneNode),
-    /// Freeze a node (SIGSTOP)
+    /// Pause a node's process (SIGSTOP)
     Pause(OneNode),
-    /// Let a frozen node go on (SIGCONT)
+    /// Resume a paused node (SIGCONT)
     Resume(OneNode),
-    /// Cut the link between two nodes
+    /// Cut the network link between two nodes
     Cut {
         a: i32,
         b: i32,
-        /// Only what A sends to B is stopped
+        /// Block only the traffic from A to B
         #[arg(long)]
         one_way: bool,
         #[command(flatten)]
         on: Running,
     },
-    /// Make the link between two nodes slower
+    /// Add latency to the network link between two nodes
     Slow {
         a: i32,
         b: i32,
-        /// Milliseconds that each message takes longer
+        /// Delay to add to each message, in milliseconds
         ms: u64,
         #[command(flatten)]
         on: Running,
     },
-    /// Heal all links
+    /// Restore all cut or slowed network links
     Heal(Running),
     /// List, create, describe or delete topics
     #[command(subcommand)]
     Topics(topics::TopicsCommand),
-    /// Kafka's own tools with their own flags: kafka-lab tool kafka-topics --list
+    /// Run a Kafka command-line tool with its usual flags: kafka-lab tool kafka-topics --list
     Tool(tool::ToolArgs),
-    /// Write records: one a line from standard input
+    /// Produce records from standard input, one per line
     Produce(produce::ProduceArgs),
-    /// Read records
+    /// Consume records and print them to standard output
     Consume(consume::ConsumeArgs),
-    /// Show or change configurations
+    /// Show or change topic and broker configurations
     #[command(subcommand)]
     Configs(configs::ConfigsCommand),
     /// Show the metadata quorum
     #[command(subcommand)]
     Quorum(quorum::QuorumCommand),
-    /// Look into files of a log
+    /// Inspect log segment files
     #[command(subcommand)]
     Log(log_dump::LogCommand),
     /// Run a scenario in the simulator
     Sim(simulate::SimArgs),
-    /// Run many seeds with random faults and check every promise
+    /// Simulate many seeds with random faults and check every invariant
     Fuzz(fuzz::FuzzArgs),
     /// List the mutations that test the invariant checks
     Zoo(zoo::ZooArgs),
-    /// Lessons: list them, check them
+    /// List and validate lessons
     #[command(subcommand)]
     Lesson(lesson::LessonCommand),
-    /// Run a recorded session and check its hash
+    /// Replay a recorded session and verify its hash
     Replay(replay::ReplayArgs),
-    /// List, describe or delete consumer groups, or move their committed offsets
+    /// List, describe or delete consumer groups, or reset their offsets
     #[command(subcommand)]
     Groups(groups::GroupsCommand),
-    /// Load with progress, throughput and latencies
+    /// Generate load and measure throughput and latency
     #[command(subcommand)]
     Perf(perf::PerfCommand),
-    /// Show a Kafka cluster that runs already, Apache's too, on the page
+    /// Show an existing cluster, including Apache Kafka, on the web page
     Attach(attach::AttachArgs),
     /// Print a completion script for a shell
     Completions { shell: clap_complete::Shell },
@@ -149,7 +149,7 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Dir {
-    /// Folder of the cluster [default: kafka-lab in your data folder]
+    /// Directory of the cluster [default: kafka-lab in your user data directory]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
@@ -162,30 +162,31 @@ impl Dir {
 
 #[derive(Debug, Args)]
 struct OneNode {
-    /// Number of the node
+    /// Node ID
     id: i32,
     #[command(flatten)]
     on: Running,
 }
 
-/// The running cluster that something is done to.
+/// The running cluster that a command acts on.
 #[derive(Debug, Args)]
 struct Running {
     #[command(flatten)]
     dir: Dir,
-    /// Print what was asked for and what it led to: the node, or all faults of links
+    /// Print the action and the resulting node or link state as JSON
     #[arg(long)]
     json: bool,
 }
 
-/// The variable in which `dev` gives its address to the lab's own commands. They ignore `KAFKA_BOOTSTRAP_SERVERS`, which may
-/// name a production cluster.
+/// The environment variable in which `dev` passes its address to kafka-lab's own commands. They ignore
+/// `KAFKA_BOOTSTRAP_SERVERS`, which may name a production cluster.
 const DEV_BOOTSTRAP: &str = "KAFKA_LAB_BOOTSTRAP";
 
-/// Which cluster to talk to.
+/// The cluster to connect to.
 #[derive(Debug, Default, Args)]
 struct Bootstrap {
-    /// Brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the running cluster of kafka-lab up, else 127.0.0.1:9092]
+    /// Bootstrap brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the running cluster of kafka-lab up,
+    /// else 127.0.0.1:9092]
     #[arg(long, visible_alias = "bootstrap-server", value_name = "HOST:PORT,...")]
     bootstrap: Option<String>,
     /// Use the cluster that kafka-lab up runs in this directory
@@ -207,7 +208,8 @@ impl Bootstrap {
     }
 }
 
-/// Runs the program: exit code 0 done, 1 failed, 2 wrong usage. `page` has the files that it serves.
+/// Runs the program. The exit code is 0 on success, 1 on failure and 2 on a usage error. `page` provides the web page's
+/// files.
 pub fn main(page: Files) -> ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
@@ -239,7 +241,7 @@ fn report_panic(panic: &str) -> i32 {
     let text = match panic.split_once("failed printing to stdout: ") {
         Some((_, error)) => format!("kafka-lab: cannot write to standard output: {error}"),
         None => format!(
-            "kafka-lab: BUG: {panic}\n  This is a mistake in the lab, not in what you asked. Please report it with the command line."
+            "kafka-lab: BUG: {panic}\n  This is a bug in kafka-lab. Please report it, and include the command that you ran."
         ),
     };
     text.split('\n').for_each(print::note);
@@ -301,15 +303,15 @@ fn log_to_stderr(default: tracing::Level) {
         .init();
 }
 
-/// `KEY=VALUE` of the command line.
+/// Parses a `KEY=VALUE` argument.
 fn pair(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
         Some((key, value)) if !key.trim().is_empty() => Ok((key.trim().to_owned(), value.to_owned())),
-        _ => Err("KEY=VALUE is wanted".into()),
+        _ => Err("expected KEY=VALUE".into()),
     }
 }
 
-/// `60s`, `500ms`, `2m`, or a number of seconds.
+/// Parses a duration: `60s`, `500ms`, `2m`, or a number of seconds.
 fn duration_ms(text: &str) -> Result<u64, String> {
     let split = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
     let (number, unit) = text.split_at(split);
@@ -318,7 +320,7 @@ fn duration_ms(text: &str) -> Result<u64, String> {
         "s" | "" => 1000,
         "m" => 60_000,
         "h" => 3_600_000,
-        _ => return Err("a time is wanted, as in 60s, 500ms or 2m".into()),
+        _ => return Err("expected a duration, such as 60s, 500ms or 2m".into()),
     };
-    number.parse::<u64>().ok().and_then(|n| n.checked_mul(factor)).ok_or_else(|| "a time is wanted, as in 60s".into())
+    number.parse::<u64>().ok().and_then(|n| n.checked_mul(factor)).ok_or_else(|| "expected a duration, such as 60s".into())
 }

@@ -40,7 +40,7 @@ pub(super) struct NodeArgs {
     supervised: bool,
     #[arg(long, hide = true)]
     origin_us: Option<u64>,
-    /// Record all input of the node, for `kafka-lab replay`; later starts write FILE.2, FILE.3, ...
+    /// Record the node's input for `kafka-lab replay`. Restarts write to FILE.2, FILE.3, ...
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
 }
@@ -60,7 +60,7 @@ pub(super) fn run(args: NodeArgs) -> Outcome {
     node::run_configured(config, file.as_deref().unwrap_or(Path::new("server.properties")), &options)
 }
 
-/// Writes nothing unless the node can start afterwards.
+/// Formats an empty data directory. Writes nothing unless the node can start afterwards.
 fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Outcome {
     let dir = config.data_dir.display();
     let names = fs::read_dir(&config.data_dir).into_iter().flatten().flatten().map(|entry| entry.file_name());
