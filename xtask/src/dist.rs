@@ -1,4 +1,4 @@
-//! `cargo xtask dist`: the release archive and the static site, and checks that an installed program works.
+//! `cargo xtask dist`: builds the release archive and the static site, and checks that an installed binary works.
 
 use std::path::{Path, PathBuf};
 
@@ -38,7 +38,7 @@ fn site(sh: &Shell) -> Result<()> {
     pack(sh, "site", &format!("{NAME}-site")).map(drop)
 }
 
-/// Writes the site too.
+/// Builds the release archive and the site, and returns the archive's path.
 fn archive(sh: &Shell) -> Result<PathBuf> {
     let binary = lab::build(Build::Dist)?;
     site(sh)?;
@@ -57,7 +57,7 @@ fn archive(sh: &Shell) -> Result<PathBuf> {
     pack(sh, &name, &name)
 }
 
-/// Packs a directory of `target/dist` into `NAME.tar.gz` beside it.
+/// Archives a subdirectory of `target/dist` as `target/dist/NAME.tar.gz`.
 fn pack(sh: &Shell, directory: &str, name: &str) -> Result<PathBuf> {
     let archive = crate::root().join(format!("target/dist/{name}.tar.gz"));
     cmd!(sh, "tar -czf {archive} -C target/dist {directory}").quiet().run()?;

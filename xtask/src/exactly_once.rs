@@ -1,7 +1,7 @@
-//! `cargo xtask exactly-once`: applications of Kafka's own that read, work and write in transactions, on three nodes of ours or
-//! (`--kafka`) of Apache Kafka, while nodes and applications are ended with `kill -9` one after another. What comes out is
-//! computed from what went in and compared: each result once, none lost, none repeated. Last, money moves between accounts by core's
-//! own clients (`native/tests/money.rs`, for longer than as a test).
+//! `cargo xtask exactly-once`: runs Kafka's own consume-transform-produce applications on three Kafka Lab nodes, or
+//! Apache Kafka nodes with `--kafka`, while nodes and applications are killed in turn with `kill -9`. The output is
+//! compared with the results computed from the input: none may be lost or duplicated. Finally it runs a longer version
+//! of `native/tests/money.rs`, which transfers money between accounts with core's own clients.
 
 mod accidents;
 mod copier;
@@ -28,13 +28,13 @@ use crate::{
 const HELP: &str = "\
 cargo xtask exactly-once [OPTIONS]
 
-  --kafka         on Apache Kafka
-  --only NAME     only trials whose names contain NAME; more than once for several
-  --seconds N     for how long nodes and applications are killed in each [default: 60]
-  --quiet         nothing is killed
-  --binary PATH   this kafka-lab instead of one that is built first";
+  --kafka         run on Apache Kafka
+  --only NAME     run only the trials whose names contain NAME; may be repeated
+  --seconds N     how long each trial keeps killing nodes and applications [default: 60]
+  --quiet         do not kill anything
+  --binary PATH   use this kafka-lab binary instead of building one";
 
-/// What is tried, each on a cluster of its own.
+/// The trials. Each runs on its own cluster.
 const TRIALS: [(&str, Trial); 4] = [
     ("copier", copier::by_partition),
     ("copiers in a group", copier::in_a_group),
@@ -46,17 +46,17 @@ const MONEY: &str = "money";
 
 type Trial = fn(&mut Stage) -> Result<Outcome>;
 
-/// Of one trial.
+/// The result of one trial.
 pub struct Outcome {
-    /// Results that were to come.
+    /// Number of expected results.
     expected: usize,
-    /// How often an application ended with an error and was started again.
+    /// Number of times an application exited with an error and was restarted.
     given_up: usize,
-    /// What differs, if anything.
+    /// Descriptions of lost or duplicated results, if any.
     wrong: Vec<String>,
 }
 
-/// Where a trial takes place.
+/// The environment in which a trial runs.
 pub struct Stage<'a> {
     cluster: Cluster,
     binary: &'a Path,
@@ -84,7 +84,7 @@ impl Options {
                 "--seconds" => options.seconds = value()?.parse().context("--seconds needs a number")?,
                 "--quiet" => options.seconds = 0,
                 "--binary" => options.binary = Some(value()?.into()),
-                other => bail!("exactly-once does not know {other}\n{HELP}"),
+                other => bail!("unknown option {other}\n{HELP}"),
             }
         }
         Ok(options)
@@ -97,7 +97,7 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
         |name: &str| options.only.is_empty() || options.only.iter().any(|only| name.contains(only.as_str()));
     let trials: Vec<_> = TRIALS.iter().filter(|(name, _)| is_wanted(name)).collect();
     let moves_money = is_wanted(MONEY) && !options.kafka;
-    ensure!(!trials.is_empty() || moves_money, "no trial is called {}", options.only.join(" or "));
+    ensure!(!trials.is_empty() || moves_money, "no trial matches {}", options.only.join(" or "));
     let binary = options.binary.clone().map_or_else(|| lab::build_for_clients(lab::Build::Checked), Ok)?;
     interrupt::listen()?;
     if !trials.is_empty() {
@@ -106,7 +106,7 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
     if moves_money { money(&binary, options.seconds) } else { Ok(()) }
 }
 
-/// It prints its own figures.
+/// Runs the money transfer test, which prints its own metrics.
 fn money(binary: &Path, seconds: u64) -> Result<()> {
     say(&format!("exactly-once: {MONEY}"));
     let sh = tools::shell()?;
@@ -136,9 +136,9 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
         wrong.extend(outcome.wrong.iter().map(|why| format!("{name}: {why}")));
     }
     println!(
-        "| Trial | Results | Seconds | Nodes killed | Applications killed | Gave up | Each |\n|---|---|---|---|---|---|---|"
+        "| Trial | Results | Seconds | Nodes killed | Applications killed | Error exits | Verdict |\n|---|---|---|---|---|---|---|"
     );
     rows.iter().for_each(|row| println!("{row}"));
-    ensure!(wrong.is_empty(), "not as it should be:\n  {}", wrong.join("\n  "));
+    ensure!(wrong.is_empty(), "exactly-once violations:\n  {}", wrong.join("\n  "));
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! `cargo xtask hammer KIND`: hostile input by the million, without a peer. See `core/tests/hammer`.
+//! `cargo xtask hammer KIND`: the input fuzzer. It runs millions of malformed inputs and does not need Apache Kafka.
+//! See `core/tests/hammer`.
 
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
@@ -7,7 +8,7 @@ use crate::tools::say;
 
 const KINDS: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];
 
-/// Without a kind: all of them.
+/// Fuzzes the given kinds of input, or all of them if none is given.
 pub fn hammer(args: &[String]) -> Result<()> {
     let (mut kinds, mut inputs, mut seed) = (Vec::new(), 1_000_000_u64, 0_u64);
     let mut args = args.iter();
@@ -17,7 +18,7 @@ pub fn hammer(args: &[String]) -> Result<()> {
             "--inputs" => inputs = number()?,
             "--seed" => seed = number()?,
             kind if KINDS.contains(&kind) => kinds.push(kind),
-            other => bail!("hammer does not know {other}; it takes {}, --inputs N and --seed N", KINDS.join(", ")),
+            other => bail!("unknown argument {other}; hammer takes {}, --inputs N and --seed N", KINDS.join(", ")),
         }
     }
     if kinds.is_empty() {
@@ -25,7 +26,7 @@ pub fn hammer(args: &[String]) -> Result<()> {
     }
     let sh = Shell::new()?;
     sh.change_dir(crate::root());
-    say("building the hammer, optimized and with all assertions");
+    say("building the input fuzzer, optimized and with all assertions");
     let (inputs, seed) = (inputs.to_string(), seed.to_string());
     cmd!(sh, "cargo build --quiet --profile hammer --package lab-core --example hammer").quiet().run()?;
     let program = crate::root().join("target/hammer/examples/hammer");
@@ -36,6 +37,6 @@ pub fn hammer(args: &[String]) -> Result<()> {
             failed.push(kind);
         }
     }
-    ensure!(failed.is_empty(), "these fail: {}", failed.join(", "));
+    ensure!(failed.is_empty(), "fuzzing failed for: {}", failed.join(", "));
     Ok(())
 }

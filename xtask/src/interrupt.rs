@@ -1,5 +1,5 @@
-//! SIGINT and SIGTERM end a run in order: what waits gives up, and whoever holds nodes or programs ends them as it goes
-//! out of scope. A second signal ends the process at once.
+//! Graceful shutdown on SIGINT and SIGTERM: waits are aborted, and nodes and programs stop as their owners are dropped.
+//! A second signal exits immediately.
 
 use std::sync::{
     Arc, LazyLock,
@@ -12,15 +12,15 @@ use signal_hook::{
     flag,
 };
 
-/// As a shell says of a process that SIGINT ended.
+/// The exit status that a shell reports for a process terminated by SIGINT.
 const STATUS: i32 = 130;
 
 static CAME: LazyLock<Arc<AtomicBool>> = LazyLock::new(Default::default);
 
-/// From now on signals do not end the process by themselves.
+/// Installs the signal handlers, so that the first signal no longer terminates the process.
 pub fn listen() -> Result<()> {
     for signal in [SIGINT, SIGTERM] {
-        // In this order: the first signal finds the flag not yet set.
+        // The order matters: the shutdown handler must see the flag unset on the first signal.
         flag::register_conditional_shutdown(signal, STATUS, CAME.clone())?;
         flag::register(signal, CAME.clone())?;
     }
@@ -31,7 +31,7 @@ pub fn came() -> bool {
     CAME.load(Ordering::SeqCst)
 }
 
-/// An error once a signal has come.
+/// Returns an error if a signal has been received.
 pub fn check() -> Result<()> {
     ensure!(!came(), "interrupted");
     Ok(())

@@ -1,4 +1,4 @@
-//! The invariants of ARCHITECTURE.md, each as a check of what the code names and depends on.
+//! Checks the invariants of ARCHITECTURE.md against the identifiers and dependencies that the code uses.
 
 use std::path::Path;
 
@@ -17,7 +17,7 @@ struct Absent {
 
 const ABSENT: &[Absent] = &[
     Absent {
-        invariant: "core knows no clock, thread, file or socket",
+        invariant: "core must not use clocks, threads, files or sockets",
         dir: "core/src",
         words: &[
             "std::time::",
@@ -34,19 +34,19 @@ const ABSENT: &[Absent] = &[
         allowed: |file| file.contains("/tests/") || file.ends_with("/tests.rs"),
     },
     Absent {
-        invariant: "the page names no type of the simulator outside backend/",
+        invariant: "the page must not use simulator types outside backend/",
         dir: "web/src",
         words: &["lab_core::sim", "sim::World", "sim::timeline"],
         allowed: |file| file.starts_with("web/src/backend"),
     },
     Absent {
-        invariant: "the driver knows nothing of Kafka's protocol beyond the length prefix",
+        invariant: "the driver must not depend on Kafka's protocol beyond the length prefix",
         dir: "native/src/driver",
         words: &["lab_core::wire", "ApiKey", "Produce", "Fetch", "record batch"],
         allowed: |_| false,
     },
     Absent {
-        invariant: "one seed is one run on 32 and 64 bits: draws of usize come from core/src/random.rs",
+        invariant: "a seed must give the same run on 32 and 64 bits: take random usize values from core/src/random.rs",
         dir: "core/src",
         words: &["rng.usize(", ".choice(", "rng.shuffle(", "rng.isize("],
         allowed: |file| file.contains("/tests") || file.ends_with("properties.rs") || file.ends_with("any_request.rs"),
@@ -91,7 +91,7 @@ fn breaches(rule: &Absent, file: &Path) -> Result<Vec<String>> {
     Ok(found.map(|(number, word)| format!("{}: {name}:{}: `{word}`", rule.invariant, number + 1)).collect())
 }
 
-/// What core may never pull in, asked of cargo itself.
+/// Checks with `cargo tree` that core has no banned dependency.
 fn check_dependencies() -> Result<()> {
     let sh = Shell::new()?;
     sh.change_dir(root());
@@ -104,7 +104,8 @@ fn check_dependencies() -> Result<()> {
     check_versions(&sh)
 }
 
-/// Crates that others bring in a second version; each with who does, so that the list shrinks when they move on.
+/// Crates that dependencies pull in at a second version, each with the cause, so that entries can be removed after
+/// upgrades.
 const SECOND_VERSIONS: &[(&str, &str)] = &[
     ("block-buffer", "digest 0.10, see there"),
     ("cpufeatures", "digest 0.10, see there"),
@@ -117,8 +118,8 @@ const SECOND_VERSIONS: &[(&str, &str)] = &[
     ("winnow", "the macros of gloo, at build time only"),
 ];
 
-/// What is linked into the binary or the page comes in one version. Build tools and test tools of others' making are
-/// not ours to choose.
+/// Checks that each crate linked into the binary or the page has a single version. Dependencies of third-party build
+/// and test tools are exempt.
 fn check_versions(sh: &Shell) -> Result<()> {
     let tree = cmd!(sh, "cargo tree --workspace --exclude xtask --edges normal --duplicates --depth 0 --prefix none");
     let tree = tree.quiet().read()?;
@@ -133,7 +134,7 @@ fn check_versions(sh: &Shell) -> Result<()> {
     for (krate, _) in SECOND_VERSIONS {
         ensure!(
             tree.lines().any(|line| name(line) == *krate),
-            "{krate} comes in one version now: strike it off SECOND_VERSIONS"
+            "{krate} now has a single version: remove it from SECOND_VERSIONS"
         );
     }
     Ok(())

@@ -16,14 +16,14 @@ use crate::{
     tools::{self, say},
 };
 
-/// What a build is for.
+/// The purpose of a build.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Build {
     /// For users of a checkout: optimized, and quick to build.
     Quick,
     /// For tests: with debug assertions and mutations. It reads the page from `target/page` at run time.
     Checked,
-    /// To be distributed and measured: the smallest page and the fastest binary, whatever they cost to build.
+    /// For distribution and benchmarks: the smallest page and the fastest binary, regardless of build time.
     Dist,
 }
 
@@ -55,39 +55,39 @@ pub fn lab(args: &[String]) -> Result<()> {
         match arg.as_str() {
             "--check" => check = true,
             "--http" => http = args.next().context("--http needs HOST:PORT")?.clone(),
-            other => bail!("lab does not know {other}; it takes --check and --http HOST:PORT"),
+            other => bail!("unknown option {other}; lab takes --check and --http HOST:PORT"),
         }
     }
     let binary = build(Build::Quick)?;
     if check {
         return check_page(&binary);
     }
-    say(&format!("the lab is at http://{http}/ (Ctrl-C ends it)"));
+    say(&format!("the lab is at http://{http}/ (press Ctrl-C to stop)"));
     let status = Command::new(binary).args(["serve", "--http", &http]).status()?;
-    ensure!(status.success(), "kafka-lab serve ended with {status}");
+    ensure!(status.success(), "kafka-lab serve exited with {status}");
     Ok(())
 }
 
 pub fn up(args: &[String]) -> Result<()> {
     let status = Command::new(build(Build::Quick)?).arg("up").args(args).status()?;
-    ensure!(status.success(), "kafka-lab up ended with {status}");
+    ensure!(status.success(), "kafka-lab up exited with {status}");
     Ok(())
 }
 
-/// Builds the page and the binary that holds it. Returns the binary.
+/// Builds the page and the binary that embeds it. Returns the binary's path.
 pub fn build(build: Build) -> Result<PathBuf> {
     let sh = tools::shell()?;
-    // The compiler works through a large crate with one core for long: beside the page there is one to spare.
+    // A large crate compiles mostly on one core, so build the library in parallel with the page.
     let library = build.cargo(&sh).args(["--quiet", "--lib"]);
     let mut library = Command::from(library).current_dir(crate::root()).stdin(Stdio::null()).spawn()?;
     let page = page::build(&sh, build);
     let built = library.wait();
     page?;
-    ensure!(built?.success(), "the library of kafka-lab was not built");
+    ensure!(built?.success(), "failed to build the kafka-lab library");
     build_binary(&sh, build)
 }
 
-/// The binary with the page that is there, however old: for what nobody looks at in a browser.
+/// Builds the binary with the existing page, even if it is stale. For tasks that do not use a browser.
 pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
     if !crate::root().join("target/page/index.html").exists() {
         return build(kind);
@@ -102,7 +102,7 @@ pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
     Ok(build.binary())
 }
 
-/// Serves on a free port, fetches the page, its script and its WASM, and ends the server it started.
+/// Starts a server on a free port, fetches the page, its script and its WASM, and stops the server.
 pub fn check_page(binary: &Path) -> Result<()> {
     let (_server, address) = serve(binary)?;
     let page = get(&address, "/")?;
@@ -111,13 +111,13 @@ pub fn check_page(binary: &Path) -> Result<()> {
         .filter_map(|part| part.strip_prefix('.'))
         .filter(|part| part.starts_with('/') && (part.ends_with(".js") || part.ends_with(".wasm")))
         .collect();
-    ensure!(!page.contains("=\"/"), "the page has an absolute address and fails below a path");
-    ensure!(assets.iter().any(|a| a.ends_with(".wasm")), "the page names no WASM file");
+    ensure!(!page.contains("=\"/"), "the page contains an absolute URL, which breaks hosting under a subpath");
+    ensure!(assets.iter().any(|a| a.ends_with(".wasm")), "the page references no WASM file");
     for asset in &assets {
         let body = get(&address, asset)?;
         ensure!(!body.is_empty(), "{asset} is empty");
     }
-    ensure!(get(&address, "/healthz").is_ok(), "/healthz does not answer");
+    ensure!(get(&address, "/healthz").is_ok(), "/healthz does not respond");
     for asset in assets.iter().filter(|asset| asset.ends_with(".wasm")) {
         let sent = get_with(&address, asset, "Accept-Encoding: gzip, br\r\n")?;
         ensure!(sent.len() < get(&address, asset)?.len(), "{asset} is not sent compressed");
@@ -126,7 +126,7 @@ pub fn check_page(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// A server on a free port whose page answers, and its address.
+/// Starts a server on a free port and waits until it serves the page. Returns the process and its address.
 pub fn serve(binary: &Path) -> Result<(KillOnDrop, String)> {
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     let address = format!("127.0.0.1:{port}");
@@ -136,7 +136,7 @@ pub fn serve(binary: &Path) -> Result<(KillOnDrop, String)> {
     Ok((server, address))
 }
 
-/// A GET over plain HTTP/1.1; the body, read as text where it is text.
+/// Sends a plain HTTP/1.1 GET and returns the body, lossily decoded as UTF-8.
 fn get(address: &str, path: &str) -> Result<String> {
     get_with(address, path, "").map(|body| String::from_utf8_lossy(&body).into_owned())
 }
@@ -151,11 +151,11 @@ fn get_with(address: &str, path: &str, headers: &str) -> Result<Vec<u8>> {
     ensure!(status.contains(" 200 "), "GET {path}: {}", status.trim());
     let mut rest = Vec::new();
     reader.read_to_end(&mut rest)?;
-    let end = rest.windows(4).position(|four| four == b"\r\n\r\n").context("an answer without an end of its head")?;
+    let end = rest.windows(4).position(|four| four == b"\r\n\r\n").context("the response headers are not terminated")?;
     Ok(rest.split_off(end + 4))
 }
 
-/// Asks until there is an answer, the time is over, or the run is interrupted.
+/// Calls `ask` until it returns `Some`, the time limit passes, or the run is interrupted.
 pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T> {
     let end = Instant::now() + limit;
     loop {
@@ -169,7 +169,7 @@ pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T>
     }
 }
 
-/// Ends the process it started, by pid, however the check ends.
+/// A child process that is killed on drop, however the check ends.
 pub struct KillOnDrop(Child);
 
 impl Drop for KillOnDrop {

@@ -1,6 +1,6 @@
-//! `cargo xtask librdkafka`: the broker tests of librdkafka's own test suite, one by one, on three nodes of ours, and
-//! (`--kafka`) on Apache Kafka. What each is known to do stands in `docs/librdkafka.md`; a test that passed and does not
-//! any more makes the command fail.
+//! `cargo xtask librdkafka`: runs the broker tests of librdkafka's test suite one by one on three Kafka Lab nodes, or
+//! on Apache Kafka with `--kafka`. `docs/librdkafka.md` lists the expected results. The command fails if a test listed
+//! as passing fails.
 
 mod source;
 mod suite;
@@ -21,10 +21,10 @@ use crate::{
     tools::say,
 };
 
-/// What the suite's scenarios ask of a cluster (`tests/scenarios/*.json`).
+/// The broker configuration that the suite's scenarios require (`tests/scenarios/*.json`).
 const CONFIG: [(&str, &str); 2] = [("num.partitions", "4"), ("default.replication.factor", "3")];
 const NODES: usize = 3;
-/// Tests set themselves limits, at most 300 s with what they wait for at their end.
+/// Tests set their own timeouts, which are at most 300 s including their final waits.
 const LIMIT: Duration = Duration::from_secs(300);
 
 pub fn librdkafka(args: &[String]) -> Result<()> {
@@ -37,7 +37,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
             "--binary" => given = Some(args.next().context("--binary needs a path")?.into()),
             number if number.len() == 4 && number.bytes().all(|b| b.is_ascii_digit()) => only.push(number.to_owned()),
             other => bail!(
-                "librdkafka does not know {other}; it takes --kafka, --binary PATH and numbers of tests, as in 0012"
+                "unknown argument {other}; librdkafka takes --kafka, --binary PATH and test numbers such as 0012"
             ),
         }
     }
@@ -59,14 +59,14 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
             None => on_kafka(&suite, scenario, &tests)?,
         };
         for (test, outcome) in &outcomes {
-            // One that skips itself lacks something here, as RapidJSON.
+            // A skipped test is not a regression: it lacks a local dependency such as RapidJSON.
             let fails = matches!(outcome, Outcome::Failed(_));
             if !kafka && fails && known.get(test).is_some_and(|known| known == "passes") {
                 worse.push(format!("{test}: {outcome}"));
             }
         }
     }
-    ensure!(worse.is_empty(), "docs/librdkafka.md says that these pass:\n  {}", worse.join("\n  "));
+    ensure!(worse.is_empty(), "these tests failed, but docs/librdkafka.md lists them as passing:\n  {}", worse.join("\n  "));
     Ok(())
 }
 
@@ -89,7 +89,7 @@ fn config(scenario: Scenario) -> Vec<(&'static str, &'static str)> {
     CONFIG.into_iter().chain([("auto.create.topics.enable", auto_create)]).collect()
 }
 
-/// Runs the tests, and prints each as it ends.
+/// Runs the tests and prints each result as it completes.
 fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], bootstrap: &str) -> Result<Outcomes> {
     say(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
     let mut outcomes = Outcomes::new();
@@ -106,11 +106,11 @@ fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], boot
     }
     let passed = outcomes.values().filter(|o| **o == Outcome::Passed).count();
     let skipped = outcomes.values().filter(|o| matches!(o, Outcome::Skipped(_))).count();
-    println!("\n{who}, scenario {}: {passed} of {} pass, {skipped} skip themselves\n", scenario.name(), outcomes.len());
+    println!("\n{who}, scenario {}: {passed} of {} pass, {skipped} skipped\n", scenario.name(), outcomes.len());
     Ok(outcomes)
 }
 
-/// The table of `docs/librdkafka.md`: test, what it does on our cluster.
+/// Parses the table in `docs/librdkafka.md` into each test's expected result on Kafka Lab.
 fn known() -> Result<BTreeMap<String, String>> {
     let path = crate::root().join("docs/librdkafka.md");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;

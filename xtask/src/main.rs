@@ -1,4 +1,4 @@
-//! `cargo xtask NAME`: everything a person or CI does to this project, in Rust.
+//! `cargo xtask NAME`: the project's build, test and benchmark tasks, for developers and CI.
 
 mod bench;
 mod chromium;
@@ -31,27 +31,27 @@ use std::{env, process::ExitCode};
 use anyhow::{Result, bail};
 
 const HELP: &str = "\
-cargo xtask lab [--check] [--http HOST:PORT]   set up what is missing, build, serve the lab
-cargo xtask up [ARGS]                          the same build, then `kafka-lab up ARGS`: a real cluster
+cargo xtask lab [--check] [--http HOST:PORT]   install missing tools, then build and serve the lab
+cargo xtask up [ARGS]                          build, then start a real cluster with `kafka-lab up ARGS`
 cargo xtask page                               build only the page, into target/page, and check its size
-cargo xtask dist [--site|--check|--check-install]   write the archive and the site to target/dist; only the site; test the archive; test cargo install
+cargo xtask dist [--site|--check|--check-install]   write the archive and the site to target/dist (--site: only the site; --check: test the archive; --check-install: test cargo install)
 cargo xtask test [STAGE]... [--full]           run every check (or the named stages); --full: all seeds and lessons, not a sample
-cargo xtask pictures [--rewrite]               compare screens of the page with their pictures, or replace the pictures
+cargo xtask pictures [--rewrite]               compare the page with its reference screenshots, or replace them
 cargo xtask animation                          record the home page into docs/home.png, the README's animation
-cargo xtask tools                              only set up
-cargo xtask tidy                               only the checks of files and of the architecture
-cargo xtask compat   [--record]                check that no released command, flag or Rust path is gone, or add the current ones
-cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their folder)
+cargo xtask tools                              install missing tools
+cargo xtask tidy                               run only the file and architecture checks
+cargo xtask compat   [--record]                check that no released command, flag or Rust path was removed, or record the current ones
+cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
 cargo xtask snippets                           compile the lessons' Java against kafka-clients and Spring Kafka
-cargo xtask compare [--seeds N] [--start N]    ask Apache Kafka and the lab the same, and print where the answers differ
-cargo xtask hammer [KIND] [--inputs N] [--seed N]   hostile requests, responses, batches, snapshots and files
-cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   the fuzz, built for speed: 100,000 seeds
-cargo xtask zoo [BUG]...                       let bugs out, one at a time, and print who catches them
-cargo xtask bench [NAME]...                    print throughput, CPU, latency, memory, start-up, simulator speed, many partitions
-cargo xtask peers [--kafka] [--only NAME]...   what 13 client libraries can do, and members by six of them in one group
+cargo xtask compare [--seeds N] [--start N]    send the same requests to Apache Kafka and the lab, and print how the responses differ
+cargo xtask hammer [KIND] [--inputs N] [--seed N]   fuzz with malformed requests, responses, batches, snapshots and files
+cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   run the simulation fuzzer in a fast build, on 100,000 seeds
+cargo xtask zoo [BUG]...                       mutation testing: inject bugs one at a time and print which check detects each
+cargo xtask bench [NAME]...                    benchmark throughput, CPU, latency, memory, start-up, simulator speed, many partitions
+cargo xtask peers [--kafka] [--only NAME]...   test 13 client libraries separately, then six of them in one consumer group
 cargo xtask releases                           run the client commands against Apache Kafka 2.8.2, 3.9.1 and 4.3.1
-cargo xtask librdkafka [--kafka] [NUMBER]...   librdkafka's own test suite on three nodes, and a table
-cargo xtask exactly-once [--kafka] [--only NAME]...   applications in transactions while nodes are killed
+cargo xtask librdkafka [--kafka] [NUMBER]...   run librdkafka's test suite on three nodes and print the results
+cargo xtask exactly-once [--kafka] [--only NAME]...   run transactional applications while nodes are killed
 ";
 
 fn main() -> ExitCode {
@@ -97,7 +97,7 @@ fn run() -> Result<()> {
     }
 }
 
-/// The root of the workspace, wherever cargo was called from.
+/// Returns the workspace root, regardless of the current directory.
 fn root() -> std::path::PathBuf {
-    std::path::Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("xtask lies in the root").to_path_buf()
+    std::path::Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("xtask is in the workspace root").to_path_buf()
 }

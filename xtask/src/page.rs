@@ -1,6 +1,6 @@
-//! The page, built into `target/page`, which the binary embeds. `web/index.html` says what belongs to it, in the words of
-//! Trunk. It is built without Trunk, which takes longer to compile than all the rest of a first build together, and has no
-//! place for a program in two files.
+//! Builds the page into `target/page`, which the binary embeds. `web/index.html` lists its assets in Trunk's syntax.
+//! Trunk itself is not used: it takes longer to compile than the rest of a first build, and cannot split a WASM module
+//! into two files.
 
 mod first_load;
 mod split;
@@ -20,11 +20,11 @@ use crate::{
     tools::{self, say},
 };
 
-/// What the page is made of.
+/// The paths that the page is built from.
 const SOURCES: [&str; 9] =
     [".cargo", "Cargo.lock", "Cargo.toml", "Trunk.toml", "core", "lessons", "static", "web", "xtask/src/page"];
 
-/// Builds it where something is newer than the page that is there.
+/// Builds the page if any source is newer than the existing one.
 pub fn build(sh: &Shell, build: Build) -> Result<()> {
     build_in(sh, build, &crate::root().join("target"))
 }
@@ -42,7 +42,7 @@ pub fn page(args: &[String]) -> Result<()> {
 fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
     let folder = target.join("page");
     let page = folder.join("index.html");
-    // Says what for the page that is there was built. The folder is emptied, so it lies beside.
+    // Marks the existing page as a `Dist` build. It is outside the page directory because that is replaced.
     let stamp = target.join("page.is-small");
     let begun = SystemTime::now();
     let built = std::fs::metadata(&page).and_then(|page| page.modified());
@@ -59,11 +59,12 @@ fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
         Build::Quick | Build::Checked => say("building the page (usually 3 minutes the first time, then one)"),
         Build::Dist => say("building the small page (usually 10 minutes)"),
     }
-    // A server that runs meanwhile reads the folder, and browsers keep what it sends for ever: no file is there until all are whole.
+    // A running server reads the directory and browsers cache its files indefinitely, so publish no file until all are
+    // complete.
     let new = folder.with_extension("new");
     make(sh, &new, build)?;
     compress(&new, build)?;
-    // What is edited while the page is built is newer than it.
+    // Use the start time, so that a source edited during the build counts as newer.
     std::fs::File::options().write(true).open(new.join("index.html"))?.set_modified(begun)?;
     sh.remove_path(&folder)?;
     std::fs::rename(new, &folder)?;
@@ -74,15 +75,15 @@ fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Whether the page that is there begins as quickly as it should.
+/// Checks that the existing page is within its first-load size budget.
 pub fn check_first_load() -> Result<()> {
     let target = crate::root().join("target");
     let build = if target.join("page.is-small").exists() { Build::Dist } else { Build::Quick };
     first_load::check(&target.join("page"), build)
 }
 
-/// Puts what each `<link data-trunk>` of `index.html` names into the folder, under a name that changes with its content.
-/// Addresses are relative, so that the page works below any path of a static host.
+/// Writes the asset of each `<link data-trunk>` in `index.html` to the directory, under a content-hashed name. URLs are
+/// relative, so that the page works under any path of a static host.
 fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
     let web = crate::root().join("web");
     let source = std::fs::read_to_string(web.join("index.html"))?;
@@ -91,7 +92,7 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
     let mut rest = source.as_str();
     while let Some(at) = rest.find("<link ") {
         let (before, link) = rest.split_at(at);
-        let (link, after) = link.split_at(link.find('>').context("a <link> of index.html does not end")? + 1);
+        let (link, after) = link.split_at(link.find('>').context("unterminated <link> in index.html")? + 1);
         page.push_str(before);
         rest = after;
         if !link.contains(" data-trunk") {
@@ -108,7 +109,7 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
                 page.push_str(&format!(r#"<link {kind} href="./{name}">"#));
                 files.push((name, content));
             }
-            // These are looked for under the name that they have.
+            // These files are requested by their original names.
             "copy-file" => {
                 let path = web.join(value("href")?);
                 let name = path.file_name().and_then(|name| name.to_str()).context("a file without a name")?;
@@ -119,14 +120,14 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
                 let profile = value(if dist { "data-cargo-profile-release" } else { "data-cargo-profile-dev" })?;
                 let [script, first, later] =
                     program(sh, folder.parent().context("no target")?, value("data-bin")?, profile)?;
-                // The second name is there for `static/sw.js`, which keeps what the page names.
+                // The `later` file is named here for `static/sw.js`, which caches the files that the page references.
                 page.push_str(&format!(
                     "<meta name=\"later\" content=\"./{}\"><script type=\"module\">\n      import init, {{ rest, failed }} from \"./{}\";\n      init({{ module_or_path: \"./{}\" }}).then(rest, failed);\n    </script>",
                     later.0, script.0, first.0
                 ));
                 files.extend([script, first, later]);
             }
-            other => bail!("xtask/src/page.rs does not know what index.html wants with rel=\"{other}\""),
+            other => bail!("index.html has a link that xtask/src/page.rs does not support: rel=\"{other}\""),
         }
     }
     page.push_str(rest);
@@ -143,13 +144,13 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
 /// A file of the page: its name and content.
 type Asset = (String, Vec<u8>);
 
-/// Compiles the page's program: the script that loads it, and the program itself in two files. Sent, they are no smaller after
-/// wasm-opt.
+/// Compiles the page's program into a loader script and two WASM files. wasm-opt is not used because it does not reduce
+/// their compressed size.
 fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<[Asset; 3]> {
     let cargo = cmd!(sh, "cargo build --package lab-web --bin {bin} --profile {profile} --target-dir {target}");
     cargo.args(["--target", tools::WASM]).quiet().run()?;
     let (input, out) = (target.join(target_path(bin, profile)), target.join("wasm-bindgen"));
-    // The names of functions say which file they belong to.
+    // Function names determine which file each function goes into.
     let mut bindgen = Bindgen::new();
     bindgen.input_path(input).typescript(false).remove_producers_section(true);
     bindgen.web(true)?.generate(&out)?;
@@ -181,23 +182,24 @@ fn attribute<'a>(tag: &'a str, name: &str) -> Result<&'a str> {
     value.map(|(value, _)| value).with_context(|| format!("index.html: {tag} has no {name}"))
 }
 
-/// `base.css` becomes `base-HASH.css`: browsers may keep it for ever.
+/// Returns a content-hashed file name, such as `base-HASH.css` for `base.css`, so that browsers can cache it
+/// indefinitely.
 fn named(path: &Path, content: &[u8]) -> Result<String> {
     let name = path.file_name().and_then(|name| name.to_str()).context("a file without a name")?;
-    let (stem, ending) = name.rsplit_once('.').with_context(|| format!("{name} has no ending"))?;
+    let (stem, ending) = name.rsplit_once('.').with_context(|| format!("{name} has no extension"))?;
     let mut hash = DefaultHasher::new();
     content.hash(&mut hash);
     Ok(format!("{stem}-{:016x}.{ending}", hash.finish()))
 }
 
-/// Leaves a twin of each large file, compressed with brotli, for the server to send.
+/// Writes a brotli-compressed copy of each WASM, JS, CSS and JSON file for the server to send.
 fn compress(folder: &Path, build: Build) -> Result<()> {
     for entry in std::fs::read_dir(folder)? {
         let path = entry?.path();
         if path.extension().is_some_and(|ending| ["wasm", "js", "css", "json"].iter().any(|known| ending == *known)) {
             let mut twin = path.clone().into_os_string();
             twin.push(".br");
-            // The last tenth costs ten times the time. A quick build needs a small size only for the first load.
+            // The last 10% of compression takes ten times as long. A quick build needs only the first load to be small.
             let quality = match build {
                 Build::Dist => 11,
                 _ if path.file_name().is_some_and(|name| name.to_string_lossy().contains("_later-")) => 2,
@@ -211,12 +213,12 @@ fn compress(folder: &Path, build: Build) -> Result<()> {
     Ok(())
 }
 
-/// When the newest of these files, or of the files below these folders, was written.
+/// Returns the latest modification time of these paths, searching directories recursively.
 fn newest(paths: &[PathBuf]) -> Result<SystemTime> {
     let mut newest = SystemTime::UNIX_EPOCH;
     for path in paths {
         let about = std::fs::metadata(path).with_context(|| path.display().to_string())?;
-        // A folder's own time tells of files that are gone.
+        // A directory's own modification time reflects deleted files.
         newest = newest.max(about.modified()?);
         if about.is_dir() {
             let below: Vec<PathBuf> = std::fs::read_dir(path)?.map(|entry| Ok(entry?.path())).collect::<Result<_>>()?;

@@ -1,4 +1,4 @@
-//! Apache Kafka itself, from Maven Central, to compare with: its jars, its nodes, its tools.
+//! Apache Kafka from Maven Central, used as the reference: its jars, nodes and tools.
 
 use std::{
     net::TcpListener,
@@ -12,7 +12,8 @@ use crate::tools::{say, which};
 
 pub const VERSION: &str = "4.3.1";
 
-/// The folder of Kafka's jars, fetched with Maven when absent. `None` without Java or Maven, with a printed reason.
+/// Returns the directory of Kafka's jars, fetching them with Maven if needed. Without Java or Maven, prints the reason
+/// and returns `None`.
 pub fn jars() -> Result<Option<PathBuf>> {
     fetch("target/peer/libs", VERSION, &["kafka_2.13", "kafka-tools", "kafka-streams"])
 }
@@ -31,16 +32,16 @@ fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pa
 pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
-        say("not found: java. What compares with Apache Kafka is skipped; install a JDK 17 or newer.");
+        say("not found: java. Comparisons with Apache Kafka are skipped; install a JDK 17 or newer.");
         return Ok(None);
     }
-    // What was fetched for an earlier list may lack some.
+    // A download for an earlier artifact list may be incomplete.
     let (complete, wanted) = (libs.join(".complete"), pom_text(artifacts));
     if std::fs::read_to_string(&complete).is_ok_and(|there| there == wanted) {
         return Ok(Some(libs));
     }
     if which("mvn").is_none() {
-        say("not found: mvn. What compares with Apache Kafka is skipped; install Maven.");
+        say("not found: mvn. Comparisons with Apache Kafka are skipped; install Maven.");
         return Ok(None);
     }
     let names = artifacts.iter().map(|[_, name, version]| format!("{name} {version}")).collect::<Vec<_>>().join(", ");
@@ -72,7 +73,7 @@ fn pom_text(artifacts: &[[&str; 3]]) -> String {
     )
 }
 
-/// A Java program of Kafka's by its class.
+/// Returns a command that runs a main class from Kafka's jars.
 pub fn java(libs: &Path, class: &str) -> Command {
     let mut command = Command::new("java");
     command.arg("-cp").arg(libs.join("*")).arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=error").arg(class);
@@ -82,7 +83,7 @@ pub fn java(libs: &Path, class: &str) -> Command {
 /// Combined nodes of Apache Kafka on loopback; killed by pid when dropped.
 pub struct Peer {
     nodes: Vec<Child>,
-    /// What each was started with.
+    /// The command that started each node.
     commands: Vec<Command>,
     pub bootstrap: String,
     pub dir: tempfile::TempDir,
@@ -93,7 +94,7 @@ impl Peer {
         Self::up_with(libs, count, &[])
     }
 
-    /// With keys of `server.properties`.
+    /// Starts a cluster with these `server.properties` overrides.
     pub fn up_with(libs: &Path, count: usize, config: &[(&str, &str)]) -> Result<Self> {
         let dir = tempfile::tempdir()?;
         let ports: Vec<(u16, u16)> = (0..count).map(|_| Ok((free_port()?, free_port()?))).collect::<Result<_>>()?;
@@ -152,7 +153,7 @@ impl Peer {
         Ok(peer)
     }
 
-    /// Ends a node at once, as `kill -9` does, and starts it again.
+    /// Kills a node, as `kill -9` does, and restarts it.
     pub fn kill_and_start(&mut self, index: usize) -> Result<()> {
         self.kill(index)?;
         self.start(index)

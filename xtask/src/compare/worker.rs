@@ -1,4 +1,4 @@
-//! One of several that run rounds at once: asks, and looks into what differs.
+//! A worker that runs rounds concurrently with others: it sends the requests and shrinks any difference.
 
 use std::time::Instant;
 
@@ -17,7 +17,7 @@ use super::{
     value::Value,
 };
 
-/// Rounds that may be spent on finding out what has to come before a difference, and requests on making it small.
+/// Shrinking budgets: rounds for minimizing the preceding requests, and requests for simplifying the last one.
 const ROUNDS: usize = 16;
 const ASKS: usize = 300;
 
@@ -26,18 +26,18 @@ pub struct Worker<'a> {
     served: &'a BothServed,
     report: &'a Report,
     barrier: Barrier,
-    /// Names the rounds: workers count in steps, so that no two use one.
+    /// The round number, which determines its prefix. Workers count in strides, so no two use the same number.
     round: u64,
     pub only: Option<String>,
 }
 
-/// The versions of the APIs that both have, and of those that only Kafka has.
+/// The version ranges of the APIs that both sides support, and of those that only Kafka supports.
 pub struct BothServed {
     pub built: Served,
     pub unbuilt: Served,
 }
 
-/// Where a round ended before its last request.
+/// The unexplained difference that ended a round early.
 struct Stop {
     at: usize,
     outcome: Outcome,
@@ -55,7 +55,7 @@ impl<'a> Worker<'a> {
     ) -> Result<Self> {
         let mut pair = Pair::new(apis, kafka, lab);
         pair.begin(number as u64);
-        // The first who asks for a coordinator has the topic of offsets made.
+        // The first FindCoordinator request creates the offsets topic.
         pair.must(&pair.request(10, 2, &json!({ "Key": "compare" })))?;
         let barrier = Barrier::new(&mut pair, number)?;
         Ok(Self { pair, served, report, barrier, round: 1000 + number as u64, only: None })
@@ -80,7 +80,7 @@ impl<'a> Worker<'a> {
         }
         let began = Instant::now();
         let shrunk = self.shrink(&requests[..=stop.at], &kind)?;
-        self.report.spent("differences made small", began.elapsed());
+        self.report.spent("differences shrunk", began.elapsed());
         let Some((small, stop)) = shrunk else {
             self.report.unrepeated(format!("seed {seed}: {kind}"));
             return Ok(());
@@ -101,12 +101,13 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Requests that may end the clusters, which are this round's alone: the first difference is reported as it comes.
+    /// Runs a round of requests that may break the clusters, which must be dedicated to it. The first difference is
+    /// reported without shrinking.
     pub fn ending(&mut self, seed: u64) -> Result<()> {
         let requests = seeds::ending(&self.pair, &self.served.built, seed);
         self.prepare()?;
         for (at, request) in requests.iter().enumerate() {
-            // A broker that is gone answers nothing more, on either side.
+            // The round is over once a broker on either side is unreachable.
             let Ok(outcome) = self.pair.ask(request) else { return Ok(()) };
             let api = &self.pair.apis[&request.key];
             self.report.asked(api.name(), 0);
@@ -137,7 +138,7 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Runs a round up to its first difference that no row explains.
+    /// Runs a round up to its first unexplained difference.
     fn run(&mut self, requests: &[Request], counts: bool) -> Result<Option<Stop>> {
         self.prepare()?;
         let mut stopped = None;
@@ -161,12 +162,12 @@ impl<'a> Worker<'a> {
         }
         let began = Instant::now();
         round::put_away(&mut self.pair)?;
-        self.report.spent("rounds put away", began.elapsed());
+        self.report.spent("rounds cleaned up", began.elapsed());
         Ok(stopped)
     }
 
-    /// A fresh round, again when something else than a difference came in between: a machine that stood still for
-    /// seconds, say, and a group whose member was lost meanwhile.
+    /// Prepares a fresh round. Retries after unrelated failures, such as a host stall of several seconds that expires a
+    /// group member.
     fn prepare(&mut self) -> Result<()> {
         let began = Instant::now();
         let mut outcome = Ok(());
@@ -194,7 +195,7 @@ impl<'a> Worker<'a> {
         Ok(outcome)
     }
 
-    /// What a difference is called, so that others like it are not looked into again.
+    /// Returns a signature of the difference, so that similar ones are not investigated again.
     fn kind(&self, request: &Request, unknown: &[Difference]) -> String {
         let api = self.pair.apis[&request.key].name();
         let first = &unknown[0];
@@ -205,7 +206,8 @@ impl<'a> Worker<'a> {
         format!("{api} {}: Kafka {}, lab {}", first.kind(), short(&first.kafka), short(&first.lab))
     }
 
-    /// The fewest and simplest requests that still end in a difference of this kind; `None` if it does not come again.
+    /// Finds the fewest and simplest requests that still produce this kind of difference. Returns `None` if it does not
+    /// reproduce.
     fn shrink(&mut self, requests: &[Request], kind: &str) -> Result<Option<(Vec<Request>, Stop)>> {
         let alone = &requests[requests.len() - 1..];
         let mut best = match self.repeats(alone, kind)? {
@@ -215,7 +217,7 @@ impl<'a> Worker<'a> {
                 None => return Ok(None),
             },
         };
-        // Fewer requests before it, in halves, quarters, ...
+        // Remove preceding requests in halves, quarters, and so on.
         let mut left = ROUNDS;
         let mut size = best.0.len().div_ceil(2);
         while best.0.len() > 1 && left > 0 && size > 0 {
@@ -238,8 +240,8 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Makes the last request smaller, all in one round: what it leaves behind may disturb that, so whoever calls tries
-    /// the outcome in a round of its own.
+    /// Simplifies the last request within a single round. Earlier attempts may leave state behind, so the caller
+    /// verifies the result in a fresh round.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;

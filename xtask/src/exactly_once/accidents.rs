@@ -1,4 +1,4 @@
-//! What happens meanwhile: nodes and applications are ended as `kill -9` does, one after another, and started again.
+//! Fault injection during a trial: kills nodes and applications in turn, as `kill -9` does, and restarts them.
 
 use std::time::{Duration, Instant};
 
@@ -8,16 +8,17 @@ use super::instance::Instance;
 use crate::{peers::cluster::Cluster, tools::say};
 
 const NODES: usize = 3;
-/// How long a node is down: longer than a session of a broker (9 s) now and then, so that others lead its partitions.
+/// Durations for which a node stays down. One exceeds the broker session timeout (9 s), so that its partitions fail
+/// over.
 const DOWN: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(12), Duration::from_secs(5)];
-/// How long all are up before the next is killed.
+/// Time with all nodes up before the next one is killed.
 const UP: Duration = Duration::from_secs(6);
 
 pub struct Accidents {
     until: Instant,
     next: Instant,
     down: Option<usize>,
-    /// So many were killed.
+    /// Number of nodes killed so far.
     pub nodes: usize,
     pub applications: usize,
 }
@@ -32,7 +33,7 @@ impl Accidents {
         self.down.is_none() && Instant::now() >= self.until
     }
 
-    /// Does what is due.
+    /// Kills or restarts a node if one is due.
     pub fn step(&mut self, cluster: &mut Cluster, instances: &mut [Instance]) -> Result<()> {
         if Instant::now() < self.next {
             return Ok(());
@@ -46,13 +47,13 @@ impl Accidents {
             self.next = Instant::now() + DOWN[self.nodes / NODES % DOWN.len()];
             self.down = Some(node);
             self.nodes += 1;
-            // With every second node an application, too.
+            // Kill an application along with every second node.
             let running = instances.len();
             if self.nodes.is_multiple_of(2) && running > 0 {
                 instances[self.applications % running].kill_and_start()?;
                 self.applications += 1;
             }
-            say(&format!("killed node {node}; {} applications until now", self.applications));
+            say(&format!("killed node {node}; {} applications killed so far", self.applications));
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
-//! Kafka's own `TransactionalMessageCopier`, as its system tests use it (`transactions_test.py`): it copies what a topic holds when
-//! it begins, ten records a transaction. Its producer is fenced when it was killed and comes again.
+//! Runs Kafka's `TransactionalMessageCopier` as its system tests do (`transactions_test.py`). It copies the records
+//! that a topic contains at startup, ten per transaction. When a killed copier restarts, its previous producer is
+//! fenced.
 
 use std::time::Duration;
 
@@ -10,15 +11,15 @@ use crate::interrupt;
 
 const CLASS: &str = "org.apache.kafka.tools.TransactionalMessageCopier";
 const PARTITIONS: usize = 2;
-/// Ten records a transaction.
+/// Number of records to copy, ten per transaction.
 const RECORDS: usize = 8_000;
 
-/// One copier a partition, which it reads without a group's help.
+/// Runs one copier per partition, with manual assignment.
 pub fn by_partition(stage: &mut Stage) -> Result<Outcome> {
     copy(stage, &[])
 }
 
-/// They share the topic, and some transactions are aborted on purpose.
+/// Runs the copiers in a consumer group, aborting some transactions on purpose.
 pub fn in_a_group(stage: &mut Stage) -> Result<Outcome> {
     copy(stage, &["--group-mode", "--use-group-metadata", "--enable-random-aborts"])
 }
@@ -41,7 +42,7 @@ fn copy(stage: &mut Stage, more: &[&str]) -> Result<Outcome> {
     let mut done = false;
     while !done || !stage.accidents.are_over() {
         stage.accidents.step(&mut stage.cluster, &mut copiers)?;
-        // Each is asked, since asking starts it again.
+        // Check every copier without short-circuiting, because the check also restarts a failed one.
         done = copiers.iter_mut().map(Instance::is_done).collect::<Result<Vec<_>>>()?.into_iter().all(|done| done);
         interrupt::check()?;
         std::thread::sleep(Duration::from_millis(100));

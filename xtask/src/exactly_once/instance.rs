@@ -1,4 +1,4 @@
-//! Programs in Java: those of Kafka's jars, and the small ones of `xtask/exactly-once`, compiled when they have changed.
+//! Runs Java programs: those in Kafka's jars, and the small ones in `xtask/exactly-once`, which are compiled first.
 
 use std::{
     fs::{self, OpenOptions},
@@ -13,7 +13,7 @@ use crate::{peer, tools::which};
 #[derive(Clone)]
 pub struct Java {
     class_path: String,
-    /// What programs say, and what they keep.
+    /// Directory for the programs' logs and compiled classes.
     pub folder: PathBuf,
 }
 
@@ -43,7 +43,7 @@ impl Java {
         command
     }
 
-    /// What it says goes to `NAME.log`, after what it said before it was killed.
+    /// Starts a program. Its output goes to `NAME.log`, which restarts append to.
     pub fn start(&self, name: &str, class: &str, args: &[&str]) -> Result<Instance> {
         let log = self.folder.join(format!("{name}.log"));
         let _ = fs::remove_file(&log);
@@ -55,11 +55,11 @@ impl Java {
     }
 }
 
-/// One that runs, and is ended with SIGKILL when dropped.
+/// A running program, killed with SIGKILL when dropped.
 pub struct Instance {
     command: Command,
     child: Child,
-    /// How often it ended with an error.
+    /// Number of times it exited with an error.
     pub given_up: usize,
 }
 
@@ -70,7 +70,8 @@ impl Instance {
         Ok(())
     }
 
-    /// Whether it is done. One that had to give up begins again, as whoever runs it would see to.
+    /// Whether the program has exited successfully. One that exited with an error is restarted, as a supervisor would
+    /// do.
     pub fn is_done(&mut self) -> Result<bool> {
         match self.child.try_wait()? {
             Some(ended) if ended.success() => return Ok(true),

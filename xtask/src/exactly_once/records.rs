@@ -1,4 +1,4 @@
-//! What topics hold for those who read only what is committed, and how that is compared.
+//! Reads topics with `read_committed` isolation and compares their records.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub struct Record {
 }
 
 impl Stage<'_> {
-    /// In the order of their partitions and offsets. Read by Kafka's own consumer.
+    /// Reads a topic with Kafka's Java consumer, in partition and offset order.
     pub fn read(&self, topic: &str) -> Result<Vec<Record>> {
         let out = self.java.command("Read", &[self.cluster.bootstrap(), topic]).output()?;
         ensure!(out.status.success(), "reading {topic}: {}", String::from_utf8_lossy(&out.stderr));
@@ -22,11 +22,11 @@ impl Stage<'_> {
             let mut cells = line.splitn(5, '\t').skip(3).map(str::to_owned);
             Some(Record { key: cells.next()?, value: cells.next()? })
         };
-        text.lines().map(|line| record(line).with_context(|| format!("what is {line}"))).collect()
+        text.lines().map(|line| record(line).with_context(|| format!("cannot parse the record {line}"))).collect()
     }
 }
 
-/// Says what is missing and what is there too often: nothing when each wanted record is there as often as it is wanted.
+/// Describes missing and surplus records. The result is empty if each record occurs exactly as often as expected.
 pub fn compare(wanted: &[Record], found: &[Record]) -> Vec<String> {
     let mut balance: BTreeMap<&Record, i64> = BTreeMap::new();
     wanted.iter().for_each(|record| *balance.entry(record).or_default() += 1);
@@ -37,5 +37,5 @@ pub fn compare(wanted: &[Record], found: &[Record]) -> Vec<String> {
         let (first, _) = such.first()?;
         Some(format!("{records} of {} results {what}, the first {}: {}", wanted.len(), first.key, first.value))
     };
-    [say("are lost", 1), say("are too many", -1)].into_iter().flatten().collect()
+    [say("are lost", 1), say("are duplicated or unexpected", -1)].into_iter().flatten().collect()
 }

@@ -1,5 +1,6 @@
-//! Kafka Streams with `processing.guarantee=exactly_once_v2` (KIP-447): two instances of `xtask/exactly-once/Streams.java` share the
-//! work. Their state is in topics of the cluster, too, from which the one that takes over reads it.
+//! Kafka Streams with `processing.guarantee=exactly_once_v2` (KIP-447): two instances of
+//! `xtask/exactly-once/Streams.java` share the work. Their state is backed by changelog topics, from which an instance
+//! restores it when it takes over.
 
 use std::{
     collections::BTreeMap,
@@ -19,16 +20,16 @@ use crate::interrupt;
 
 const PARTITIONS: usize = 3;
 const INSTANCES: usize = 2;
-/// So many lines are written at a time, all the while.
+/// Number of lines in each of the periodic writes.
 const LINES: usize = 10;
 const PAUSE: Duration = Duration::from_millis(100);
-/// What is missing after nothing has been killed for so long is lost.
+/// Results still missing this long after the last fault count as lost.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// How long nobody does the work of an instance that was killed, and the topics of their state as safe as the others.
+/// Shortens failover after an instance is killed, and makes the internal topics as durable as the others.
 const SETTINGS: [&str; 3] =
     ["consumer.session.timeout.ms=10000", "replication.factor=3", "topic.min.insync.replicas=2"];
 
-/// A word comes with each of its counts, from 1 to how often it was written.
+/// Word count trial: each word must appear once with every count from 1 to its number of occurrences.
 pub fn word_count(stage: &mut Stage) -> Result<Outcome> {
     let line = |n: usize| format!("line-{n}:word-{} word-{} word-{}", n % 7, n % 31, n * n % 101);
     process(stage, "words", "counts", &[("lines", &line)], |inputs| {
@@ -43,7 +44,7 @@ pub fn word_count(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Every order has no, one or two payments, which come before it or after.
+/// Join trial: each order has zero, one or two payments, which may arrive before or after it.
 pub fn join(stage: &mut Stage) -> Result<Outcome> {
     let order = |n: usize| format!("{n}:order-{n}");
     let payment = |n: usize| format!("{}:payment-{n}", n / 2 * 3 % 1000 + n / 2000 * 1000);
@@ -58,8 +59,8 @@ pub fn join(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Feeds the application as long as accidents happen, then waits for its last results. What should come out is computed from what
-/// the topics hold.
+/// Feeds the application while faults are injected, then waits for its last results. The expected output is computed
+/// from the contents of the input topics.
 fn process(
     stage: &mut Stage,
     application: &str,
@@ -87,7 +88,7 @@ fn process(
         for (feeder, (topic, line)) in feeders.iter_mut().zip(inputs.iter()) {
             let lines: String = (fed..fed + LINES).map(|n| line(n) + "\n").collect();
             let input = feeder.stdin.as_mut().context("stdin is piped")?;
-            input.write_all(lines.as_bytes()).with_context(|| format!("nothing more can be written to {topic}"))?;
+            input.write_all(lines.as_bytes()).with_context(|| format!("cannot write to {topic}"))?;
         }
         fed += LINES;
         interrupt::check()?;

@@ -1,5 +1,5 @@
-//! Where the suite comes from: the npm package `@confluentinc/kafka-javascript` holds librdkafka's whole source, tests
-//! included. It is fetched and built once, under `target/librdkafka`.
+//! Obtains the test suite from the npm package `@confluentinc/kafka-javascript`, which contains librdkafka's full
+//! source including tests. It is fetched and built once, under `target/librdkafka`.
 
 use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
@@ -12,10 +12,10 @@ use crate::{
     tools::{say, which},
 };
 
-/// It brings librdkafka 2.15.1.
+/// The npm package that bundles librdkafka 2.15.1.
 const PACKAGE: &str = "@confluentinc/kafka-javascript@1.10.1";
 
-/// Fetches and builds what is not there yet.
+/// Fetches and builds whatever is missing.
 pub fn prepare() -> Result<Suite> {
     let place = crate::root().join("target/librdkafka");
     let source = place.join("package/deps/librdkafka");
@@ -23,7 +23,7 @@ pub fn prepare() -> Result<Suite> {
     let sh = Shell::new()?;
     if !source.join("tests/test.c").exists() {
         if which("npm").is_none() {
-            bail!("librdkafka's source comes with npm, which is not installed (Debian: apt-get install npm)");
+            bail!("fetching librdkafka's source needs npm, which is not installed (Debian: apt-get install npm)");
         }
         say(&format!("fetching {PACKAGE}"));
         let _in = sh.push_dir(&place);
@@ -32,7 +32,7 @@ pub fn prepare() -> Result<Suite> {
     }
     if !source.join("tests/test-runner").exists() {
         if !Path::new("/usr/include/rapidjson/schema.h").exists() {
-            say("not found: RapidJSON (Debian: apt-get install rapidjson-dev). Tests that need it skip themselves.");
+            say("not found: RapidJSON (Debian: apt-get install rapidjson-dev). Tests that need it are skipped.");
         }
         say("building librdkafka and its tests; this takes some minutes");
         let log = place.join("build.log");
@@ -40,19 +40,19 @@ pub fn prepare() -> Result<Suite> {
         let script = format!("({configure} && make libs && make -C tests build) >{} 2>&1", log.display());
         let _in = sh.push_dir(&source);
         let built = cmd!(sh, "sh -c {script}").quiet().run();
-        built.with_context(|| format!("librdkafka cannot be built; {} says why", log.display()))?;
+        built.with_context(|| format!("failed to build librdkafka; see {}", log.display()))?;
     }
     let kafka_path = kafka_path(&place)?;
     if let Some(path) = &kafka_path {
-        // Here, and not in the seconds that a test gives itself.
+        // Compile now, so that it does not count against a test's timeout.
         let tests = source.join("tests");
         cmd!(sh, "make -s -C {tests} java").env("KAFKA_PATH", path).quiet().run()?;
     }
     Suite::read(&source.join("tests"), kafka_path)
 }
 
-/// A few tests call Kafka's own scripts, from `$KAFKA_PATH/bin`, and small programs of theirs in Java, compiled with the jars of
-/// `$KAFKA_PATH/libs`. Made where Java is present.
+/// Creates a `$KAFKA_PATH` directory if Java is installed. A few tests call Kafka's scripts in its `bin`, or run small
+/// Java programs compiled against the jars in its `libs`.
 fn kafka_path(place: &Path) -> Result<Option<std::path::PathBuf>> {
     let Some(libs) = peer::jars()? else { return Ok(None) };
     let bin = place.join("kafka/bin");
@@ -65,7 +65,7 @@ fn kafka_path(place: &Path) -> Result<Option<std::path::PathBuf>> {
         ("kafka-topics", "org.apache.kafka.tools.TopicCommand"),
         ("kafka-configs", "kafka.admin.ConfigCommand"),
         ("kafka-acls", "kafka.admin.AclCommand"),
-        // The class is told.
+        // The caller passes the class as an argument.
         ("kafka-run-class", ""),
     ] {
         let script = bin.join(format!("{name}.sh"));

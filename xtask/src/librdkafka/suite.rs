@@ -1,4 +1,4 @@
-//! The tests of the suite: which there are, and what one does on a cluster.
+//! Lists the tests of the suite and runs them against a cluster.
 
 use std::{
     fmt,
@@ -66,12 +66,12 @@ impl fmt::Display for Outcome {
 }
 
 impl Suite {
-    /// The list in `test.c`: entries `_TEST(name, flags, ...)`. Left out are tests without a broker, those to be run by
-    /// hand, and those of share groups (KIP-932).
+    /// Parses the `_TEST(name, flags, ...)` entries in `test.c`. Skips tests that need no broker, manual tests, and
+    /// share group tests (KIP-932).
     pub fn read(folder: &Path, kafka_path: Option<PathBuf>) -> Result<Self> {
         let text = fs::read_to_string(folder.join("test.c"))?;
         let list = text.split_once("struct test tests[] = {").context("test.c has no list of tests")?.1;
-        let list = list.split_once("{NULL}").context("the list of tests does not end")?.0;
+        let list = list.split_once("{NULL}").context("the list of tests in test.c is not terminated")?.0;
         let mut tests = Vec::new();
         for entry in list.split("_TEST(").skip(1) {
             let name = entry.split(',').next().unwrap_or_default().trim().to_owned();
@@ -89,7 +89,7 @@ impl Suite {
         self.tests.iter().filter(move |test| test.scenario == scenario).cloned()
     }
 
-    /// Runs the tests of one number; name and outcome of each.
+    /// Runs the tests with this number and returns the name and outcome of each.
     pub fn run(
         &self,
         number: &str,
@@ -104,13 +104,13 @@ impl Suite {
         let mut command = Command::new("./test-runner");
         command.current_dir(&self.folder).args(["-p1", "-Q", "-L", "-s", scenario.name()]);
         command.env("LD_LIBRARY_PATH", "../src:../src-cpp").env("RDKAFKA_TEST_CONF", &config).env("TESTS", number);
-        // Tests look at the version to know what a broker can do.
+        // Tests use the version to determine which features the broker supports.
         command.env("TEST_KAFKA_VERSION", crate::peer::VERSION).env("BROKERS", bootstrap);
         if let Some(path) = &self.kafka_path {
             command.env("KAFKA_PATH", path);
         }
         command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
-        let mut child = command.spawn().context("test-runner does not start")?;
+        let mut child = command.spawn().context("failed to start test-runner")?;
         let ended = lab::poll(limit, || child.try_wait().ok().flatten());
         if ended.is_none() {
             child.kill()?;
@@ -122,7 +122,8 @@ impl Suite {
     }
 }
 
-/// From the summary, whose lines are `| NAME | STATE | SECONDSs | why`. A run that ended by an abort has none.
+/// Parses a test's outcome from the summary, whose lines are `| NAME | STATE | SECONDSs | why`. An aborted run has no
+/// summary.
 fn outcome(test: &Test, said: &str) -> (String, Outcome) {
     let plain = plain(said);
     let mut row = plain.lines().filter_map(|line| {
@@ -144,7 +145,7 @@ fn outcome(test: &Test, said: &str) -> (String, Outcome) {
     (test.name.clone(), outcome)
 }
 
-/// Without the colours of a terminal.
+/// Strips terminal colour codes.
 fn plain(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut chars = text.chars();

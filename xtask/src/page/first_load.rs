@@ -1,4 +1,4 @@
-//! What a browser has to fetch before somebody sees a cluster, and what waits until it is opened: each lesson is a file of its own.
+//! The size budget of the page's first load. Each lesson is a separate file that is fetched only when opened.
 
 use std::path::Path;
 
@@ -8,12 +8,12 @@ use serde_json::json;
 use super::named;
 use crate::lab::Build;
 
-/// Bytes as sent. The quick page is 200 KB larger than the small one. It has less room than that difference,
-/// so that whoever is over the budget hears of it from `cargo xtask test` and not when the page is given away.
+/// Budgets in transferred bytes. The quick page is 200 KB larger than the small one, but its budget is only 150 KB
+/// higher, so that `cargo xtask test` reports an overrun before a release build does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
-/// Writes each lesson and the model answers into the folder, and their names into the page.
+/// Writes each lesson and the model answers to the directory, and adds their file names to the page.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
     for entry in std::fs::read_dir(crate::root().join("lessons"))? {
@@ -57,7 +57,8 @@ fn write_handbook(folder: &Path) -> Result<String> {
     Ok(name)
 }
 
-/// How many bytes are sent until the page is there: itself, and what it names but for the lessons and the rest of the program.
+/// Returns the bytes transferred on first load: the page and the files that it references, except the lessons and the
+/// deferred WASM.
 pub fn bytes(folder: &Path) -> Result<u64> {
     let page = std::fs::read_to_string(folder.join("index.html"))?;
     let mut sum = page.len() as u64;
@@ -73,13 +74,13 @@ pub fn bytes(folder: &Path) -> Result<u64> {
     Ok(sum)
 }
 
-/// Fails when the first load has become larger than it may be.
+/// Fails if the first load exceeds its budget.
 pub fn check(folder: &Path, build: Build) -> Result<()> {
     let (sent, most) = (bytes(folder)?, if build == Build::Dist { SMALL } else { QUICK });
     println!("the first load sends {sent} bytes of {most}");
     ensure!(
         sent <= most,
-        "the first load is {} bytes over its budget: look at what the page has taken in",
+        "the first load is {} bytes over its budget: check what was added to the page",
         sent - most
     );
     Ok(())
