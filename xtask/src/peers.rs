@@ -1,5 +1,6 @@
-//! `cargo xtask peers`: client libraries as their users use them, on a cluster of ours, and (`--kafka`) on Apache Kafka.
-//! First each library alone, with its defaults (`table`), then six of them in one consumer group (`group`).
+//! `cargo xtask peers`: tests client libraries in ordinary use against Kafka Lab, and with `--kafka` also against
+//! Apache Kafka. It runs each library alone with its defaults (`table`), then six of them in one consumer group
+//! (`group`).
 
 pub mod cluster;
 mod group;
@@ -18,12 +19,12 @@ use crate::{interrupt, lab, peer};
 const HELP: &str = "\
 cargo xtask peers [OPTIONS]
 
-  --kafka         the same on Apache Kafka; a cell of a table in which the two differ fails
-  --only NAME     only libraries whose names contain NAME, and no group; more than once for several
-  --tables        only what each library does alone
-  --group         only the members of one consumer group
-  --strict        a library that cannot be had here fails, too
-  --binary PATH   this kafka-lab instead of one that is built first";
+  --kafka         also run on Apache Kafka, and fail on any result that differs
+  --only NAME     test only libraries whose names contain NAME, and skip the group test; may be repeated
+  --tables        only test each library separately
+  --group         only run the consumer group test
+  --strict        also fail if a library cannot be installed
+  --binary PATH   use this kafka-lab binary instead of building one";
 
 #[derive(Default)]
 struct Options {
@@ -48,10 +49,10 @@ impl Options {
                 "--group" => options.tables = false,
                 "--strict" => options.strict = true,
                 "--binary" => options.binary = Some(value()?.into()),
-                other => bail!("peers does not know {other}\n{HELP}"),
+                other => bail!("unknown option {other}\n{HELP}"),
             }
         }
-        ensure!(options.tables || options.group, "--tables and --group leave nothing to do\n{HELP}");
+        ensure!(options.tables || options.group, "--tables and --group cannot be combined\n{HELP}");
         options.group &= options.only.is_empty();
         Ok(options)
     }
@@ -67,17 +68,17 @@ pub fn peers(args: &[String]) -> Result<()> {
     if options.group {
         wrong.extend(one_group(&options, &binary)?);
     }
-    ensure!(wrong.is_empty(), "not as it should be:\n  {}", wrong.join("\n  "));
+    ensure!(wrong.is_empty(), "client library checks failed:\n  {}", wrong.join("\n  "));
     Ok(())
 }
 
 fn tables(options: &Options, binary: &Path) -> Result<Vec<String>> {
     let libraries = libraries::prepare(&options.only);
-    ensure!(!libraries.is_empty(), "no library is called {}", options.only.join(" or "));
+    ensure!(!libraries.is_empty(), "no library matches {}", options.only.join(" or "));
     let mut wrong = Vec::new();
     for (library, here) in &libraries {
         if let (Here::Absent(why), true) = (here, options.strict) {
-            wrong.push(format!("{} is absent: {why}", library.name));
+            wrong.push(format!("{} is unavailable: {why}", library.name));
         }
     }
     interrupt::listen()?;
@@ -90,7 +91,7 @@ fn tables(options: &Options, binary: &Path) -> Result<Vec<String>> {
         false => None,
     };
     let against = if options.kafka { format!(", then on Apache Kafka {}", peer::VERSION) } else { String::new() };
-    println!("\nEach cell says what came of it on kafka-lab{against}; `-` is what the library has not.");
+    println!("\nEach cell shows the result on kafka-lab{against}; `-` means that the library lacks the feature.");
     wrong.extend(table::print(&libraries, &ours, theirs.as_ref()));
     Ok(wrong)
 }

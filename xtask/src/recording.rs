@@ -11,8 +11,8 @@ use xshell::{Shell, cmd};
 
 use crate::{bench, peer};
 
-/// Runs a cluster of one controller and one broker, which is killed and started again, and replays natively what was
-/// recorded. Gives a file with all recordings, each after its length in 8 bytes, little-endian.
+/// Records a cluster of one controller and one broker, which is killed and restarted, and replays the recordings
+/// natively. Returns a file with all recordings, each prefixed by its length as 8 little-endian bytes.
 pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     let dir = crate::root().join("target/recorded");
     sh.remove_path(&dir)?;
@@ -30,7 +30,7 @@ pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     cmd!(sh, "kill -TERM {pid}").quiet().run()?;
     let ended = up.wait()?;
     lived?;
-    ensure!(ended.success(), "the recorded cluster ended with {ended}");
+    ensure!(ended.success(), "the recorded cluster exited with {ended}");
 
     let mut bundle = Vec::new();
     for (name, clean) in [("node-101/recording", true), ("node-1/recording", false), ("node-1/recording.2", true)] {
@@ -48,7 +48,7 @@ pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// What happens to the cluster while it is recorded.
+/// Runs the workload and the broker restart that are recorded.
 fn live(sh: &Shell, binary: &Path, dir: &Path, bootstrap: &str, up: &mut Child) -> Result<()> {
     let mut lines = BufReader::new(up.stdout.take().expect("piped")).lines();
     if !lines.by_ref().map_while(|line| line.ok()).any(|line| line.starts_with("ready bootstrap=")) {

@@ -1,9 +1,9 @@
-//! `cargo xtask schemas [PATH]`: compares our message structs with the JSON schemas inside Apache Kafka's jars, and the
-//! table of configuration keys with what Kafka's classes define (`--renew` writes the table anew).
+//! `cargo xtask schemas [PATH]`: compares Kafka Lab's message structs with the JSON schemas in Apache Kafka's jars, and
+//! the table of configuration keys with Kafka's definitions. `--renew` regenerates the table.
 //!
-//! Every field's name, order, type, versions, nullability, tag, default and ignorability, and the key, name and first
-//! flexible version of every API. The jars are taken from PATH (a folder of jars), `$PEER_DIR/libs`, Maven's local
-//! repository, or fetched with Maven; without Maven the compare is skipped and says so.
+//! It checks every field's name, order, type, versions, nullability, tag, default and ignorability, and every API's
+//! key, name and first flexible version. The jars come from the directory PATH, `$PEER_DIR/libs` or Maven's local
+//! repository, or are fetched with Maven. Without Maven, the comparison is skipped with a notice.
 
 use std::{
     collections::BTreeMap,
@@ -21,11 +21,11 @@ use crate::{
     tools::{say, which},
 };
 
-/// The jars that hold schemas of ours.
+/// The jars that contain the schemas that Kafka Lab implements.
 const JARS: [&str; 5] =
     ["kafka-clients", "kafka-metadata", "kafka-raft", "kafka-group-coordinator", "kafka-transaction-coordinator"];
 
-/// Whether the compare took place; `false` when there is nothing to compare with.
+/// Runs the comparison. Returns `false` if it was skipped because the jars are unavailable.
 pub fn compare(args: &[String]) -> Result<bool> {
     let Some(jars) = find_jars(args.first().map(Path::new))? else { return Ok(false) };
     let kafka = read_jars(&jars)?;
@@ -49,18 +49,19 @@ pub fn compare(args: &[String]) -> Result<bool> {
     ensure!(differences.is_empty(), "differs from Kafka {}:\n  {}", peer::VERSION, differences.join("\n  "));
     configuration_keys(&jars, false)?;
     let messages = list(&ours["messages"]).len();
-    say(&format!("{messages} messages with {fields} fields are as in Apache Kafka {}", peer::VERSION));
+    say(&format!("{messages} messages with {fields} fields match Apache Kafka {}", peer::VERSION));
     Ok(true)
 }
 
-/// The table of configuration keys against what Kafka's classes define; `renew` writes it anew. It takes Java.
+/// Compares the tables of configuration keys with Kafka's definitions, or regenerates them if `renew` is set. Requires
+/// Java.
 fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<()> {
     let Some(folder) = jars.first().and_then(|jar| jar.parent()).filter(|_| which("java").is_some()) else {
         say("skipped: comparing configuration keys needs Java");
         return Ok(());
     };
     if !folder.join(format!("kafka-server-{}.jar", peer::VERSION)).exists() {
-        say("skipped: comparing configuration keys needs a folder with all of Kafka's jars");
+        say("skipped: comparing configuration keys needs a directory with all of Kafka's jars");
         return Ok(());
     }
     generated_table(folder, "core/testdata/configs/Definitions.java", "core/src/config/keys.txt", renew)?;
@@ -82,24 +83,24 @@ fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Re
     let differences: Vec<String> = lines(&printed).symmetric_difference(&lines(&known)).cloned().collect();
     ensure!(
         differences.is_empty(),
-        "{table} differs from Kafka {}; cargo xtask schemas --renew writes it anew:\n  {}",
+        "{table} differs from Kafka {}; cargo xtask schemas --renew regenerates it:\n  {}",
         peer::VERSION,
         differences.join("\n  ")
     );
     say(&format!(
-        "{} configuration keys of {table} are as in Apache Kafka {}",
+        "{} configuration keys of {table} match Apache Kafka {}",
         known.lines().count() - 2,
         peer::VERSION
     ));
     Ok(())
 }
 
-/// The jars, from the first place that has them all.
+/// Returns the jars from the first location that has them all.
 fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
     let complete = |jars: &[PathBuf; 5]| jars.iter().all(|jar| jar.exists());
     if let Some(folder) = given {
         let jars = in_folder(folder);
-        ensure!(complete(&jars), "{} does not hold {}", folder.display(), jars.map(|jar| file_name(&jar)).join(", "));
+        ensure!(complete(&jars), "{} does not contain {}", folder.display(), jars.map(|jar| file_name(&jar)).join(", "));
         return Ok(Some(jars.to_vec()));
     }
     let mut places = Vec::new();
@@ -115,7 +116,7 @@ fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
         return Ok(Some(jars.to_vec()));
     }
     if which("mvn").is_none() {
-        say("skipped: comparing schemas needs Kafka's jars. Install Maven, or give a folder: cargo xtask schemas PATH");
+        say("skipped: comparing schemas needs Kafka's jars. Install Maven, or pass a directory: cargo xtask schemas PATH");
         return Ok(None);
     }
     Ok(peer::jars()?.map(|libs| in_folder(&libs).to_vec()))
@@ -125,7 +126,7 @@ fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// The jars of a folder that hold schemas.
+/// Returns the paths of the schema jars in a directory.
 pub fn in_folder(folder: &Path) -> [PathBuf; 5] {
     JARS.map(|jar| folder.join(format!("{jar}-{}.jar", peer::VERSION)))
 }
@@ -151,7 +152,7 @@ pub fn read_jars(jars: &[PathBuf]) -> Result<BTreeMap<String, Value>> {
     Ok(schemas)
 }
 
-/// Kafka's schema files have comments up to the end of a line, which JSON has not.
+/// Strips line comments, which Kafka's schema files contain but JSON does not allow.
 fn without_comments(json: &str) -> String {
     let mut out = String::with_capacity(json.len());
     for line in json.lines() {
@@ -168,7 +169,7 @@ fn without_comments(json: &str) -> String {
     out
 }
 
-/// Number of fields compared.
+/// Compares a message with its schema and returns the number of fields compared.
 fn compare_message(ours: &Value, kafka: &Value, differences: &mut Vec<String>) -> usize {
     let name = text(&ours["name"]);
     for property in ["apiKey", "validVersions", "flexibleVersions"] {
@@ -193,10 +194,10 @@ fn compare_fields(
     for (ours, kafka) in ours.iter().zip(kafka) {
         let path = format!("{path}.{}", text(&ours["name"]));
         count += 1;
-        // Kafka leaves out what is so by default.
+        // Kafka omits properties that have their default value.
         let absent =
             |property: &str, value: Value| if kafka[property].is_null() { value } else { kafka[property].clone() };
-        // What is only ever tagged may leave its versions out (`FieldSpec`).
+        // A field that is always tagged may omit its versions (`FieldSpec`).
         let versions = if kafka["versions"].is_null() { &kafka["taggedVersions"] } else { &kafka["versions"] };
         note(&path, "versions", &ours["versions"], versions, differences);
         note(
@@ -221,8 +222,8 @@ fn compare_fields(
     count
 }
 
-/// Ours may have the message's name, or a part of it, before a struct's, where two messages of one file have structs of
-/// one name.
+/// Compares two type names. Kafka Lab may prefix a struct name with all or part of the message name, when two messages
+/// in one file have structs of the same name.
 fn compare_types(path: &str, ours: &str, kafka: &str, differences: &mut Vec<String>) {
     let arrays = |name: &str| name.matches("[]").count();
     let (element, expected) = (ours.trim_start_matches("[]"), kafka.trim_start_matches("[]"));
@@ -233,7 +234,7 @@ fn compare_types(path: &str, ours: &str, kafka: &str, differences: &mut Vec<Stri
     }
 }
 
-/// Every API of Kafka's is in our table, under its name, and its requests are flexible from the same version on.
+/// Checks that every Kafka API is in Kafka Lab's table, with the same name and first flexible version.
 fn compare_apis(ours: &Value, kafka: &BTreeMap<String, Value>, differences: &mut Vec<String>) {
     let requests: Vec<&Value> =
         kafka.values().filter(|schema| schema["name"].as_str().is_some_and(is_request)).collect();
@@ -253,7 +254,7 @@ fn compare_apis(ours: &Value, kafka: &BTreeMap<String, Value>, differences: &mut
     }
 }
 
-/// A request with a key, as opposed to the header of requests.
+/// Whether the schema is an API request, as opposed to the request header.
 fn is_request(name: &str) -> bool {
     name.ends_with("Request")
 }
@@ -264,7 +265,7 @@ fn note(path: &str, property: &str, ours: &Value, kafka: &Value, differences: &m
     }
 }
 
-/// Kafka writes some numbers and booleans as texts and some not.
+/// Converts a value to a string, because Kafka quotes some numbers and booleans but not others.
 fn as_text(value: &Value) -> Value {
     match value {
         Value::Null | Value::String(_) => value.clone(),

@@ -1,4 +1,4 @@
-//! The cluster under the clients: three nodes of ours or of Apache Kafka, and the tools that look at groups.
+//! The cluster under test, with three Kafka Lab or Apache Kafka nodes, and the tools that inspect its groups.
 
 use std::{
     io::Write,
@@ -34,7 +34,7 @@ impl Cluster {
 
     pub fn kafka() -> Result<Option<Self>> {
         let Some(libs) = peer::jars()? else { return Ok(None) };
-        // As `kafka-lab up` has it, so that the times can be compared.
+        // Match `kafka-lab up`, so that the timings are comparable.
         let nodes = Peer::up_with(&libs, 3, &[("group.initial.rebalance.delay.ms", "0")])?;
         wait_port(&nodes.bootstrap)?;
         Ok(Some(Self { bootstrap: nodes.bootstrap.clone(), nodes: Nodes::Kafka(nodes) }))
@@ -44,12 +44,12 @@ impl Cluster {
         &self.bootstrap
     }
 
-    /// One of its addresses.
+    /// Returns the first bootstrap address.
     pub fn first(&self) -> &str {
         self.bootstrap.split(',').next().unwrap_or_default()
     }
 
-    /// Ends node 1, 2 or 3 at once, as `kill -9` does.
+    /// Kills node 1, 2 or 3, as `kill -9` does.
     pub fn kill(&mut self, node: usize) -> Result<()> {
         match &mut self.nodes {
             Nodes::Ours(nodes) => nodes.order(&["kill", &node.to_string()]),
@@ -73,11 +73,11 @@ impl Cluster {
         let args = ["topics", "create", topic, "--partitions", &partitions, "--replication-factor", "3"];
         lab::poll(Duration::from_secs(60), || self.lab(binary, &args).output().ok().filter(|out| out.status.success()))
             .context("the topic could not be created within 60 s")?;
-        // A broker hears of it a little later than the controller has made it, and a library asks any of them.
+        // Brokers learn of the topic shortly after the controller creates it, and a library may query any of them.
         for broker in self.bootstrap.split(',') {
             let known = || topics(broker, binary).ok()?.iter().any(|found| found == topic).then_some(());
             lab::poll(Duration::from_secs(60), known)
-                .with_context(|| format!("{broker} has not heard of the topic"))?;
+                .with_context(|| format!("{broker} did not list the topic within 60 s"))?;
         }
         Ok(())
     }
@@ -86,7 +86,7 @@ impl Cluster {
         topics(self.first(), binary)
     }
 
-    /// Records with keys, so that every partition gets some.
+    /// Produces keyed records, so that every partition gets some.
     pub fn produce(&self, binary: &Path, topic: &str, records: usize) -> Result<()> {
         let mut child = self.lab(binary, &["produce", topic, "--key-separator", ":"]).stdin(Stdio::piped()).spawn()?;
         let mut input = child.stdin.take().context("stdin is piped")?;
@@ -98,7 +98,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Sum over the group's partitions.
+    /// Returns the group's total lag over all partitions.
     pub fn lag(&self, binary: &Path, group: &str) -> Result<i64> {
         let out = self.lab(binary, &["groups", "describe", group, "--json"]).output()?;
         ensure!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
@@ -110,8 +110,8 @@ impl Cluster {
         partitions.iter().map(lag).sum()
     }
 
-    /// Kafka's own tool: describes the group with its lag, is refused a reset while members are there, and resets when
-    /// they have gone. Says what is not so.
+    /// Checks the group with `kafka-consumer-groups`: it must show no lag, reject an offset reset while members are
+    /// active, and allow a reset and deletion after they leave. Returns the failed checks.
     pub fn tools(&self, group: &str, topic: &str, members: &mut Vec<Member>) -> Result<Vec<String>> {
         let Some(libs) = peer::jars()? else { return Ok(Vec::new()) };
         let tool = |args: &[&str]| -> Result<String> {
@@ -132,7 +132,7 @@ impl Cluster {
         expect("kafka-consumer-groups --describe", &described, !lags.is_empty() && lags.iter().all(|lag| *lag == "0"));
         let reset = ["--reset-offsets", "--to-earliest", "--topic", topic, "--execute"];
         let refused = tool(&reset)?;
-        expect("a reset while members are there", &refused, refused.contains("inactive"));
+        expect("a reset with active members", &refused, refused.contains("inactive"));
         for member in members.iter_mut() {
             member.leave()?;
         }
@@ -152,7 +152,7 @@ fn lab_at(broker: &str, binary: &Path, args: &[&str]) -> Command {
     command
 }
 
-/// The names of all topics that this broker knows. Asking for one by its name could make it.
+/// Lists all topics that this broker knows. Requesting one by name could auto-create it.
 fn topics(broker: &str, binary: &Path) -> Result<Vec<String>> {
     let out = lab_at(broker, binary, &["topics", "list", "--json"]).output()?;
     ensure!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));

@@ -1,5 +1,5 @@
-//! The second act: members by six client libraries in one consumer group. Each joins, reads, commits its offsets, is
-//! killed, comes back and leaves; the table says how long the group took to share its partitions out again.
+//! The consumer group test: members from six client libraries in one group. Each joins, reads, commits offsets, is
+//! killed, rejoins and leaves. The table shows how long each rebalance took.
 
 use std::{
     collections::BTreeMap,
@@ -19,10 +19,10 @@ pub const TOPIC: &str = "peers";
 pub const GROUP: &str = "peers-group";
 pub const PARTITIONS: usize = 12;
 const RECORDS: usize = 1200;
-/// Longer than any session and any rebalance timeout that the members ask for.
+/// Longer than any session or rebalance timeout that the members request.
 const PATIENCE: Duration = Duration::from_secs(90);
 
-/// What one library did; seconds, or why not.
+/// The results of one library. Times are in seconds, and `None` means that the step failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,
@@ -31,7 +31,7 @@ struct Row {
     left: Option<f64>,
 }
 
-/// Plays the whole story on one cluster, prints its table, and returns what went wrong.
+/// Runs the test on one cluster, prints its table, and returns the failures.
 pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -> Result<Vec<String>> {
     say(&format!("{who}: {} libraries in one group", libraries.len()));
     cluster.create_topic(binary, TOPIC, PARTITIONS)?;
@@ -72,7 +72,7 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -
     Ok(wrong.iter().map(|why| format!("{who}: {why:#}")).collect())
 }
 
-/// The story goes on after what went wrong.
+/// Records a failure, so that the test can continue.
 fn note<T>(wrong: &mut Vec<Error>, result: Result<T>) -> Option<T> {
     result.map_err(|why| wrong.push(why)).ok()
 }
@@ -100,11 +100,11 @@ fn shared_out(members: &mut [Member], begun: Instant) -> Result<f64> {
     });
     done.with_context(|| {
         let owned: Vec<String> = members.iter().map(|m| format!("{} owns {:?}", m.name, m.assigned)).collect();
-        format!("not shared out after {} s: {}", PATIENCE.as_secs(), owned.join("; "))
+        format!("partitions not assigned after {} s: {}", PATIENCE.as_secs(), owned.join("; "))
     })
 }
 
-/// Waits until each record was read by somebody.
+/// Waits until every record has been read by some member.
 fn all_read(members: &mut [Member]) -> Result<()> {
     let mut read = std::collections::BTreeSet::new();
     let done = lab::poll(PATIENCE, || {

@@ -1,5 +1,5 @@
-//! Fetches and builds what the programs under `xtask/peers` need, into `target/peers`, through the ordinary clients of
-//! each ecosystem and in pinned versions. What is there already is left alone, so a second run takes seconds.
+//! Fetches and builds pinned versions of the dependencies of `xtask/peers` into `target/peers`, using each ecosystem's
+//! package manager. Existing installations are reused, so a second run takes seconds.
 
 use std::{
     fs,
@@ -14,7 +14,7 @@ use crate::{
     tools::{say, which},
 };
 
-/// How to start a program; `BOOTSTRAP` and more follow.
+/// The command that starts a program. The caller appends `BOOTSTRAP` and further arguments.
 #[derive(Clone)]
 pub struct Program {
     pub path: PathBuf,
@@ -34,7 +34,7 @@ fn shell() -> Result<Shell> {
     Ok(Shell::new()?)
 }
 
-/// Runs `install` unless it has run with these very files. How long it takes is said first.
+/// Runs `install` unless it has already run with the same contents of `pins`. Prints the expected duration first.
 fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = place().join(format!("{name}.installed"));
     let mut wanted = String::new();
@@ -50,7 +50,7 @@ fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Resul
     Ok(())
 }
 
-/// Debian's packages, where they can be installed; elsewhere they are named.
+/// Installs Debian packages if possible, and otherwise returns an error that names them.
 fn packages(names: &[&str]) -> Result<()> {
     let sh = shell()?;
     let install = format!("apt-get install {}", names.join(" "));
@@ -69,7 +69,7 @@ pub fn kcat() -> Result<PathBuf> {
     which("kcat").context("not found: kcat")
 }
 
-/// A script by the libraries of `requirements.txt`, in a virtual environment.
+/// Prepares a Python script to run in a virtual environment with the libraries of `requirements.txt`.
 pub fn python(script: &str) -> Result<Program> {
     let sh = shell()?;
     let (venv, requirements) = (place().join("venv"), sources().join("python/requirements.txt"));
@@ -82,7 +82,8 @@ pub fn python(script: &str) -> Result<Program> {
     Ok(Program { path: python, args: vec![text(sources().join("python").join(script))] })
 }
 
-/// A script of `node/` or `confluent-js/`. It is copied beside its libraries, where node looks for them.
+/// Prepares a script from `node/` or `confluent-js/`. It is copied next to its libraries, so that Node can resolve
+/// them.
 pub fn node(folder: &str, script: &str) -> Result<Program> {
     let sh = shell()?;
     ensure!(which("npm").is_some(), "not found: npm");
@@ -100,7 +101,7 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
     let takes = if confluent { "it is built from its source: 6 minutes of CPU time" } else { "about 2 minutes" };
     once(folder, takes, &[&lock], || {
         if confluent {
-            // It is linked with the system's, since its own would be fetched from elsewhere.
+            // Link against the system libraries, because the bundled ones would be downloaded from elsewhere.
             let headers = ["zlib.h", "openssl/ssl.h", "zstd.h"].map(|header| Path::new("/usr/include").join(header));
             if !headers.iter().all(|header| header.exists()) {
                 packages(&["zlib1g-dev", "libssl-dev", "libzstd-dev"])?;
@@ -108,7 +109,7 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
         }
         let _in = sh.push_dir(&home);
         let mut npm = cmd!(sh, "npm ci --silent --no-audit --no-fund")
-            // Addons of before C++17, which the headers of Node 20 ask for.
+            // Some addons predate C++17, which the Node 20 headers require.
             .env("CXXFLAGS", "-std=c++17");
         if confluent {
             npm = npm
@@ -116,7 +117,7 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
                 .env("CKJS_LINKING", "dynamic")
                 .env("npm_config_build_from_source", "@confluentinc/kafka-javascript");
         }
-        // Node's headers where they lie beside it; otherwise node-gyp fetches them.
+        // Use Node's local headers if present. Otherwise node-gyp downloads them.
         let prefix = node.canonicalize()?.ancestors().nth(2).map(Path::to_path_buf);
         if let Some(prefix) = prefix.filter(|prefix| prefix.join("include/node/node.h").exists()) {
             npm = npm.env("npm_config_nodedir", prefix);
@@ -130,7 +131,7 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
     Ok(Program { path: node, args: vec![text(home.join(script))] })
 }
 
-/// A command of the Go module.
+/// Builds a command of the Go module.
 pub fn go(command: &str) -> Result<Program> {
     let sh = shell()?;
     ensure!(which("go").is_some(), "not found: go");
@@ -145,7 +146,7 @@ pub fn go(command: &str) -> Result<Program> {
     Ok(Program { path: program, args: Vec::new() })
 }
 
-/// A program of the Rust workspace.
+/// Builds a program of the Rust workspace.
 pub fn rust(program: &str) -> Result<Program> {
     let sh = shell()?;
     let (manifest, target) = (sources().join("rust/Cargo.toml"), place().join("rust"));
@@ -160,11 +161,11 @@ pub fn rust(program: &str) -> Result<Program> {
     Ok(Program { path, args: Vec::new() })
 }
 
-/// A class of Kafka's own client.
+/// Compiles a Java class that uses Kafka's own client.
 pub fn java(class: &str) -> Result<Program> {
     let sh = shell()?;
     let java = which("java").context("not found: java")?;
-    let libs = peer::jars()?.context("Kafka's jars are not there")?;
+    let libs = peer::jars()?.context("Kafka's jars are not available")?;
     let (classes, source) = (place().join("java"), sources().join("java").join(format!("{class}.java")));
     let jars = text(libs.join("*"));
     once(&format!("java {class}"), "seconds", &[&source], || {

@@ -1,4 +1,4 @@
-//! The libraries of the first act, and what each needs to run.
+//! The libraries that are tested separately, and how to install each.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ pub struct Library {
     made: fn() -> Result<Program>,
 }
 
-/// Whether it can run here.
+/// Whether a library can run on this machine.
 pub enum Here {
     Program(Program),
     Absent(String),
@@ -33,14 +33,14 @@ const LIBRARIES: [Library; 13] = [
     Library { name: "krafka", made: || install::rust("krafka") },
 ];
 
-/// kcat is driven by a script of the standard library's.
+/// kcat is driven by a Python script that needs only the standard library.
 fn kcat() -> Result<Program> {
     install::kcat()?;
     let script = install::sources().join("python/kcat.py").display().to_string();
     Ok(Program { path: PathBuf::from("python3"), args: vec![script] })
 }
 
-/// The libraries whose names begin like one of these, or all; what they need is installed.
+/// Installs and returns the libraries whose names contain one of `only`, or all of them if it is empty.
 pub fn prepare(only: &[String]) -> Vec<(Library, Here)> {
     let wanted = LIBRARIES.into_iter().filter(|library| only.is_empty() || only.iter().any(|o| library.is_called(o)));
     wanted

@@ -1,4 +1,4 @@
-//! One process in the group, by one library, and what it says.
+//! A consumer group member process, and the parsing of its output.
 
 use std::{
     collections::BTreeSet,
@@ -16,10 +16,10 @@ use super::{
 };
 use crate::{lab, tools::say};
 
-/// A client library that is here.
+/// An installed client library.
 pub struct Library {
     pub name: &'static str,
-    /// `BOOTSTRAP TOPIC GROUP` follow.
+    /// The command, to which `BOOTSTRAP TOPIC GROUP` is appended.
     program: Program,
 }
 
@@ -35,12 +35,12 @@ pub struct Member {
     running: bool,
 }
 
-/// What the members need is installed. What cannot be had is left out and named.
+/// Installs the member libraries. Any that cannot be installed is reported and skipped.
 pub fn prepare() -> Vec<Library> {
     let mut libraries = Vec::new();
     let mut add = |name, made: Result<Program>| match made {
         Ok(program) => libraries.push(Library { name, program }),
-        Err(why) => say(&format!("{name} is left out: {why:#}")),
+        Err(why) => say(&format!("{name} is skipped: {why:#}")),
     };
     add("kcat", install::kcat().map(|path| Program { path, args: Vec::new() }));
     add("librdkafka", install::python("confluent_member.py"));
@@ -74,7 +74,7 @@ impl Library {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
-            .with_context(|| format!("{} does not start", self.name))?;
+            .with_context(|| format!("failed to start {}", self.name))?;
         let (tell, said) = channel();
         let out = child.stdout.take().context("stdout is piped")?;
         let err = child.stderr.take().context("stderr is piped")?;
@@ -93,7 +93,7 @@ impl Member {
         self.running
     }
 
-    /// Takes in what it has said since the last time.
+    /// Processes the output that the member has printed since the last call.
     pub fn listen(&mut self) {
         while let Ok(line) = self.said.try_recv() {
             self.hear(&line);
@@ -122,7 +122,7 @@ impl Member {
         }
     }
 
-    /// SIGKILL: the coordinator learns it from the silence.
+    /// Sends SIGKILL, so the coordinator notices only the missing heartbeats.
     pub fn kill(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -130,16 +130,16 @@ impl Member {
         self.assigned.clear();
     }
 
-    /// SIGTERM: it says so to the coordinator.
+    /// Sends SIGTERM, so the member leaves the group cleanly.
     pub fn leave(&mut self) -> Result<()> {
         let pid = self.child.id().to_string();
-        ensure!(Command::new("kill").arg(pid).status()?.success(), "it had ended already");
+        ensure!(Command::new("kill").arg(pid).status()?.success(), "the member had already exited");
         let ended = lab::poll(Duration::from_secs(30), || self.child.try_wait().ok().flatten());
         self.listen();
         let left = self.left || self.name == "kcat";
         self.kill();
-        ensure!(ended.is_some(), "it does not end within 30 s of SIGTERM");
-        ensure!(left, "it ended without leaving");
+        ensure!(ended.is_some(), "the member did not exit within 30 s of SIGTERM");
+        ensure!(left, "the member exited without leaving the group");
         Ok(())
     }
 }

@@ -1,5 +1,5 @@
-//! The first act: every library alone, with its defaults, on a cluster of ours and on Apache Kafka; what each can do
-//! stands in tables. A cell in which the two differ is a fault of ours.
+//! The per-library test: runs each library alone with its defaults on Kafka Lab and on Apache Kafka, and prints the
+//! results as tables. A cell in which the two differ indicates a Kafka Lab bug.
 
 mod known;
 mod program;
@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{interrupt, tools::say};
 
-/// For one command: a library that hangs fails its cell.
+/// Timeout for one command. A library that hangs fails its cell.
 const LIMIT: Duration = Duration::from_secs(60);
 const AT_A_TIME: usize = 4;
 
@@ -83,7 +83,7 @@ fn tables() -> Vec<Table> {
     ]
 }
 
-/// What a library did on one cluster: title and step to what came of it.
+/// The results of one library on one cluster, by table and step index.
 #[derive(Default)]
 pub struct Row {
     version: String,
@@ -123,7 +123,8 @@ impl Cell {
 
 pub type Rows = BTreeMap<&'static str, Row>;
 
-/// Every library plays every step on one cluster, some libraries at a time: most of it is waiting.
+/// Runs every step for every library on one cluster. Several libraries run at a time, because most of the time is spent
+/// waiting.
 pub fn play(who: &str, cluster: &Cluster, libraries: &[(Library, Here)], binary: &Path) -> Result<Rows> {
     let next = AtomicUsize::new(0);
     let rows = Mutex::new(Rows::new());
@@ -171,7 +172,7 @@ impl Player<'_> {
         }
         row.version = running.as_ref().map(|running| running.version.clone()).unwrap_or_default();
         say(&format!(
-            "{}: {} {} has played in {:.0} s",
+            "{}: {} {} finished in {:.0} s",
             self.who,
             self.name,
             row.version,
@@ -182,7 +183,7 @@ impl Player<'_> {
 
     fn step(&self, step: &Step, prefix: &str, running: &mut Option<Running>) -> Cell {
         let mut ask = |command| {
-            // A program that hung or ended is started anew, so that the other cells say what they can.
+            // Restart a program that hung or exited, so that the remaining steps still run.
             if !running.as_mut().is_some_and(Running::is_alive) {
                 match Running::start(self.program, self.cluster.bootstrap(), LIMIT) {
                     Ok(started) => *running = Some(started),
@@ -201,8 +202,8 @@ impl Player<'_> {
     }
 }
 
-/// Prints the tables in Markdown, and returns what is wrong: cells in which the two differ, or, without the other, those
-/// that failed; but for the failures that are known (`known`).
+/// Prints the tables in Markdown and returns the problems: cells in which the two clusters differ, or failed cells if
+/// there is only one cluster. Known failures (`known`) are excluded.
 pub fn print(libraries: &[(Library, Here)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {
@@ -254,7 +255,7 @@ pub fn print(libraries: &[(Library, Here)], ours: &Rows, theirs: Option<&Rows>) 
     wrong
 }
 
-/// One line for each reason, with the cells it stands in.
+/// Prints one line per reason, with the cells that it applies to.
 fn print_notes(notes: &[(String, &str, String)]) {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for (place, cluster, why) in notes {

@@ -20,7 +20,7 @@ fn read(line: &str) -> Result<Row<'_>> {
     Ok(Row { library, steps, failure, reason })
 }
 
-/// Why this failure is known, if it is.
+/// Returns the reason for a failure if it is a known one.
 pub fn reason(library: &str, step: &str, failure: &str) -> Option<&'static str> {
     let lines = ROWS.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let rows = lines.map(|line| read(line).unwrap_or_else(|why| panic!("known.txt: {why}: {line}")));

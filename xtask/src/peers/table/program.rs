@@ -1,4 +1,4 @@
-//! A running program of `xtask/peers`: a command to its standard input, its answer from its standard output.
+//! A running program of `xtask/peers`, which reads commands from standard input and responds on standard output.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -13,25 +13,25 @@ use serde_json::Value;
 
 use crate::{interrupt, peers::install::Program};
 
-/// How often it is looked whether the run is interrupted.
+/// Interval at which a wait checks for an interrupt.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// What came of a command.
+/// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     Done(Value),
-    /// The library has no such thing, and why.
+    /// The library does not support the feature, for the given reason.
     Lacks(String),
     Failed(String),
 }
 
-/// Killed by pid when dropped.
+/// A running program, killed when dropped.
 pub struct Running {
     child: Child,
     input: ChildStdin,
     said: Receiver<String>,
     errors: Option<JoinHandle<String>>,
-    /// As it said itself.
+    /// The library version that the program reported.
     pub version: String,
 }
 
@@ -61,7 +61,8 @@ impl Running {
         Ok(running)
     }
 
-    /// After an error that `Running::is_alive` does not survive, it has to be started anew.
+    /// Sends a command and waits for the response. If `Running::is_alive` is false after an error, the caller must
+    /// restart the program.
     pub fn ask(&mut self, command: &Value, limit: Duration) -> Answer {
         if let Err(error) = writeln!(self.input, "{command}").and_then(|()| self.input.flush()) {
             return Answer::Failed(format!("the program is gone: {error}"));
@@ -76,7 +77,7 @@ impl Running {
         }
     }
 
-    /// The next line that is a JSON object: libraries print lines of their own, too.
+    /// Returns the next line that is a JSON object, skipping the libraries' own output.
     fn hear(&mut self, limit: Duration) -> Result<Value, String> {
         let until = Instant::now() + limit;
         loop {

@@ -1,5 +1,5 @@
-//! What each library is asked to do, and whether what came of it is what was asked for. What was written is read back by
-//! the library itself and by `kafka-lab consume`, which shares no code with it.
+//! The steps that each library runs, and the checks of their results. Produced records are read back both by the
+//! library and by `kafka-lab consume`, which shares no code with it.
 
 use std::{collections::BTreeMap, path::Path, process::Command, time::Duration};
 
@@ -28,7 +28,7 @@ pub enum What {
     BadName,
 }
 
-/// Settings of a producer; what is `None` is left at the library's default.
+/// Producer settings. `None` keeps the library's default.
 #[derive(Clone, Copy, Default)]
 pub struct Write {
     pub idempotence: Option<bool>,
@@ -51,20 +51,21 @@ pub enum Records {
 }
 
 const PARTITIONS: usize = 3;
-/// What a request with acks=0 needs at most to be in the log.
+/// Maximum time for records produced with acks=0 to reach the log.
 const UNACKNOWLEDGED: Duration = Duration::from_secs(15);
 
 /// One library on one cluster.
 pub struct Stage<'a> {
     pub cluster: &'a Cluster,
     pub binary: &'a Path,
-    /// Names of its topics and groups begin so.
+    /// Prefix of its topic and group names.
     pub prefix: String,
     pub ask: &'a mut dyn FnMut(Value) -> Answer,
 }
 
 impl Stage<'_> {
-    /// `Ok` holds what the library answered to the command that decides; an error is an answer that is not right.
+    /// Runs a step. `Ok` holds the library's response to the deciding command, and an error means that a result was
+    /// incorrect.
     pub fn play(&mut self, step: &Step) -> Result<Answer> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
@@ -115,7 +116,8 @@ impl Stage<'_> {
         Ok(read)
     }
 
-    /// Reads the topic to its end without the library: all records, once each, those of one key in order.
+    /// Verifies the topic independently of the library: it must contain every record exactly once, in order for each
+    /// key.
     fn is_written(&self, topic: &str, records: &[Value]) -> Result<()> {
         let mut found = Vec::new();
         lab::poll(UNACKNOWLEDGED, || {
@@ -128,7 +130,8 @@ impl Stage<'_> {
             values.entry(json!([one["key"], one["partition"]]).to_string()).or_default().push(&one["value"]);
         }
         for (place, values) in values {
-            // Some spread even keyed records over partitions, so each partition holds some of those written, in order.
+            // Some libraries spread even keyed records over partitions, so check only that each partition holds an
+            // ordered subsequence.
             let mut written = records.iter().map(|one| &one["value"]);
             let in_order = values.into_iter().all(|value| written.any(|one| one == value));
             ensure!(in_order, "records of key and partition {place} are not in order");
@@ -144,7 +147,7 @@ impl Stage<'_> {
         String::from_utf8(out.stdout)?.lines().map(|line| Ok(serde_json::from_str(line)?)).collect()
     }
 
-    /// Reads in a group, then again what was written since: the group goes on where its committed offsets are.
+    /// Produces and consumes in a group twice, to check that the group resumes from its committed offsets.
     fn group(&mut self, topic: &str) -> Result<Answer> {
         self.cluster.create_topic(self.binary, topic, PARTITIONS)?;
         let mut answer = Answer::Done(Value::Null);
@@ -164,11 +167,11 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Reads from a time on.
+    /// Consumes starting from a timestamp.
     fn since(&mut self, topic: &str) -> Result<Answer> {
         self.cluster.create_topic(self.binary, topic, 1)?;
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_millis() as i64;
-        // An hour between them; none is in the future or older than a topic keeps.
+        // The records are an hour apart, none in the future or beyond the topic's retention.
         let time = |hours: i64| now - hours * 3_600_000;
         let records: Vec<Value> = (1..=4)
             .rev()
@@ -178,7 +181,8 @@ impl Stage<'_> {
         if !matches!(answer, Answer::Done(_)) {
             return Ok(answer);
         }
-        // With acks=1 they are told before they are committed, and only what is committed is found by its time.
+        // With acks=1, records are acknowledged before they are committed, and a timestamp lookup finds only committed
+        // records.
         self.is_written(topic, &records).context("kafka-lab consume")?;
         let answer = (self.ask)(json!({ "do": "read", "topic": topic, "since": time(2) - 1, "count": 2 }));
         if let Answer::Done(read) = &answer {
@@ -207,8 +211,8 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Reads in a group, and writes what it has read: first in a transaction that is aborted, then in one that is committed with the
-    /// group's offsets (KIP-98, KIP-447). Only the latter counts.
+    /// Consumes in a group and produces the records again: first in an aborted transaction, then in one that commits
+    /// with the group's offsets (KIP-98, KIP-447). Only the second may be visible.
     fn copy(&mut self, topic: &str) -> Result<Answer> {
         let (into, group) = (format!("{topic}-copied"), format!("{topic}-group"));
         for topic in [topic, &into] {
@@ -241,12 +245,12 @@ impl Stage<'_> {
                 let topics = self.cluster.topics(self.binary).ok()?;
                 (!topics.iter().any(|found| found == topic)).then_some(())
             });
-            ensure!(gone.is_some(), "it is still there");
+            ensure!(gone.is_some(), "the deleted topic is still listed");
         }
         Ok(answer)
     }
 
-    /// Kafka allows letters, digits and `._-` of ASCII only.
+    /// Checks that an invalid topic name is rejected. Kafka allows only ASCII letters, digits and `._-`.
     fn bad_name(&mut self) -> Result<Answer> {
         match (self.ask)(json!({ "do": "create", "topic": "ключ", "partitions": 1 })) {
             Answer::Failed(why) if why.starts_with("hangs") => Ok(Answer::Failed(why)),
@@ -290,7 +294,7 @@ impl Records {
     }
 }
 
-/// The same records, in any order.
+/// Checks that both lists contain the same records, in any order.
 fn same(wanted: &[Value], found: &Value) -> Result<()> {
     let text = |record: &Value| json!([record["key"], record["value"], record["headers"]]).to_string();
     let mut wanted: Vec<String> = wanted.iter().map(text).collect();
