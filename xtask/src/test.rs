@@ -1,4 +1,4 @@
-//! `cargo xtask test`: every check there is, stage by stage, with the time of each.
+//! `cargo xtask test`: runs all checks stage by stage and prints the duration of each.
 
 mod sample;
 
@@ -25,7 +25,7 @@ enum Outcome {
     Skipped(&'static str),
 }
 
-/// In the order in which a mistake is cheapest to find.
+/// The stages, ordered so that mistakes are found as cheaply as possible.
 const STAGES: &[Stage] = &[
     ("format", format),
     ("tidy", |_, _| tidy::tidy().map(|()| Outcome::Passed)),
@@ -33,7 +33,7 @@ const STAGES: &[Stage] = &[
     ("clippy", clippy),
     ("macos", macos),
     ("docs", docs),
-    // With the library of the binary beside it.
+    // Also builds the binary's library in parallel.
     ("page", page),
     ("binary", binary),
     ("compat", |_, _| compat::check(&Build::Checked.binary()).map(|()| Outcome::Passed)),
@@ -56,12 +56,12 @@ const FULL: &str = "LAB_FULL";
 /// A sample runs this fraction of the fuzz seeds.
 const FUZZ_DIVISOR: u32 = 8;
 
-/// `args`: the stages to run, or none for all, and `--full`.
+/// Runs the stages named in `args`, or all of them. `args` may also contain `--full`.
 pub fn test(args: &[String]) -> Result<()> {
     let names: Vec<&String> = args.iter().filter(|arg| *arg != "--full").collect();
     if let Some(unknown) = names.iter().find(|name| !STAGES.iter().any(|(stage, _)| stage == *name)) {
         let known: Vec<&str> = STAGES.iter().map(|(name, _)| *name).collect();
-        bail!("no stage {unknown}; there are {}", known.join(", "));
+        bail!("unknown stage {unknown}; choose from {}", known.join(", "));
     }
     let is_wanted = |stage: &str| names.is_empty() || names.iter().any(|name| *name == stage);
     let started = Instant::now();
@@ -100,12 +100,13 @@ pub fn test(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// `cargo xtask pictures`. It is no stage: what they show depends on the fonts of the machine.
+/// `cargo xtask pictures`: compares or rewrites the screenshots. It is not a test stage because they depend on the
+/// machine's fonts.
 pub fn pictures(args: &[String]) -> Result<()> {
     let wish = match args {
         [] => "compare",
         [flag] if flag == "--rewrite" => "rewrite",
-        _ => bail!("pictures takes --rewrite and nothing else"),
+        _ => bail!("pictures takes only --rewrite"),
     };
     take_pictures("screens_match", ("PICTURES", wish))
 }
@@ -136,7 +137,7 @@ fn format(sh: &Shell, _: &Tools) -> Result<Outcome> {
 }
 
 fn schemas(_: &Shell, _: &Tools) -> Result<Outcome> {
-    Ok(if schemas::compare(&[])? { Outcome::Passed } else { Outcome::Skipped("Kafka's jars are not here") })
+    Ok(if schemas::compare(&[])? { Outcome::Passed } else { Outcome::Skipped("skipped: Kafka's jars are not available") })
 }
 
 fn snippets(_: &Shell, _: &Tools) -> Result<Outcome> {
@@ -156,7 +157,7 @@ fn clippy(sh: &Shell, _: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
-/// The program, and the tasks that `cargo install` runs, compile for macOS.
+/// Checks that the program, and the tasks that `cargo install` runs, compile for macOS.
 fn macos(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let target = "aarch64-apple-darwin";
     if let Err(error) = tools::ensure_target(sh, target) {
@@ -178,7 +179,7 @@ fn binary(sh: &Shell, _: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
-/// Worlds of all kinds, with the assertions of core.
+/// Fuzzes simulations of all kinds, with core's assertions enabled.
 fn fuzz(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let binary = Build::Checked.binary();
     let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
@@ -202,7 +203,7 @@ fn lessons(sh: &Shell, _: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
-/// What is tested in one process: unit tests of all packages, and the tests of core and lessons.
+/// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
 fn core(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let mut targets = vec!["--lib".to_owned(), "--bins".to_owned()];
     for package in ["core", "core/derive", "lessons"] {
@@ -220,22 +221,23 @@ fn core(sh: &Shell, _: &Tools) -> Result<Outcome> {
     others?;
     ensure!(scripted.status.success(), "core/tests/datadriven.rs failed");
     test_host(sh, &["--doc".to_owned()]).run()?;
-    // Alone, as it was built to run: beside others its dependencies would have other features, and be compiled again.
+    // Test xtask alone, as it was built: with other packages its dependencies would get different features and be
+    // recompiled.
     cmd!(sh, "cargo test --package xtask").quiet().run()?;
     Ok(Outcome::Passed)
 }
 
-/// `cargo test` of some targets. All stages name the same packages and features: cargo chooses the features of a dependency
-/// by the packages it is asked for, and compiles it again for each choice.
-/// All that fails is heard of in one run.
+/// Returns a `cargo test` command for some targets, which reports all failures in one run. Every stage uses the same
+/// packages and features, because cargo resolves a dependency's features from the selected packages and recompiles it
+/// for each set.
 fn test_host<'a>(sh: &'a Shell, args: &[String]) -> xshell::Cmd<'a> {
     cmd!(sh, "cargo test --no-fail-fast").args(HOST).args(args).quiet()
 }
 
-/// What tests are made of. They have core with its bugs (`zoo`), none of which is let out.
+/// The packages and features for host tests. Core includes its injectable bugs (`zoo`), with none enabled.
 pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
 
-/// The names of a package's integration tests, if it has some.
+/// Returns the names of a package's integration tests, if any.
 fn test_files(package: &str) -> Result<Vec<String>> {
     let mut names = Vec::new();
     let folder = crate::root().join(package).join("tests");
@@ -252,7 +254,7 @@ fn test_files(package: &str) -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// What of the page computes and does not draw, under Node. The rest of it is tested in a browser.
+/// Runs the page's non-rendering tests under Node. The rest is tested in a browser.
 fn web(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     if tools.node.is_none() {
         return Ok(Outcome::Skipped("skipped: no node"));
@@ -261,15 +263,16 @@ fn web(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
-/// `cargo test` of what the page is made of, compiled as the page is. As in `test_host`, always the same packages.
+/// Returns a `cargo test` command for the page's crates, compiled like the page. As in `test_host`, the packages are
+/// always the same.
 fn test_wasm<'a>(sh: &'a Shell, args: &[&str]) -> xshell::Cmd<'a> {
     cmd!(sh, "cargo test --profile wasm-quick --target wasm32-unknown-unknown -p lab-web -p lab-core {args...}")
         .env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner")
         .quiet()
 }
 
-/// The same stories as native, a session that ends in the hash that the native binary replays it to, and recordings of
-/// real nodes, under Node.
+/// Checks under Node that WASM behaves like the native build: the same scripted tests, a session that must end with the
+/// native hash, and recordings of real nodes.
 fn wasm(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     if tools.node.is_none() {
         return Ok(Outcome::Skipped("skipped: no node"));
@@ -286,7 +289,7 @@ fn wasm(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     Ok(Outcome::Passed)
 }
 
-/// Real processes on loopback. The tests use the optimized binary.
+/// Runs the tests that start real processes on loopback, using the optimized binary.
 fn native(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     let binary = Build::Checked.binary();
     let names = test_files("native")?.into_iter().filter(|name| name != "browser" && name != "pictures");
@@ -295,7 +298,7 @@ fn native(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     Ok(if tools.kcat.is_none() { Outcome::Skipped("kcat was absent: its tests were skipped") } else { Outcome::Passed })
 }
 
-/// The page in real Chromium, found by role and name.
+/// Tests the page in Chromium, locating elements by role and name.
 fn browser(sh: &Shell, tools: &Tools) -> Result<Outcome> {
     if tools.chromium.is_none() || tools.chromedriver.is_none() {
         return Ok(Outcome::Skipped("skipped: no chromium or chromedriver"));

@@ -1,4 +1,4 @@
-//! Checks of the files themselves: what review should not have to say twice.
+//! Source file checks that automate recurring review comments.
 
 use std::path::{Path, PathBuf};
 
@@ -26,28 +26,28 @@ pub fn files(root: &Path) -> Result<Vec<PathBuf>> {
     Ok(String::from_utf8_lossy(&out.stdout).lines().map(PathBuf::from).filter(|f| root.join(f).is_file()).collect())
 }
 
-/// A file without the tests at its end, which are no part of the program.
+/// Returns a file's text without its trailing test module.
 pub fn without_tests(text: &str) -> &str {
     text.split("\n#[cfg(test)]\nmod tests {").next().unwrap_or_default()
 }
 
-/// The rules, one file at a time.
+/// Applies the rules to one file and returns the violations.
 fn check(file: &Path, text: &str) -> Vec<String> {
     let mut complaints = Vec::new();
     let name = file.to_string_lossy();
     if name.ends_with(".rs") {
         if !text.starts_with("//!") {
-            complaints.push("a file opens with `//!` and says what it is for".into());
+            complaints.push("the file must start with a `//!` comment that states its purpose".into());
         }
         if text.lines().count() > MOST_LINES {
-            complaints.push(format!("more than {MOST_LINES} lines: a part of it is a file of its own"));
+            complaints.push(format!("more than {MOST_LINES} lines: split the file"));
         }
         if name.starts_with("web/") && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
             complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
         }
         for (number, line) in text.lines().enumerate() {
             for (banned, instead) in BANNED {
-                // The table of banned words is the one place that may hold them.
+                // This file contains the table of banned words, so it is exempt.
                 if line.contains(banned) && !name.ends_with("tidy.rs") {
                     complaints.push(format!("line {}: `{banned}`: {instead}", number + 1));
                 }
@@ -55,7 +55,7 @@ fn check(file: &Path, text: &str) -> Vec<String> {
         }
     }
     if name.ends_with(".md") && text.lines().filter(|line| line.starts_with("# ")).count() != 1 && !in_code_only(text) {
-        complaints.push("a document has one `# Title`".into());
+        complaints.push("the document must have exactly one `# Title`".into());
     }
     if !text.is_empty() && !text.ends_with('\n') && TEXT.iter().any(|ending| name.ends_with(ending)) {
         complaints.push("the last line has no line break".into());
@@ -77,17 +77,17 @@ fn in_code_only(text: &str) -> bool {
     titles == 1
 }
 
-/// Of a file of code. How long a function may be stands in `clippy.toml`.
+/// Maximum number of lines in a Rust file. The limit for functions is in `clippy.toml`.
 const MOST_LINES: usize = 600;
 
 const TEXT: &[&str] = &[".rs", ".md", ".toml", ".css", ".html", ".txt"];
 
 const BANNED: &[(&str, &str)] = &[
-    ("FIXME", "mend it or say in an issue what is missing"),
-    ("todo!(", "build it or answer with an error that says it is not built"),
-    ("unimplemented!(", "build it or answer with an error that says it is not built"),
-    ("#[ignore", "a test that does not run is not a test"),
-    ("/work/shared", "a clone does not have it"),
+    ("FIXME", "fix it or open an issue"),
+    ("todo!(", "implement it or return an error that says it is not implemented"),
+    ("unimplemented!(", "implement it or return an error that says it is not implemented"),
+    ("#[ignore", "fix or delete the test instead of ignoring it"),
+    ("/work/shared", "this path does not exist in a clone"),
 ];
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Sets up the tools the project needs, each only when it is missing, and says what it does.
+//! Installs the tools that the project needs, if they are missing, and reports each installation.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use xshell::{Shell, cmd};
 pub const WASM: &str = "wasm32-unknown-unknown";
 const AXE: &str = "4.14.1";
 
-/// What of the optional tools is there. What is absent was printed with the command that installs it.
+/// The optional tools that were found. Missing ones have been reported with the command that installs them.
 pub struct Tools {
     pub chromium: Option<PathBuf>,
     pub chromedriver: Option<PathBuf>,
@@ -16,7 +16,7 @@ pub struct Tools {
     pub node: Option<PathBuf>,
 }
 
-/// A shell in the project's root that finds the tools installed here before others of the same name.
+/// Returns a shell in the project root whose PATH prefers the tools installed for this project.
 pub fn shell() -> Result<Shell> {
     let sh = Shell::new()?;
     sh.change_dir(crate::root());
@@ -46,7 +46,7 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
     Ok(())
 }
 
-/// The WASM target and the optional tools of the tests.
+/// Installs the WASM target and the optional test tools.
 pub fn ensure_all() -> Result<Tools> {
     let sh = shell()?;
     ensure_target(&sh, WASM)?;
@@ -64,7 +64,7 @@ pub fn ensure_all() -> Result<Tools> {
                     .run()
             });
             if let Err(error) = installed {
-                say(&format!("apt failed ({error}); going on without"));
+                say(&format!("apt failed ({error}); continuing without these packages"));
             }
         } else {
             say(&format!(
@@ -94,7 +94,8 @@ fn debian_package(program: &str) -> &str {
     }
 }
 
-/// The accessibility checker, a script that the browser tests run in the page; kept in `target`.
+/// Fetches axe-core into `target` if needed and returns its path. The browser tests run this accessibility checker in
+/// the page.
 pub fn ensure_axe(sh: &Shell) -> Option<PathBuf> {
     let home = crate::root().join("target/axe");
     let script = home.join("node_modules/axe-core/axe.min.js");
@@ -114,12 +115,12 @@ pub fn ensure_axe(sh: &Shell) -> Option<PathBuf> {
     script.is_file().then_some(script)
 }
 
-/// Installs a tool for this project alone, whatever versions of it there are elsewhere: with the dependencies its authors
-/// locked, or, where a mirror lacks one of them, with what cargo finds.
+/// Installs a tool for this project only, regardless of versions installed elsewhere. It tries the tool's locked
+/// dependencies first, and resolves them afresh if a mirror lacks one.
 fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     let home = home();
     let built = crate::root().join("target/tools");
-    // It runs for seconds and is compiled for minutes, so it is not optimized.
+    // The tool runs for seconds but takes minutes to compile, so skip optimization.
     let install = |args: &[&str]| {
         cmd!(sh, "cargo install --quiet --root {home} --target-dir {built} {args...}")
             .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
@@ -130,14 +131,14 @@ fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     };
     let locked: Vec<&str> = args.iter().copied().chain(["--locked"]).collect();
     if let Err(error) = install(&locked) {
-        say(&format!("{error}; once more, with other versions of what {} needs", args[0]));
+        say(&format!("{error}; retrying {} without --locked", args[0]));
         install(args).with_context(|| format!("cargo install {}", args.join(" ")))?;
     }
     sh.remove_path(built)?;
     Ok(())
 }
 
-/// Where this project's own tools are, for all its clones.
+/// Returns the directory of this project's tools, shared by all clones.
 fn home() -> PathBuf {
     cargo_home().join("kafka-lab")
 }
@@ -156,18 +157,18 @@ fn version_is(sh: &Shell, tool: &str, version: &str) -> bool {
             .is_ok_and(|out| out.split_whitespace().any(|w| w == version))
 }
 
-/// The version of a package in Cargo.lock: wasm-bindgen's library and command must be the same.
+/// Returns a package's version in Cargo.lock. The wasm-bindgen library and CLI must have the same version.
 fn locked_version(package: &str) -> Result<String> {
     let lock = std::fs::read_to_string(crate::root().join("Cargo.lock")).context("reading Cargo.lock")?;
     let mut lines = lock.lines().skip_while(|line| *line != format!("name = \"{package}\""));
     let version = lines.nth(1).and_then(|line| line.strip_prefix("version = \"")?.strip_suffix('"'));
     match version {
         Some(version) => Ok(version.to_owned()),
-        None => bail!("Cargo.lock does not hold {package}"),
+        None => bail!("Cargo.lock does not contain {package}"),
     }
 }
 
-/// The first executable of that name among this project's tools, on PATH, or among cargo's own.
+/// Finds an executable among this project's tools, on PATH, or in cargo's `bin` directory, in that order.
 pub fn which(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let dirs = std::iter::once(home().join("bin")).chain(std::env::split_paths(&path));

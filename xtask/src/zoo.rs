@@ -1,5 +1,5 @@
-//! `cargo xtask zoo`: lets out one bug after the other and prints who catches it (`core/src/zoo.rs`). A checker that has
-//! never caught anything is a hope. `docs/zoo.md` keeps what came out, and the next run of all bugs writes it anew.
+//! `cargo xtask zoo`: mutation testing. Injects one bug at a time (`core/src/zoo.rs`) and prints which check detects
+//! it, to show that the checkers work. A run of all bugs rewrites the results in `docs/zoo.md`.
 
 use std::{
     fmt::{self, Write},
@@ -16,67 +16,67 @@ use crate::{
     test,
 };
 
-/// By then the fuzz has caught a bug, or never will.
+/// Number of seeds to try. A bug that the fuzzer has not detected by then is considered out of its reach.
 const SEEDS: u64 = 300;
 
-/// What a test is known to catch is looked for with fewer: it would take all of them nearly every time.
+/// Fewer seeds for a bug that a test is known to detect, because the fuzzer would nearly always exhaust them.
 const SEEDS_BESIDE_TEST: u64 = 10;
 
-/// So many processes hunt at once.
+/// Number of bugs tested in parallel.
 const HUNTERS: usize = 2;
 
-/// Who catches what the fuzz does not (yet): a test of core, and what the fuzz lacks.
+/// Bugs that the fuzzer does not detect yet, each with the core test that does and the reason the fuzzer misses it.
 const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "VoteForLongerLog",
         "raft::tests::script::stories",
-        "a leader has to append much while it is cut off, and its successor to die before the log is cut",
+        "a leader has to append much while it is isolated, and its successor to die before the log is truncated",
     ),
     (
         "TruncateByLeaderAlone",
         "stories_end_as_they_are_written",
-        "two unclean elections have to follow each other, with records written alone in between",
+        "two unclean elections have to follow each other, with unreplicated records written in between",
     ),
     (
         "FlushOutlivesTruncation",
         "log::tests::text_files",
-        "a log has to be cut off within one fsync, and power to be lost soon after",
+        "a log has to be truncated within one fsync, and power to be lost soon after",
     ),
     (
         "HeartbeatInVain",
         "group::tests::groups_do_as_it_is_written",
-        "a member has to go on with its work for longer than its session while others wait for it",
+        "a member has to keep processing for longer than its session while others wait for it",
     ),
     ("OffsetsOfLivingExpire", "group::tests::groups_do_as_it_is_written", "offsets are kept for days"),
     (
         "RetryBehindNewer",
         "stories_end_as_they_are_written",
-        "a producer without sequences promises an order only with one request in flight",
+        "a producer without sequences guarantees ordering only with one request in flight",
     ),
     (
         "RenumberedInFlight",
         "stories_end_as_they_are_written",
-        "a leader that was elected uncleanly has to refuse several new batches at once",
+        "a leader that was elected uncleanly has to reject several new batches at once",
     ),
     ("CommitOfOldEpochs", "raft::tests::script::stories", "three leaders have to follow each other within seconds"),
-    ("NoCheckQuorum", "raft::tests::script::stories", "no promise speaks of a leader that nobody hears"),
-    ("PreVoteDespiteLeader", "raft::tests::script::stories", "nothing breaks: there is an election more than needed"),
+    ("NoCheckQuorum", "raft::tests::script::stories", "no invariant covers an unreachable leader"),
+    ("PreVoteDespiteLeader", "raft::tests::script::stories", "nothing breaks: there is only an unnecessary election"),
     (
         "OldPartitionEpoch",
         "controller::tests::script::text_files",
-        "the epochs of leaders and brokers refuse nearly all that comes late",
+        "leader and broker epochs already reject nearly all late requests",
     ),
     (
         "FencedJoinsIsr",
         "controller::tests::script::text_files",
-        "leaders look first, and would have to hear late of a fencing",
+        "leaders check first, and would have to learn of a fencing late",
     ),
     (
         "RebornJoinsIsr",
         "controller::tests::script::text_files",
-        "leaders look first, and would have to hear late of a registration",
+        "leaders check first, and would have to learn of a registration late",
     ),
-    ("DeadBrokerForgotten", "controller::tests::script::text_files", "no promise speaks of brokers that are dead"),
+    ("DeadBrokerForgotten", "controller::tests::script::text_files", "no invariant covers dead brokers"),
     (
         "ReassignmentEndsEarly",
         "controller::tests::script::text_files",
@@ -90,21 +90,21 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "LaggardStays",
         "replica::leader::tests::shrinks_after_the_limit_and_not_before",
-        "no promise speaks of followers that lag",
+        "no invariant covers lagging followers",
     ),
     (
         "OldGenerationCommits",
         "group::tests::groups_do_as_it_is_written",
-        "an offset commit of an older generation has to come late: one world in ten sees that",
+        "an offset commit of an older generation has to arrive late, which happens in one run in ten",
     ),
     (
         "OldGenerationShares",
         "group::tests::groups_do_as_it_is_written",
-        "a leader's word of an older generation has to come late, within a rebalance",
+        "a group leader's assignment of an older generation has to arrive late, within a rebalance",
     ),
-    ("UnsafeOffsetsTold", "group::tests::groups_do_as_it_is_written", "no promise speaks of what members were told"),
+    ("UnsafeOffsetsTold", "group::tests::groups_do_as_it_is_written", "no invariant covers the offsets returned to members"),
     ("LastLeaderBeforeElr", "stories_end_as_they_are_written", "all replicas have to die, and one of them uncleanly"),
-    ("RetentionOfUncommitted", "log::tests::text_files", "retention has to strike while followers are down"),
+    ("RetentionOfUncommitted", "log::tests::text_files", "retention has to run while followers are down"),
     (
         "UnstableOffsetsTold",
         "group::tests::groups_do_as_it_is_written",
@@ -118,22 +118,22 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "AbortedBehindGap",
         "cleaning_changes_nothing_of_what_counts",
-        "a reader has to stand in that gap before the next segment is cleaned",
+        "a consumer has to be positioned in that gap before the next segment is cleaned",
     ),
     (
         "CommitTakenBack",
         "stories_end_as_they_are_written",
-        "the answer to a commit has to take longer than its producer waits",
+        "the response to a commit has to take longer than its producer waits",
     ),
     (
         "FencedCoordinatorAwaited",
         "a_producer_looks_for_another_coordinator",
         "a coordinator has to be fenced between two attempts to connect",
     ),
-    ("CommitOfUnread", "stories_end_as_they_are_written", "no promise speaks of records that nobody was given"),
+    ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
 ];
 
-/// What `cargo xtask test` lets out: of each kind one that the first seeds catch.
+/// The bugs that `cargo xtask test` injects: one of each kind that the first seeds detect.
 const SAMPLE: [&str; 8] = [
     "VoteForgotten",
     "LeaderEpochStays",
@@ -145,7 +145,7 @@ const SAMPLE: [&str; 8] = [
     "AbortedValueCounts",
 ];
 
-/// A bug as the build with all of them lists it.
+/// An injectable bug, as listed by a binary that includes them.
 struct Bug {
     name: String,
     /// The part of Kafka that it belongs to.
@@ -153,11 +153,11 @@ struct Bug {
     what: String,
 }
 
-/// How a bug was caught, or `None`: it got away.
+/// The check that detected a bug, or `None` if it went undetected.
 type Caught = Option<By>;
 
 enum By {
-    /// The first seed that broke this promise or failed this assertion.
+    /// The first seed that violated this invariant or failed this assertion.
     Fuzz {
         seed: String,
         what: String,
@@ -177,13 +177,13 @@ impl fmt::Display for By {
     }
 }
 
-/// Without names: all bugs.
+/// Tests the named bugs, or all of them if none is named.
 pub fn zoo(names: &[String]) -> Result<()> {
     let program = build()?;
     let all = bugs(&program)?;
     if let Some(unknown) = names.iter().find(|name| all.iter().all(|bug| bug.name != **name)) {
         let known: Vec<&str> = all.iter().map(|bug| bug.name.as_str()).collect();
-        bail!("there is no bug {unknown}; there are {}", known.join(", "));
+        bail!("unknown bug {unknown}; choose from {}", known.join(", "));
     }
     let chosen: Vec<&Bug> = all.iter().filter(|bug| names.is_empty() || names.contains(&bug.name)).collect();
     let hunts = hunt_all(&program, &chosen, SEEDS)?;
@@ -204,7 +204,7 @@ fn shell() -> Result<Shell> {
     Ok(sh)
 }
 
-/// The binary with the bugs in it.
+/// Builds the binary with the injectable bugs.
 fn build() -> Result<PathBuf> {
     let sh = shell()?;
     lab::build_binary(&sh, Build::Checked)
@@ -217,40 +217,40 @@ fn bugs(program: &Path) -> Result<Vec<Bug>> {
         let mut cells = line.split('\t').map(str::to_owned);
         Some(Bug { name: cells.next()?, of: cells.next()?, what: cells.next()? })
     };
-    listed.lines().map(|line| bug(line).with_context(|| format!("no bug: {line}"))).collect()
+    listed.lines().map(|line| bug(line).with_context(|| format!("cannot parse the bug list entry: {line}"))).collect()
 }
 
-/// In the order of the bugs. Prints each as it ends.
+/// Tests the bugs in parallel and prints each result as it completes. Returns the results in the order of `bugs`.
 fn hunt_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> {
     let waiting = Mutex::new(bugs.iter().enumerate());
     let ended = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
         for _ in 0..HUNTERS {
             scope.spawn(|| {
-                while let Some((at, bug)) = { waiting.lock().expect("no hunter panics").next() } {
+                while let Some((at, bug)) = { waiting.lock().expect("no worker panics").next() } {
                     let begun = Instant::now();
                     let caught = hunt(program, &bug.name, seeds);
                     if let Ok(caught) = &caught {
-                        let by = caught.as_ref().map_or_else(|| "got away".to_owned(), By::to_string);
+                        let by = caught.as_ref().map_or_else(|| "not detected".to_owned(), By::to_string);
                         println!("{:<28} {:>5.0} s  {by}", bug.name, begun.elapsed().as_secs_f64());
                     }
-                    ended.lock().expect("no hunter panics").push((at, caught));
+                    ended.lock().expect("no worker panics").push((at, caught));
                 }
             });
         }
     });
-    let mut ended = ended.into_inner().expect("no hunter panicked");
+    let mut ended = ended.into_inner().expect("no worker panicked");
     ended.sort_by_key(|(at, _)| *at);
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// First the fuzz, then the test that is known for it.
+/// Tries to detect a bug with the fuzzer, and then with the test listed for it.
 fn hunt(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
     let mut first = 1;
     while let Some((seed, by)) = first_catch(program, Some(bug), first, seeds)? {
-        // A seed that breaks a promise without any bug has caught nothing.
+        // A seed that also violates an invariant without the bug does not count.
         if first_catch(program, None, seed, seed)?.is_none() {
             return Ok(Some(by));
         }
@@ -266,7 +266,7 @@ fn hunt(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     Ok(printed.contains("1 failed").then_some(By::Test { name, why }))
 }
 
-/// The first of these seeds that breaks a promise, and which.
+/// Returns the first seed in the range that violates an invariant, and which one.
 fn first_catch(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Result<Option<(u64, By)>> {
     let (sh, seeds, first) = (shell()?, (last + 1 - first).to_string(), first.to_string());
     let printed = cmd!(sh, "{program} zoo --seeds {seeds} --start {first}").envs(bug.map(|bug| ("LAB_BUG", bug)));
@@ -277,7 +277,7 @@ fn first_catch(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Resu
     Ok(Some((seed.parse()?, by)))
 }
 
-/// Writes the table of `docs/zoo.md` anew.
+/// Rewrites the table in `docs/zoo.md`.
 fn keep(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
     const HEAD: &str = "| Bug | What it does | Caught by |\n|---|---|---|\n";
     let path = crate::root().join("docs/zoo.md");
@@ -293,7 +293,7 @@ fn keep(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
 
 fn none_got_away(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
     let free: Vec<&str> = bugs.iter().zip(hunts).filter(|(_, by)| by.is_none()).map(|(b, _)| b.name.as_str()).collect();
-    ensure!(free.is_empty(), "{} of {} bugs got away: {}", free.len(), bugs.len(), free.join(", "));
-    println!("all {} bugs were caught", bugs.len());
+    ensure!(free.is_empty(), "{} of {} bugs were not detected: {}", free.len(), bugs.len(), free.join(", "));
+    println!("all {} bugs were detected", bugs.len());
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-/// So many of the most recently edited lessons are checked, and so many others.
+/// Number of recently edited lessons in the sample. `OTHERS` more are added.
 const RECENT: usize = 6;
 const OTHERS: usize = 6;
 
@@ -22,7 +22,7 @@ pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
     Ok(sample)
 }
 
-/// `edited` lists paths, the newest first.
+/// Chooses the sample. `edited` lists paths, newest first.
 fn choose(mut names: Vec<String>, edited: &str, commit: &str) -> Vec<String> {
     let age = |name: &String| edited.find(&format!("lessons/{name}/")).unwrap_or(usize::MAX);
     names.sort_by_key(age);
