@@ -1,4 +1,4 @@
-//! `perf produce|consume|e2e`: load from core's own clients, with throughput and percentiles of latency.
+//! `perf produce|consume|e2e`: generates load with core's clients, and reports throughput and latency percentiles.
 
 use std::{
     collections::VecDeque,
@@ -21,20 +21,20 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-/// How often progress is told.
+/// The interval between progress lines.
 const PROGRESS: Duration = Duration::from_secs(1);
-/// Records handed over before the sockets get a turn.
+/// The number of records sent before yielding to the socket tasks.
 const TURN: u64 = 256;
-/// Nothing came for this long: what was asked for is not there.
+/// The command fails if no record arrives for this long.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum PerfCommand {
-    /// Write records as fast as they are taken, or at a rate
+    /// Produce records as fast as possible, or at a fixed rate
     Produce(ProduceArgs),
-    /// Read records as fast as they come
+    /// Consume records as fast as possible
     Consume(ConsumeArgs),
-    /// Write one record at a time and wait until it is read
+    /// Measure end-to-end latency by producing and consuming one record at a time
     E2e(E2eArgs),
 }
 
@@ -47,7 +47,7 @@ pub(super) struct Load {
     records: u64,
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// End with one JSON object
+    /// Print the result as one JSON object
     #[arg(long)]
     json: bool,
 }
@@ -59,19 +59,19 @@ pub(super) struct ProduceArgs {
     /// Size of each value in bytes
     #[arg(long, default_value_t = 100, value_parser = size)]
     size: usize,
-    /// Records a second [default: as fast as they are taken]
+    /// Records per second [default: unlimited]
     #[arg(long, value_name = "N")]
     rate: Option<u32>,
-    /// So many different keys [default: no keys]
+    /// Number of distinct keys [default: no keys]
     #[arg(long, default_value_t = 0, hide_default_value = true, value_name = "N")]
     keys: u64,
-    /// 0, 1 or all
+    /// The producer's acks setting: 0, 1 or all
     #[arg(long, default_value = "all", value_parser = produce::acks)]
     acks: Acks,
-    /// linger.ms
+    /// The producer's linger.ms
     #[arg(long, default_value_t = 5, value_name = "MS")]
     linger: u64,
-    /// batch.size
+    /// The producer's batch.size
     #[arg(long, default_value_t = 16_384, value_name = "BYTES")]
     batch_size: usize,
 }
@@ -92,7 +92,7 @@ pub(super) struct E2eArgs {
     /// Size of each value in bytes
     #[arg(long, default_value_t = 100, value_parser = size)]
     size: usize,
-    /// 1 or all
+    /// The producer's acks setting: 1 or all
     #[arg(long, default_value = "all", value_parser = produce::acks)]
     acks: Acks,
 }
@@ -110,7 +110,7 @@ pub(super) fn run(command: PerfCommand) -> Outcome {
         PerfCommand::E2e(args) => &args.load,
     };
     if load.records == 0 {
-        return Err(Failure::usage("--records 0 measures nothing: at least 1 is wanted"));
+        return Err(Failure::usage("--records must be at least 1"));
     }
     let bootstrap = load.bootstrap.address()?;
     consume::require(&bootstrap, &load.topic, &[])?;
@@ -123,12 +123,12 @@ pub(super) fn run(command: PerfCommand) -> Outcome {
     })
 }
 
-/// What is counted while it runs.
+/// The throughput and latency metrics of a run.
 struct Meter {
     began: Instant,
     records: u64,
     bytes: u64,
-    /// Microseconds; whole run and since the last line.
+    /// Latencies in microseconds, for the whole run (`latency`) and since the last progress line (`recent`).
     latency: Histogram<u64>,
     recent: Histogram<u64>,
     told_at: Instant,
@@ -140,7 +140,7 @@ struct Meter {
 impl Meter {
     fn new(quiet: bool) -> Self {
         let now = Instant::now();
-        // Up to an hour: what takes longer is an hour.
+        // Latencies above one hour are recorded as one hour.
         let empty = || Histogram::new_with_bounds(1, 3_600_000_000, 3).expect("these bounds are allowed");
         Self {
             began: now,
@@ -215,7 +215,7 @@ fn ms(histogram: &Histogram<u64>, percentile: f64) -> String {
     format!("{:.2}", histogram.value_at_percentile(percentile) as f64 / 1000.0)
 }
 
-/// A value of letters that differ, so that compression has something to do.
+/// Generates a value of varying letters, so that it does not compress trivially.
 fn value(size: usize, n: u64) -> Bytes {
     (0..size as u64).map(|i| b'a' + ((i * 7 + n * 13 + i * n) % 26) as u8).collect()
 }
@@ -224,13 +224,13 @@ fn producer_config(acks: Acks) -> ProducerConfig {
     ProducerConfig {
         name: "kafka-lab-perf".into(),
         acks,
-        // Without acknowledgement by all there is nothing to be idempotent with (KIP-98).
+        // Idempotence requires acks=all (KIP-98).
         enable_idempotence: acks == Acks::All,
         ..ProducerConfig::default()
     }
 }
 
-/// Makes the record with a given number.
+/// Returns a function that builds the nth record.
 fn records(args: &ProduceArgs) -> impl Fn(u64) -> Record {
     let values: Vec<Bytes> = (0..16).map(|n| value(args.size, n)).collect();
     move |n| Record {
@@ -246,7 +246,7 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
     let producer = RunningProducer::start(bootstrap, config)?;
     producer.confirm_writes();
     let mut meter = Meter::new(args.load.json);
-    // When the record of each handle was handed over; handles count from 0.
+    // The send time of each record, by handle. Handles count from 0.
     let mut sent_at: VecDeque<Option<Instant>> = VecDeque::new();
     let mut first = 0;
     let mut take = |meter: &mut Meter, sent_at: &mut VecDeque<Option<Instant>>, deliveries: Vec<Delivery>| -> Outcome {
@@ -270,7 +270,7 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
         if let Some(rate) = args.rate {
             let due = meter.began + Duration::from_nanos(n.saturating_mul(1_000_000_000) / u64::from(rate.max(1)));
             if due > Instant::now() {
-                // Answers come meanwhile.
+                // Process acknowledgements while waiting.
                 while timeout(due.saturating_duration_since(Instant::now()), producer.stirred()).await.is_ok() {
                     take(&mut meter, &mut sent_at, producer.deliveries())?;
                 }
@@ -320,9 +320,9 @@ async fn consume(bootstrap: &str, args: &ConsumeArgs) -> Outcome {
         }
         let records = consumer.poll().await;
         if records.is_empty() && good.elapsed() > PATIENCE {
-            let why = consumer.retry_cause().unwrap_or_else(|| "there are no more".into());
-            return Err(Failure::new(format!("{} of {} records came: {why}", meter.records, args.load.records))
-                .next("Ask for fewer with --records, or write more with `kafka-lab perf produce`."));
+            let why = consumer.retry_cause().unwrap_or_else(|| "no more records are available".into());
+            return Err(Failure::new(format!("received only {} of {} records: {why}", meter.records, args.load.records))
+                .next("Lower --records, or write more records with `kafka-lab perf produce`."));
         }
         if !records.is_empty() {
             good = Instant::now();
@@ -342,13 +342,13 @@ async fn end_to_end(bootstrap: &str, args: &E2eArgs) -> Outcome {
     let config = ProducerConfig { linger_ms: 0, ..producer_config(args.acks) };
     let producer = RunningProducer::start(bootstrap, config)?;
     let consumer = consumer(bootstrap, &args.load, OffsetReset::Latest)?;
-    // The consumer has to know its end before there is something behind it.
+    // The consumer must resolve the end offset before the first record is produced.
     let ready = Instant::now();
     while !consumer.at_end() {
         consumer.stirred().await;
         if ready.elapsed() > PATIENCE {
-            let why = consumer.last_error().unwrap_or_else(|| "no leader answers".into());
-            return Err(Failure::new(format!("the consumer finds no end of {}: {why}", args.load.topic)));
+            let why = consumer.last_error().unwrap_or_else(|| "no leader responded".into());
+            return Err(Failure::new(format!("cannot find the end offsets of {}: {why}", args.load.topic)));
         }
     }
     let mut meter = Meter::new(args.load.json);
@@ -359,7 +359,7 @@ async fn end_to_end(bootstrap: &str, args: &E2eArgs) -> Outcome {
         clients::check(&producer.send(record).await?)?;
         producer.begin_flush();
         let read = async {
-            // Others may write to the topic too.
+            // Skip records from other producers.
             while !consumer.poll().await.iter().any(|record| record.value.as_ref() == Some(&value)) {
                 clients::check(&producer.deliveries())?;
             }

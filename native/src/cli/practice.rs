@@ -24,7 +24,8 @@ const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "re
 /// Commands that are Kafka clients.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
 const UNTIL_WITHIN: Duration = Duration::from_secs(90);
-/// A client that has chosen a dead broker can wait for a minute, while a new one finds the successor.
+/// The timeout of one attempt. A client that picked a dead broker can block for a minute, whereas a new client finds
+/// the successor.
 const ATTEMPT_WITHIN: Duration = Duration::from_secs(5);
 const REPEAT_AFTER: Duration = Duration::from_millis(500);
 
@@ -51,7 +52,7 @@ enum PracticeCommand {
         /// Number of controllers: nodes 101, 102, 103, ...
         #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..100))]
         controllers: u16,
-        /// A key of Kafka's server.properties, for every node
+        /// Set a property on every node, as in Kafka's server.properties. May be repeated
         #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
         config: Vec<(String, String)>,
     },
@@ -110,7 +111,7 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// The command's words with the option that selects the practice cluster.
+/// Returns the command's arguments, with the option that selects the practice cluster added.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();
     let mut line = words.to_vec();

@@ -1,4 +1,4 @@
-//! Tables for people and JSON for programs. Names come from clients and brokers, so control characters are escaped here.
+//! Prints tables and JSON. Names come from clients and brokers, so control characters are escaped here.
 
 use std::{borrow::Cow, io::Write};
 
@@ -53,7 +53,7 @@ pub(super) fn table(headings: &[&str], rows: &[Vec<String>]) {
     }
 }
 
-/// `1 2 3`, or a dash for nothing.
+/// Formats IDs as `1 2 3`, or as a dash if there are none.
 pub(super) fn ids(ids: &[i32]) -> String {
     let list = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
     if list.is_empty() { "-".into() } else { list }

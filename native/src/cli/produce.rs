@@ -34,33 +34,33 @@ const BLANK_LINE: &str = "no key separator in a blank line";
 #[derive(Debug, Args)]
 pub(super) struct ProduceArgs {
     topic: String,
-    /// Partition [default: chosen by the key, as Kafka's producer does]
+    /// Partition to write to [default: chosen by the key, as in Kafka's producer]
     #[arg(long, value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
-    /// Key of every record
+    /// Key to use for every record
     #[arg(long)]
     key: Option<OsString>,
-    /// Text between key and value of each line
+    /// Split each line into key and value at this text
     #[arg(long, value_name = "TEXT", conflicts_with = "key")]
     key_separator: Option<OsString>,
-    /// One record with this value, instead of standard input
+    /// Send one record with this value instead of reading standard input
     #[arg(long)]
     value: Option<OsString>,
-    /// 0, 1 or all
+    /// The producer's acks setting: 0, 1 or all
     #[arg(long, default_value = "all", value_parser = acks)]
     acks: Acks,
-    /// Give a record up when it is not stored within this time
+    /// Fail a record that is not acknowledged within this time
     #[arg(long, default_value = "30s", value_name = "TIME", value_parser = duration_ms)]
     timeout: u64,
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Print each batch that was stored
+    /// Print the result of each batch as JSON
     #[arg(long)]
     json: bool,
 }
 
 pub(super) fn acks(text: &str) -> Result<Acks, String> {
-    Acks::parse(text).ok_or_else(|| "0, 1 or all is wanted".into())
+    Acks::parse(text).ok_or_else(|| "expected 0, 1 or all".into())
 }
 
 pub(super) fn run(args: &ProduceArgs) -> Outcome {
@@ -104,7 +104,7 @@ struct Session<'a> {
     args: &'a ProduceArgs,
     producer: RunningProducer,
     max_line_bytes: usize,
-    /// A person is typing, so a bad line is reported and skipped.
+    /// Whether a user is typing the input, in which case a bad line is reported and skipped.
     interactive: bool,
     lines: u64,
     /// Numbers of the skipped lines, in ascending order.
@@ -147,14 +147,15 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Sends lines until the input ends, a signal arrives or a record fails. The error is a fault of the input.
+    /// Sends lines until the input ends, a signal arrives or a record fails. Returns an error only for invalid or
+    /// unreadable input.
     async fn send_input(&mut self, interrupt: &Cell<Option<Interrupt>>) -> Outcome {
         if let Some(value) = &self.args.value {
             let record = record(self.args, bytes(value)).doing(|| "--value".into())?;
             return self.send(record).await.doing(|| "--value".into());
         }
         if self.interactive {
-            print::note("one record a line, end with Ctrl-D");
+            print::note("enter one record per line; press Ctrl-D to finish");
         }
         let (mut chunks, mut splitter) = (lines::read_stdin(), LineSplitter::new(self.max_line_bytes));
         while interrupt.get().is_none_or(|interrupt| Instant::now() < interrupt.drain_until) {

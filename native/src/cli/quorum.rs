@@ -1,4 +1,4 @@
-//! `quorum describe`: who leads the metadata quorum and how far each replica is.
+//! `quorum describe`: shows the metadata quorum's leader and each replica's progress.
 
 use clap::Subcommand;
 use lab_core::wire::describe_quorum::{DescribeQuorumRequest, PartitionData, ReplicaState, TopicData};
@@ -12,7 +12,7 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(super) enum QuorumCommand {
-    /// Leader, epoch, high watermark, voters and observers
+    /// Show the quorum's leader, epoch, high watermark, voters and observers
     Describe {
         #[command(flatten)]
         bootstrap: Bootstrap,
@@ -36,7 +36,7 @@ pub(super) fn run(command: QuorumCommand) -> Outcome {
         return Err(refused(what, answer.error_code, answer.error_message.as_deref()));
     }
     let quorum = answer.topics.into_iter().next().and_then(|topic| topic.partitions.into_iter().next());
-    let quorum = quorum.ok_or_else(|| Failure::new("the broker did not answer"))?;
+    let quorum = quorum.ok_or_else(|| Failure::new("the broker's response has no result"))?;
     if quorum.error_code != 0 {
         return Err(refused(what, quorum.error_code, quorum.error_message.as_deref()));
     }

@@ -1,4 +1,4 @@
-//! `replay`: a session of the simulator, or the recording of one node, run again and compared.
+//! `replay`: reruns a simulator session or one node's recording, and compares the result.
 
 use std::{path::Path, time::Instant};
 
@@ -15,10 +15,11 @@ use crate::failure::{Failure, Outcome, While};
 
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {
-    /// The recording of a node (from `up --record`), or a session: a link, its text, or a file that holds it
+    /// A node's recording (from `up --record`), or a simulator session as a link, the link's text or a file containing
+    /// it
     #[arg(value_name = "FILE-OR-LINK")]
     what: String,
-    /// The hash that it ended with elsewhere; another one is a failure
+    /// Fail unless the run ends with this hash
     #[arg(long, value_name = "HEX")]
     hash: Option<String>,
     #[arg(long)]
@@ -38,7 +39,7 @@ pub(super) fn run(args: &ReplayArgs) -> Outcome {
     let hash = if Recording::recognizes(&bytes) { recording(bytes, args.json)? } else { session(&bytes, args.json)? };
     match &args.hash {
         Some(wanted) if *wanted != hash => Err(Failure::new(format!("the run ended with hash {hash}, not {wanted}"))
-            .next("It was recorded by another version of the lab, or this is a bug: a replay never differs.")),
+            .next("Replays are deterministic, so either another version of kafka-lab recorded it, or this is a bug.")),
         _ => Ok(()),
     }
 }
@@ -57,9 +58,9 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
             "ended": replayed.ended, "hash": hash, "wall_ms": wall_ms,
         }));
     } else {
-        let end = if replayed.ended { "up to its clean end" } else { "up to where the recording was cut off" };
+        let end = if replayed.ended { "up to a clean shutdown" } else { "up to the point where the recording is truncated" };
         println!(
-            "{} {}: {} inputs replayed in {wall_ms} ms, {end}, each with the outcome that was recorded",
+            "{} {}: {} inputs replayed in {wall_ms} ms, {end}, all matching the recorded outcome",
             program.name(),
             program.node(),
             replayed.inputs
@@ -90,11 +91,11 @@ fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure
 
 fn session(bytes: &[u8], as_json: bool) -> Outcome<String> {
     let no_session = |why: String| {
-        Failure::new(format!("this is no session and no recording: {why}"))
+        Failure::new(format!("the input is neither a session nor a recording: {why}"))
             .next("A session is what the page's Share button copies; `kafka-lab up --record` writes recordings.")
     };
     let text = std::str::from_utf8(bytes).map_err(|_| no_session("it is not text".into()))?;
-    // A whole address of the page will do: what counts follows `#s=`.
+    // Accept a full page URL: the session follows `#s=`.
     let text = text.trim_start_matches('\u{feff}').trim().rsplit("#s=").next().unwrap_or_default();
     if text.contains("#scenario=") {
         return Err(no_session("the address names only a scenario; run it with `kafka-lab sim --scenario`".into()));

@@ -1,4 +1,4 @@
-//! `serve`: the page alone.
+//! `serve`: serves the page without a cluster.
 
 use tokio::{
     runtime::Builder,

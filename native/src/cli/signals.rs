@@ -31,7 +31,8 @@ impl Signals {
     }
 }
 
-/// Whether SIGHUP is known not to be ignored. A handler would undo `nohup`, and only Linux tells, so elsewhere there is none.
+/// Whether SIGHUP is known not to be ignored. A handler would defeat `nohup`, and only Linux exposes the ignored
+/// signals, so no handler is installed elsewhere.
 fn handles_hangup() -> bool {
     if !cfg!(target_os = "linux") {
         return false;

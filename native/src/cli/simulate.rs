@@ -1,4 +1,4 @@
-//! `sim`: a scenario in the simulator, without a page.
+//! `sim`: runs a scenario in the simulator, without the page.
 
 use std::{
     collections::BTreeMap,
@@ -26,16 +26,16 @@ pub(super) struct SimArgs {
     scenario: String,
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Simulated time
+    /// Simulated time to run for
     #[arg(long = "for", default_value = "60s", value_name = "TIME", value_parser = duration_ms)]
     for_ms: u64,
     /// The producers' linger.ms
     #[arg(long, value_name = "MS")]
     linger: Option<u64>,
-    /// Write every event, one JSON object a line
+    /// Write every event to this file, one JSON object per line
     #[arg(long, value_name = "FILE")]
     trace: Option<PathBuf>,
-    /// Write a recording of each life of each node into this folder, for `kafka-lab replay`
+    /// Record each incarnation of each node into this directory, for `kafka-lab replay`
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
     #[arg(long)]
@@ -75,7 +75,7 @@ pub(super) fn sim(args: &SimArgs) -> Outcome {
     broken(&world)
 }
 
-/// `node-1.recording`, and for later lives `node-1.recording.2` and so on.
+/// Writes `node-1.recording`, then `node-1.recording.2` and so on for later incarnations.
 fn save_recordings(world: &World, dir: &Path) -> Outcome {
     let what = || format!("cannot write recordings into {}", dir.display());
     std::fs::create_dir_all(dir).doing(what)?;
@@ -111,6 +111,6 @@ pub(super) fn report(world: &World, scenario: &str, wall_ms: u64, as_json: bool)
 pub(super) fn broken(world: &World) -> Outcome {
     match world.violations() {
         [] => Ok(()),
-        broken => Err(Failure::new(format!("promises were broken:\n  {}", broken.join("\n  ")))),
+        broken => Err(Failure::new(format!("invariants were violated:\n  {}", broken.join("\n  ")))),
     }
 }

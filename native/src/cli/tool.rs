@@ -1,4 +1,4 @@
-//! `kafka-lab tool kafka-topics --list`: Kafka's own tools with their own flags, without Java.
+//! `kafka-lab tool kafka-topics --list`: Kafka's command-line tools with their usual flags, without Java.
 
 mod host;
 mod program;

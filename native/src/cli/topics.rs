@@ -12,7 +12,7 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(super) enum TopicsCommand {
-    /// Names of all topics
+    /// List all topics
     List {
         #[command(flatten)]
         bootstrap: Bootstrap,
@@ -25,10 +25,10 @@ pub(super) enum TopicsCommand {
         /// Number of partitions [default: the cluster's num.partitions]
         #[arg(long, default_value_t = -1, hide_default_value = true, allow_negative_numbers = true)]
         partitions: i32,
-        /// Copies of each partition [default: the cluster's default.replication.factor]
+        /// Number of replicas of each partition [default: the cluster's default.replication.factor]
         #[arg(long, default_value_t = -1, hide_default_value = true, allow_negative_numbers = true)]
         replication_factor: i16,
-        /// A key of the topic's configuration
+        /// Set a topic configuration value. May be repeated
         #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
         config: Vec<(String, String)>,
         #[command(flatten)]
@@ -36,9 +36,9 @@ pub(super) enum TopicsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Leaders, replicas and in-sync replicas of each partition
+    /// Show each partition's leader, replicas and in-sync replicas
     Describe {
-        /// All topics when missing
+        /// Topics to describe [default: all]
         topics: Vec<String>,
         #[command(flatten)]
         bootstrap: Bootstrap,
@@ -132,7 +132,7 @@ fn delete(bootstrap: &str, topic: &str, as_json: bool) -> Outcome {
             DeleteTopicsRequest { topic_names: vec![topic.into()], ..request }
         }
     })?;
-    let result = answer.responses.first().ok_or_else(|| Failure::new("the broker did not answer for the topic"))?;
+    let result = answer.responses.first().ok_or_else(|| Failure::new("the broker's response has no result for the topic"))?;
     if result.error_code != 0 {
         return Err(refused(
             &format!("cannot delete topic {topic}"),

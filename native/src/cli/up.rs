@@ -1,4 +1,4 @@
-//! `up`: a real cluster.
+//! `up`: starts a real cluster.
 
 use std::{
     io::{IsTerminal, Write},
@@ -36,10 +36,11 @@ pub(super) struct UpArgs {
     /// Number of controllers: nodes 101, 102, 103, ... [default: 3, or as stored in DIR]
     #[arg(long)]
     controllers: Option<u16>,
-    /// The first brokers are the controllers too
+    /// Run the controllers on the first brokers (combined mode)
     #[arg(long)]
     combined: bool,
-    /// Broker i listens on PORT+i-1, controller 101 on PORT+100 [default: 9092, or as stored in DIR]
+    /// Port of the first broker. Broker i listens on PORT+i-1, controller 101 on PORT+100 [default: 9092, or as stored
+    /// in DIR]
     #[arg(long)]
     port: Option<u16>,
     /// The address that brokers advertise. 0.0.0.0 advertises this machine's name [default: 127.0.0.1, or as stored in DIR]
@@ -48,13 +49,13 @@ pub(super) struct UpArgs {
     /// The address that brokers bind [default: --host if it is an IP address or localhost, else all addresses]
     #[arg(long, value_name = "HOST", value_parser = host, requires = "host")]
     bind: Option<String>,
-    /// Address of the page
+    /// Address to serve the web page on
     #[arg(long, default_value = "127.0.0.1:8080", value_name = "HOST:PORT")]
     http: String,
-    /// Do not serve the page, nor the cluster's /metrics and /healthz
+    /// Do not serve the web page or the cluster's /metrics and /healthz
     #[arg(long, conflicts_with = "http")]
     no_page: bool,
-    /// Each node serves its own /metrics and /healthz: broker i on PORT+i-1, controller 101 on PORT+100
+    /// Serve /metrics and /healthz on each node: broker i on PORT+i-1, controller 101 on PORT+100
     #[arg(long, value_name = "PORT")]
     metrics_port: Option<u16>,
     /// The address that --metrics-port binds [default: 127.0.0.1]
@@ -62,21 +63,21 @@ pub(super) struct UpArgs {
     metrics_host: Option<String>,
     #[command(flatten)]
     dir: Dir,
-    /// A key of Kafka's server.properties, for every node
+    /// Set a property on every node, as in Kafka's server.properties. May be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     config: Vec<(String, String)>,
-    /// Write down all that reaches each node, in DIR/node-ID/recording, for `kafka-lab replay`
+    /// Record each node's input in DIR/node-ID/recording, for `kafka-lab replay`
     #[arg(long)]
     record: bool,
-    /// Begin anew: the data of an earlier cluster in the folder is lost
+    /// Delete the existing cluster in DIR and all its data, and start a new one
     #[arg(long)]
     fresh: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
 
-/// A host that the brokers can reach each other by.
+/// Parses a host name or address at which the brokers can reach each other.
 fn host(text: &str) -> Result<String, String> {
     let host = text.trim_matches(['[', ']']);
     match (host, 0).to_socket_addrs() {
@@ -132,7 +133,7 @@ impl UpArgs {
         Ok(layout)
     }
 
-    /// Reports a port that is in use here, and not in a node's log.
+    /// Checks the node's ports up front, so that a conflict is reported here instead of in the node's log.
     fn check_ports(&self, config: &ServerConfig) -> Outcome {
         node::check_ports(config)?;
         let Some(first) = self.metrics_port else { return Ok(()) };
@@ -153,10 +154,10 @@ pub(super) fn check_config(config: &[(String, String)]) -> Outcome {
 
 pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     check_config(&args.config)?;
-    // Before anything is written: an address that cannot be bound leaves no directory behind.
+    // Bind before writing anything, so that a failure leaves no directory behind.
     let http = (!args.no_page).then(|| http::bind(&args.http)).transpose()?;
     let layout = args.open()?;
-    let kept = if layout.existed { ", started again with its data" } else { "" };
+    let kept = if layout.existed { ", restarted with its existing data" } else { "" };
     println!("cluster {} in {}{kept}", layout.file.cluster_id, layout.dir.display());
     for preset in &layout.file.presets {
         println!("lab preset: {}={} (Kafka's default is {})", preset.key, preset.value, preset.kafka_default);
@@ -194,7 +195,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     result
 }
 
-/// Scripts wait for this line: it must not stay in a buffer.
+/// Prints a line and flushes it, because scripts wait for it.
 pub(super) fn say(line: &str) {
     let mut out = std::io::stdout();
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());
@@ -205,9 +206,9 @@ fn confirm_removal(old: &OldCluster, dir: &Path, yes: bool) -> Outcome {
         let name = old.cluster_id.as_ref().map_or_else(|| "the cluster".to_owned(), |id| format!("cluster {id}"));
         let question = format!("{name} in {} and all its data will be lost", dir.display());
         if !std::io::stdin().is_terminal() {
-            return Err(Failure::usage(question).next("Add --yes if that is what you want."));
+            return Err(Failure::usage(question).next("Add --yes to confirm."));
         }
-        eprint!("{question}. Type yes to go on: ");
+        eprint!("{question}. Type yes to continue: ");
         let mut answer = String::new();
         std::io::stdin().read_line(&mut answer).doing(|| "cannot read the answer".into())?;
         if answer.trim() != "yes" {

@@ -1,4 +1,5 @@
-//! `zoo`: the bugs that core can be given, to see who catches them (docs/zoo.md). `LAB_BUG=NAME` lets one out.
+//! `zoo`: mutation testing. Lists the bugs that can be injected into core, or finds a seed that detects one
+//! (docs/zoo.md). `LAB_BUG=NAME` enables a bug.
 
 use std::{io::Write, panic, process::exit, sync::mpsc, thread, time::Duration};
 
@@ -10,27 +11,27 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// First all seeds run in worlds that are drawn for them, which catch most; then in the sandbox, and with a group.
+/// The scenarios in search order: random clusters, which detect most bugs, then the sandbox, then a consumer group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 
 const HOW_TO_BUILD: &str = "In a checkout, `cargo xtask test binary` builds target/checked/kafka-lab, which can.";
 
-/// A seed takes a second. What takes so long does not end.
+/// The timeout for one seed. A seed normally takes a second, so a run this long is considered hung.
 const LIMIT: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Args)]
 pub(super) struct ZooArgs {
-    /// Look for the first of so many seeds that catches what LAB_BUG=NAME lets out, instead of listing the bugs
+    /// Instead of listing the mutations, search N seeds for the first that detects the one enabled by LAB_BUG=NAME
     #[arg(long, value_name = "N")]
     seeds: Option<u64>,
-    /// The first seed
+    /// First seed
     #[arg(long, default_value_t = 1)]
     start: u64,
 }
 
-/// Prints a line for each bug: name, where it belongs, what it does. Or one for the seed that catches the bug, if any does:
-/// seed, scenario, the broken promise, what was seen. Between them are tabs.
+/// Prints one tab-separated line per bug: name, component and description. With `--seeds`, prints a line for the first
+/// seed that detects the enabled bug, if any: seed, scenario, violated invariant and details.
 pub(super) fn run(args: &ZooArgs) -> Outcome {
     let Some(seeds) = args.seeds else {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));
@@ -53,7 +54,8 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     Ok(())
 }
 
-/// The first promise that the seed breaks, and the details. A panic of core ends the search: it is printed likewise.
+/// Returns the first invariant that the seed violates, with details. A panic in core is printed in the same format and
+/// ends the search.
 fn wrong(seed: u64, scenario: &'static str) -> Option<String> {
     panic::set_hook(Box::new(move |why| {
         let what = why.payload_as_str().unwrap_or_default().lines().next().unwrap_or_default();
@@ -64,7 +66,7 @@ fn wrong(seed: u64, scenario: &'static str) -> Option<String> {
     }));
     let (tell, told) = mpsc::channel();
     thread::spawn(move || {
-        let outcome = fuzz::run(seed, scenario).expect("the scenario has a name");
+        let outcome = fuzz::run(seed, scenario).expect("the scenario is valid");
         let _ = tell.send(outcome.violations.first().map(|broken| broken.replacen(": ", "\t", 1)));
     });
     told.recv_timeout(LIMIT).unwrap_or_else(|_| Some("every seed ends\tthis one does not".into()))

@@ -1,4 +1,4 @@
-//! The files and the cluster of a tool that runs as a program.
+//! File access and cluster selection for a tool that runs as a native program.
 
 use std::{fs::File, io::Read};
 
@@ -28,7 +28,8 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// An address is never substituted. If the options before the tool's name select a cluster too, both must agree.
+    /// Resolves the bootstrap addresses. An address given to the tool is never replaced. If the options before the
+    /// tool's name also select a cluster, both must agree.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

@@ -1,7 +1,7 @@
 //! Connects a tool to the standard streams and signals of this process.
 //!
-//! Reads and writes block on other threads, so heartbeats go on while a pipe is full. At most one read and one write are in
-//! progress, and the tool waits for them: that is the back-pressure.
+//! Reads and writes block on other threads, so heartbeats continue while a pipe is full. At most one read and one write
+//! are in progress, and the tool waits for them, which provides back-pressure.
 
 use std::{
     future::pending,
@@ -58,7 +58,7 @@ struct Program {
     /// The exit status of the first signal, and its time.
     signal: Option<(u8, Instant)>,
     failed: bool,
-    /// Since when the tool has been retrying, and whether that was reported.
+    /// The time at which the tool started retrying, and whether that was reported.
     trouble: Option<(Instant, bool)>,
 }
 
@@ -99,7 +99,7 @@ pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
 }
 
 impl Program {
-    /// Starts the next write and the next read. `false`: the tool has ended and its output is written.
+    /// Starts the next write and the next read. Returns `false` once the tool has exited and its output is written.
     fn start_io(&mut self) -> bool {
         while self.writing.is_none() {
             let note = (!self.notes.is_empty()).then(|| (Stream::Stderr, std::mem::take(&mut self.notes).into_bytes()));

@@ -22,11 +22,11 @@ use crate::{
 const UNSUPPORTED: &str = "version-mapping feature-dependencies --add-scram -S --release-version -r \
                            --no-initial-controllers -N --initial-controllers -I";
 
-/// Format and inspect a data directory, and generate cluster ids
+/// Format and inspect a data directory, and generate cluster IDs
 #[derive(Debug, Parser)]
 #[command(name = "kafka-storage", infer_long_args = true, disable_help_subcommand = true)]
 enum Storage {
-    /// Print a random cluster id
+    /// Print a random cluster ID
     RandomUuid,
     /// Print the identity that is stored in a node's data directory
     Info {
@@ -39,7 +39,7 @@ enum Storage {
         /// The node's server.properties
         #[arg(short, long, value_name = "FILE")]
         config: PathBuf,
-        /// The id that all nodes of the cluster share, as random-uuid prints it
+        /// The ID shared by all nodes of the cluster, as printed by random-uuid
         #[arg(short = 't', long, value_name = "ID", allow_hyphen_values = true)]
         cluster_id: String,
         /// Succeed if the directory is already formatted for this cluster and node
@@ -48,13 +48,13 @@ enum Storage {
         /// Require this node to be the only controller
         #[arg(short, long)]
         standalone: bool,
-        /// Require a feature level. Only the level that the lab always formats is accepted
+        /// Require a feature level. Only the level that kafka-lab always formats with is accepted
         #[arg(short, long, value_name = "NAME=LEVEL")]
         feature: Vec<String>,
     },
 }
 
-/// `words` begins with the tool's name. Every failure has status 1, as with the other tools.
+/// Runs the tool. `words` starts with the tool's name. Every failure has status 1, as with the other tools.
 pub(super) fn run(words: &[String]) -> Outcome {
     let is_given = |name: &&str| words.iter().any(|word| word.split('=').next() == Some(*name));
     if let Some(name) = UNSUPPORTED.split(' ').find(is_given) {
