@@ -1,5 +1,5 @@
-//! The clients of a cluster. Those of the lab, simulated or real, tell of themselves; of those of somebody else it is known
-//! what the brokers see.
+//! Views of a cluster's clients. The lab's own clients, simulated or real, report their state; external clients are
+//! known only through the brokers.
 
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
@@ -10,7 +10,7 @@ use crate::{
     time::Time,
 };
 
-/// One client. A new kind is a variant here, a row in [`Self::who`] and in [`by_kind`].
+/// One client. A new kind needs a variant here and an entry in [`Self::who`] and in [`by_kind`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ClientView {
@@ -19,7 +19,7 @@ pub enum ClientView {
     Application(Box<ApplicationView>),
 }
 
-/// What clients of all kinds tell.
+/// The fields common to all kinds of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Who<'a> {
     pub kind: NodeKind,
@@ -42,7 +42,7 @@ impl ClientView {
         Who { kind, id, name, foreign, process }
     }
 
-    /// The same client, as its world knows it.
+    /// Returns the view with its process state set to `state`.
     #[must_use]
     pub fn in_state(mut self, state: ProcessState) -> Self {
         match &mut self {
@@ -54,7 +54,7 @@ impl ClientView {
     }
 }
 
-/// Clients as JSON has them: whoever reads the view of a page asks for `producers`, `consumers` or `applications`.
+/// Serializes clients as three JSON lists: `producers`, `consumers` and `applications`.
 pub(super) mod by_kind {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -94,16 +94,16 @@ pub(super) mod by_kind {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ProducerView {
     pub id: NodeId,
-    /// "P1".
+    /// The display name, such as "P1".
     pub name: String,
-    /// A program of somebody else, known by what the brokers see of it.
+    /// Whether this is an external client, known only through the brokers.
     pub foreign: bool,
     pub process: ProcessState,
     pub acks: String,
     pub producer_id: i64,
     pub producer_epoch: i16,
     pub acked: u64,
-    /// Buffered or in flight.
+    /// The number of records that are buffered or in flight.
     pub waiting: u64,
     /// The oldest batches of the waiting records.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -113,20 +113,20 @@ pub struct ProducerView {
     pub last_error: Option<String>,
     /// Per partition: the last acknowledged offset.
     pub acked_offsets: Vec<(TopicPartition, i64)>,
-    /// The brokers that it takes for the leaders of its topics; none before it has asked.
+    /// The leaders of the producer's topics according to its metadata. Empty before the first Metadata response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
-    /// Of one that writes in transactions.
+    /// Set only for a transactional producer.
     pub transactional_id: Option<String>,
     pub transaction: TransactionPhase,
 }
 
-/// How far a producer has come with its transaction.
+/// The phase of a producer's current transaction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum TransactionPhase {
-    /// Nothing was written since the last.
+    /// Nothing has been written since the last transaction.
     #[default]
     None,
     Open,
@@ -153,64 +153,64 @@ pub enum ApplicationPhase {
     SendingOffsets,
     CommittingTransaction,
     AbortingTransaction,
-    /// Without transactions: waiting for its output to be acknowledged.
+    /// Without transactions: waiting for the output records to be acknowledged.
     Flushing,
     /// Without transactions: `commitSync`.
     CommittingOffsets,
     Closing,
 }
 
-/// An application that reads, and writes what it makes of that.
+/// A read-process-write application.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ApplicationView {
-    /// Its id, name and process are those of the application.
+    /// The consumer, whose ID, name and process state are the application's.
     pub consumer: ConsumerView,
     pub producer: ProducerView,
-    /// The topic that it writes to.
+    /// The output topic.
     pub into: String,
-    /// Otherwise at least once.
+    /// Whether processing is exactly-once rather than at-least-once.
     pub exactly_once: bool,
     #[serde(default)]
     pub phase: ApplicationPhase,
-    /// What it did outside of Kafka since it was started: one payment for each record that it worked on.
+    /// The number of side effects outside Kafka since the application started: one payment per processed record.
     pub effects: u64,
-    /// Of these, for records that it had worked on before: no transaction takes them back.
+    /// The number of those side effects that were duplicates from reprocessing. Transactions cannot roll them back.
     pub effects_again: u64,
-    /// Transactions, since it was started.
+    /// The number of transactions committed since the application started.
     pub committed: u64,
     pub aborted: u64,
 }
 
-/// Of a simulated world also those that do not run, with what they last said.
+/// A consumer's state. In a simulation, a stopped consumer is shown with its last known state.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ConsumerView {
     pub id: NodeId,
-    /// "A".
+    /// The display name, such as "A".
     pub name: String,
-    /// A program of somebody else, known by what the brokers see of it.
+    /// Whether this is an external client, known only through the brokers.
     pub foreign: bool,
     pub process: ProcessState,
     pub read: u64,
     pub positions: Vec<PositionView>,
-    /// The brokers that it takes for the leaders of these; none before it has asked.
+    /// The leaders of the consumer's partitions according to its metadata. Empty before the first Metadata response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
     /// `isolation.level=read_committed`
     #[serde(default)]
     pub reads_committed: bool,
     pub last_error: Option<String>,
-    /// Its group, if it is in one.
+    /// The consumer's group, if any.
     pub group_id: Option<String>,
     pub member_id: Option<String>,
-    /// -1: in none.
+    /// The group generation, or -1 if the consumer is not in one.
     pub generation: i32,
-    /// The record that its application works on, where it takes its time.
+    /// The record being processed, if the application has a processing delay.
     pub working_on: Option<(TopicPartition, i64)>,
-    /// Records that the application was given and has not worked off, that one included.
+    /// The number of polled records not yet processed, including the current one.
     pub unprocessed: u64,
-    /// How long its application works on each record. One that takes no time tells nothing of being done with it.
+    /// The processing time per record. At 0, the application emits no event for a processed record.
     pub processing_ms: u64,
-    /// Its worker pool, if it processes several records at once.
+    /// The worker pool, if the consumer processes several records concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<PoolView>,
 }
@@ -226,12 +226,12 @@ pub struct PoolView {
 /// A client of the cluster: all connections with one `client.id` from one host.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ConnectedClient {
-    /// Made of name and host, the same everywhere: see [`Self::id_of`].
+    /// An ID derived from the client ID and host, identical on every broker. See [`Self::id_of`].
     pub id: NodeId,
     pub client_id: String,
     pub host: String,
     pub software: String,
-    /// Brokers it is connected to.
+    /// The brokers that the client is connected to.
     pub brokers: Vec<NodeId>,
     pub versions: Vec<(String, i16)>,
     pub requests: u64,
@@ -241,9 +241,9 @@ pub struct ConnectedClient {
 }
 
 impl ConnectedClient {
-    /// The id of the client of that name at the other end of a connection from `address`.
+    /// Derives a client's ID from its `client.id` and the host in `address`.
     pub fn id_of(client_id: &str, address: &str) -> NodeId {
-        // FNV-1a: the same in every process.
+        // FNV-1a gives the same hash in every process.
         let bytes = client_id.bytes().chain([0]).chain(host_of(address).bytes());
         let hash = bytes.fold(0x811c_9dc5_u32, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193));
         NodeId(NodeId::FIRST_CLIENT + (hash % 1_000_000_000) as i32)

@@ -1,4 +1,4 @@
-//! What follows from the views of all nodes together: who is active, which groups and clients there are, and the headline.
+//! Cluster-wide state derived from the views of all nodes: the active controller, groups, clients and the headline.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::{
     trace::Names,
 };
 
-/// One line of a partition for large letters: the newest belief of the active controller, with the offsets of its leader.
+/// A partition's summary: its state according to the active controller, with its leader's offsets.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Headline {
     pub partition: PartitionView,
@@ -30,7 +30,8 @@ impl Names for ClusterView {
 }
 
 impl ClusterView {
-    /// The active controller with the newest quorum epoch, if one is alive. A deposed one that does not know it loses.
+    /// Returns the active controller. If several claim the role, live ones win, then the highest quorum epoch, which
+    /// excludes a deposed leader.
     pub fn active_controller(&self) -> Option<&NodeView> {
         let active = |n: &&NodeView| n.controller.as_ref().is_some_and(|c| c.active.is_some());
         let epoch = |n: &&NodeView| (n.process != ProcessState::Down, n.controller.as_ref().map_or(-1, |c| c.epoch));
@@ -50,12 +51,12 @@ impl ClusterView {
         self.clients.iter().filter_map(|client| if let ClientView::Producer(p) = client { Some(p) } else { None })
     }
 
-    /// Producers, also those by which applications write.
+    /// Returns all producers, including those of applications.
     pub fn writers(&self) -> impl Iterator<Item = &ProducerView> + Clone {
         self.producers().chain(self.applications().map(|application| &application.producer))
     }
 
-    /// Also those by which applications read.
+    /// Returns all consumers, including those of applications.
     pub fn consumers(&self) -> impl Iterator<Item = &ConsumerView> + Clone {
         self.clients.iter().filter_map(|client| match client {
             ClientView::Consumer(consumer) => Some(consumer),
@@ -68,7 +69,7 @@ impl ClusterView {
         self.clients.iter().filter_map(|client| if let ClientView::Application(a) = client { Some(&**a) } else { None })
     }
 
-    /// Every client that a live broker has a connection of, by name and host.
+    /// Returns every client connected to a live broker, grouped by client ID and host.
     pub fn connected_clients(&self) -> Vec<ConnectedClient> {
         let mut clients: BTreeMap<NodeId, ConnectedClient> = BTreeMap::new();
         for node in self.nodes.iter().filter(|node| node.process == ProcessState::Alive) {
@@ -107,8 +108,8 @@ impl ClusterView {
         clients
     }
 
-    /// Every group as its coordinator has it, with the positions that its members know and the lag. Where two brokers
-    /// take themselves for the coordinator, the one with the newer generation speaks.
+    /// Returns every group as its coordinator sees it, with the members' positions and the lag. If two brokers claim to
+    /// coordinate a group, the newer generation wins.
     pub fn groups(&self) -> Vec<GroupView> {
         let alive = |n: &&NodeView| n.process != ProcessState::Down;
         let mut groups: Vec<GroupView> = Vec::new();
@@ -148,7 +149,8 @@ impl ClusterView {
         groups
     }
 
-    /// Every transactional id with its coordinator. Where two brokers take themselves for that, the newer epoch speaks.
+    /// Returns every transactional ID with its coordinator. If two brokers claim to coordinate an ID, the newer
+    /// producer ID and epoch win.
     pub fn transactions(&self) -> impl Iterator<Item = (NodeId, &TransactionView)> {
         let mut known: BTreeMap<&str, (NodeId, &TransactionView)> = BTreeMap::new();
         for node in self.nodes.iter().filter(|node| node.process != ProcessState::Down) {
@@ -164,7 +166,7 @@ impl ClusterView {
         known.into_values()
     }
 
-    /// Every partition as the active controller has it, with the offsets its leader believes.
+    /// Returns every partition as the active controller sees it, with the offsets that its leader reports.
     pub fn headline(&self) -> Vec<Headline> {
         let Some(active) = self.active_controller().and_then(|n| n.controller.as_ref()?.active.as_ref()) else {
             return Vec::new();

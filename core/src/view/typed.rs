@@ -1,15 +1,15 @@
-//! What stands in a terminal.
+//! The state of the terminal.
 
 use serde::{Deserialize, Serialize};
 
-/// The newest command of a terminal: one for a tool of Kafka's ([`crate::tool`]).
+/// The terminal's most recent command, which runs one of Kafka's CLI tools ([`crate::tool`]).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Typed {
-    /// How many came before it.
+    /// The number of earlier commands.
     pub number: usize,
     pub line: String,
-    /// What the tool has printed.
+    /// The tool's output so far.
     pub said: String,
-    /// The tool runs: what is typed now goes to it.
+    /// Whether the tool is still running, and so receives further input.
     pub runs: bool,
 }

@@ -1,4 +1,4 @@
-//! AddOffsetsToTxn (key 25): a transaction will commit offsets of a group (KIP-98).
+//! AddOffsetsToTxn (key 25): adds a group's offset commits to a transaction (KIP-98).
 
 use lab_derive::Message;
 

@@ -1,5 +1,5 @@
-//! AddPartitionsToTxn (key 24): partitions that a transaction writes to (KIP-98). Clients speak versions 0 to 3; since version 4
-//! it is what leaders ask of a coordinator before they take the first batch of a transaction (KIP-890).
+//! AddPartitionsToTxn (key 24): adds partitions to a transaction (KIP-98). Clients use versions 0 to 3. From version 4,
+//! partition leaders send it to the coordinator before they accept a transaction's first batch (KIP-890).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! AddRaftVoter (key 80): one more voter of the quorum (KIP-853).
+//! AddRaftVoter (key 80): adds a voter to the quorum (KIP-853).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! AlterConfigs (key 33): the older API, which replaces all that is set on a resource.
+//! AlterConfigs (key 33): the older API, which replaces a resource's entire configuration.
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! AlterPartition (key 56): a leader asks the controller for another ISR (KIP-497).
+//! AlterPartition (key 56): a leader requests an ISR change from the controller (KIP-497).
 
 use lab_derive::Message;
 

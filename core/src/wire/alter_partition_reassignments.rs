@@ -1,4 +1,4 @@
-//! AlterPartitionReassignments (key 45): other replicas for partitions, or the end of such a move (KIP-455).
+//! AlterPartitionReassignments (key 45): starts or cancels partition reassignments (KIP-455).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! AlterReplicaLogDirs (key 34, KIP-113): replicas move to another log directory of their broker.
+//! AlterReplicaLogDirs (key 34, KIP-113): moves replicas to another log directory on the same broker.
 
 use lab_derive::Message;
 

@@ -1,8 +1,7 @@
-//! Which bytes of a frame hold which field: what the wire panel shows.
+//! Maps the bytes of a frame to its fields, for the wire panel.
 //!
-//! It walks the static [`Schema`] of a message, so it is a second reading of every frame, independent of the code the
-//! derive writes; the tests hold the two against each other. Whatever the bytes are, the fields returned are in order,
-//! do not overlap, and together cover the frame.
+//! The annotator walks a message's static [`Schema`], so it is a second decoder, independent of the derived code; tests
+//! compare the two. For any input, the returned fields are in order, do not overlap, and cover the whole frame.
 
 use std::{fmt::Write as _, ops::Range};
 
@@ -17,50 +16,51 @@ use super::{
 };
 use crate::{id::Uuid, wire::error::ErrorCode};
 
-/// What a frame is, which its bytes alone do not tell.
+/// Whether a frame is a request or a response, which its bytes alone do not reveal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum What {
     Request,
-    /// The answer to a request of this API and version.
+    /// The response to a request of this API and version.
     Response {
         api_key: ApiKey,
         api_version: i16,
     },
 }
 
-/// A stretch of the frame and what it means.
+/// A byte range of the frame and its meaning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     pub range: Range<usize>,
-    /// `topics[0].partitions[2].fetch_offset`; fields of the header begin with `header.`.
+    /// The field's path, such as `topics[0].partitions[2].fetch_offset`. Header fields start with `header.`.
     pub path: String,
     /// Kafka's name of the type: `int32`, `compact string`, `tagged fields`, ...
     pub kind: &'static str,
-    /// For people: `42`, `"orders"`, `NOT_LEADER_OR_FOLLOWER (6)`.
+    /// The value, formatted for display: `42`, `"orders"`, `NOT_LEADER_OR_FOLLOWER (6)`.
     pub value: String,
 }
 
-/// Frames are shown up to here; what follows is one last note.
+/// The maximum number of notes per frame. One final note covers the rest.
 const MOST_NOTES: usize = 20_000;
-/// Texts and bytes are shown up to here.
+/// The maximum displayed length of a string or byte field.
 const MOST_CHARS: usize = 120;
 
-/// All fields of a request or response, header included. What cannot be read is one note at the end that says why.
+/// Annotates every field of a request or response, including the header. Undecodable bytes become one final note that
+/// gives the reason.
 pub fn annotate(frame: &Bytes, what: What) -> Vec<Note> {
     let mut walk = Walk::new(frame);
     let result = walk.frame(what);
     walk.finish(result)
 }
 
-/// All fields of a message that stands alone, such as the value of a metadata or control record.
+/// Annotates a standalone message, such as the value of a metadata or control record.
 pub fn annotate_message(schema: &'static Schema, version: i16, bytes: &Bytes) -> Vec<Note> {
     let mut walk = Walk::new(bytes);
     let result = walk.message(schema, version);
     walk.finish(result)
 }
 
-/// Batches and their records, as Produce and Fetch carry them and as log segments hold them. `metadata`: they are of
-/// `__cluster_metadata`, whose values are messages too.
+/// Annotates record batches from a Produce request, a Fetch response or a log segment. Set `metadata` for
+/// `__cluster_metadata`, whose record values are messages too.
 pub fn annotate_batches(bytes: &Bytes, metadata: bool) -> Vec<Note> {
     let mut walk = Walk::new(bytes);
     walk.metadata = metadata;
@@ -68,10 +68,10 @@ pub fn annotate_batches(bytes: &Bytes, metadata: bool) -> Vec<Note> {
     walk.finish(result)
 }
 
-/// Why the walk ended early.
+/// The reason why a walk ended early.
 enum Stop {
     Unreadable(DecodeError),
-    /// No schema is known for what follows.
+    /// No schema is known for the remaining bytes.
     Unknown(String),
     Enough,
 }
@@ -87,7 +87,7 @@ struct Walk<'a> {
     reader: Reader<'a>,
     notes: Vec<Note>,
     path: String,
-    /// The topic being walked is `__cluster_metadata`.
+    /// Whether the current topic is `__cluster_metadata`.
     metadata: bool,
 }
 
@@ -100,7 +100,7 @@ impl<'a> Walk<'a> {
         let from = self.notes.last().map_or(0, |note| note.range.end);
         if from < self.frame.len() {
             let (kind, value) = match result {
-                Ok(()) => ("left over", format!("{} bytes behind the message", self.frame.len() - from)),
+                Ok(()) => ("left over", format!("{} bytes after the message", self.frame.len() - from)),
                 Err(Stop::Unreadable(error)) => ("unreadable", error.to_string()),
                 Err(Stop::Unknown(why)) => ("unknown", why),
                 Err(Stop::Enough) => ("not shown", format!("{} bytes more", self.frame.len() - from)),
@@ -119,7 +119,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// Runs `walk` with `step` added to the path. The path keeps it when the walk ends early: that is where it ended.
+    /// Runs `walk` with `step` appended to the path. On an error the path keeps `step`, to show where decoding stopped.
     fn within(&mut self, step: &str, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<(), Stop> {
         let before = self.path.len();
         if !self.path.is_empty() && !step.starts_with('[') {
@@ -277,14 +277,15 @@ impl<'a> Walk<'a> {
         self.batches(len)
     }
 
-    /// The next `len` bytes as they are.
+    /// Annotates the next `len` bytes as opaque data.
     fn blob(&mut self, len: usize, kind: &'static str) -> Result<(), Stop> {
         let from = self.reader.position();
         let bytes = self.reader.take(len)?;
         if len > 0 { self.note(from, kind, blob(bytes)) } else { Ok(()) }
     }
 
-    /// `len` bytes of batches. The last may be cut short, as fetches of Apache Kafka may end anywhere (KIP-74).
+    /// Annotates `len` bytes of batches. The last may be incomplete, because Apache Kafka can cut a Fetch response
+    /// anywhere (KIP-74).
     fn batches(&mut self, len: usize) -> Result<(), Stop> {
         let end = self.reader.position() + len;
         let mut index = 0;
@@ -349,7 +350,7 @@ impl<'a> Walk<'a> {
         self.within("records", |walk| walk.blob(end.saturating_sub(walk.reader.position()), "left over"))
     }
 
-    /// One record. A malformed one takes the rest of the batch, up to `end`, as bytes.
+    /// Annotates one record. If it is malformed, the rest of the batch up to `end` becomes opaque data.
     fn record(&mut self, header: &BatchHeader, end: usize) -> Result<(), Stop> {
         let mut body = self.reader.clone();
         let len = body.varint().ok().and_then(|len| usize::try_from(len).ok());
@@ -362,7 +363,7 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Walks ahead, and back again if that does not end exactly at `end`.
+    /// Tries `walk`, and backtracks unless it ends exactly at `end`.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -397,7 +398,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// A signed variable-length number; gives it back.
+    /// Annotates and returns a signed varint.
     fn varint(&mut self, name: &str, show: impl FnOnce(i32) -> String) -> Result<i32, Stop> {
         let from = self.reader.position();
         let value = self.reader.varint()?;
@@ -405,7 +406,7 @@ impl<'a> Walk<'a> {
         Ok(value)
     }
 
-    /// Bytes behind a signed variable length, in one note.
+    /// Annotates a varint length and the bytes that follow it as one note.
     fn counted(&mut self, name: &str) -> Result<(), Stop> {
         let from = self.reader.position();
         let len = self.reader.varint()?;
@@ -416,7 +417,8 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// The key. In a control batch it is a version and a type; gives back the schema of the value that goes with it.
+    /// Annotates a record's key. In a control batch the key holds a version and a type, and the schema of the matching
+    /// value is returned.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
@@ -432,7 +434,7 @@ impl<'a> Walk<'a> {
         Ok(schema.flatten())
     }
 
-    /// The value; where it is itself a message of Kafka, its fields.
+    /// Annotates a record's value, field by field if it is itself a Kafka message.
     fn record_value(&mut self, control: Option<&'static Schema>, end: usize) -> Result<(), Stop> {
         let mut ahead = self.reader.clone();
         let len = usize::try_from(ahead.varint()?).ok();
@@ -453,7 +455,8 @@ impl<'a> Walk<'a> {
         self.counted("value")
     }
 
-    /// A value of `__cluster_metadata`: frame version, record type and record version before the record (KIP-631).
+    /// Annotates a `__cluster_metadata` value: the frame version, record type and record version, then the record
+    /// (KIP-631).
     fn metadata_record(&mut self) -> Result<(), Stop> {
         let mut numbers = [0; 3];
         for (number, name) in numbers.iter_mut().zip(["frame_version", "api_key", "version"]) {
@@ -473,7 +476,7 @@ impl<'a> Walk<'a> {
 }
 
 impl Kind {
-    /// As the protocol guide of Kafka names types.
+    /// Returns the type's name in Kafka's protocol guide.
     fn name(&self, flexible: bool) -> &'static str {
         match self {
             Self::Bool => "boolean",
@@ -498,7 +501,7 @@ impl Kind {
     }
 }
 
-/// A number, with its meaning where Kafka gives it one.
+/// Formats a number, with its meaning if the field gives it one.
 fn number(field: &str, value: i64) -> String {
     let code = i16::try_from(value).unwrap_or(i16::MIN);
     let meaning = match field {
@@ -513,10 +516,10 @@ fn number(field: &str, value: i64) -> String {
     format!("{meaning} ({value})")
 }
 
-/// The first records of a compressed batch, which have no bytes of their own in the frame.
+/// Previews the first records of a compressed batch, which have no byte range of their own in the frame.
 fn preview(batch: &Bytes) -> String {
     const MOST_RECORDS: usize = 5;
-    // Enough to see what is there; the rest is not worth unpacking.
+    // A preview does not justify decompressing more than this.
     const MOST_BYTES: usize = 64 << 10;
     let records = match Batch::parse(batch) {
         Ok(batch) => batch.records_within(MOST_BYTES),
@@ -541,7 +544,7 @@ fn quoted(text: &str) -> String {
     }
 }
 
-/// Text if it is text, else hexadecimal.
+/// Formats bytes as text if they are printable UTF-8, and otherwise as hexadecimal.
 fn blob(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
         Ok(text) if !text.chars().any(|c| c.is_control() && !c.is_whitespace()) => quoted(text),

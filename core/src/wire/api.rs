@@ -1,4 +1,4 @@
-//! Kafka's APIs: their keys, which messages belong to them, the headers of each version, and what is advertised where.
+//! Kafka's APIs: their keys, message types and header versions, and the versions that each listener advertises.
 
 use std::ops::RangeInclusive;
 
@@ -10,7 +10,7 @@ use super::primitive::DecodeError;
 use super::schema::Schema;
 use crate::id::Listener;
 
-/// A request; its response goes with it.
+/// A request message, associated with its response type.
 pub trait Request: Message {
     const KEY: ApiKey;
     type Response: Message;
@@ -27,7 +27,8 @@ macro_rules! apis {
     };
     ($($name:ident = $code:literal, $($flexible:ident)+ $($from:literal)?
         $(=> $module:ident::{$request:ident, $response:ident})?;)*) => {
-        /// All of Kafka 4.3.1's keys by Kafka's names; [`ApiKey::versions`] tells which of them this project speaks.
+        /// All API keys of Kafka 4.3.1, under Kafka's names. [`ApiKey::versions`] shows which ones this project
+        /// supports.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[repr(i16)]
         pub enum ApiKey {
@@ -44,7 +45,7 @@ macro_rules! apis {
                 }
             }
 
-            /// As Kafka's tools print it.
+            /// Returns the name as Kafka's tools print it.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$name => stringify!($name),)*
@@ -58,7 +59,7 @@ macro_rules! apis {
                 }
             }
 
-            /// The request's fields, if this project has them.
+            /// Returns the request's schema, if this project implements the API.
             pub const fn request_schema(self) -> Option<&'static Schema> {
                 match self {
                     $(Self::$name => apis!(@schema $($module $request)?),)*
@@ -73,7 +74,8 @@ macro_rules! apis {
         }
 
         impl ApiKey {
-            /// Whether that is a request of this version: who passes it on unread would learn of it too late.
+            /// Checks that `body` decodes as a request of this version, so that a malformed one is caught before it is
+            /// forwarded.
             pub fn check_request(self, version: i16, body: &Bytes) -> Result<(), DecodeError> {
                 match self {
                     $(Self::$name => apis!(@check version body $($module $request)?),)*
@@ -191,12 +193,12 @@ impl ApiKey {
         self as i16
     }
 
-    /// The versions that can be read and written; `None` for an API this project does not have.
+    /// Returns the versions that can be encoded and decoded, or `None` for an API that this project does not implement.
     pub fn versions(self) -> Option<RangeInclusive<i16>> {
         self.request_schema().map(|schema| schema.versions.from..=schema.versions.to)
     }
 
-    /// What ApiVersions says on that listener; `None`: not served there.
+    /// Returns the versions that ApiVersions advertises on `listener`, or `None` if the API is not advertised there.
     pub fn advertised(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         let served = match listener {
             Listener::Broker => BROKER_APIS,
@@ -204,8 +206,8 @@ impl ApiKey {
         };
         let versions = self.versions().filter(|_| served.contains(&self))?;
         Some(match self {
-            // librdkafka turns features off when it does not see Produce 0 (KAFKA-18659): Kafka advertises 0-2 and
-            // refuses them.
+            // librdkafka disables features unless it sees Produce 0 (KAFKA-18659), so Kafka advertises versions 0-2 but
+            // rejects them.
             Self::Produce => 0..=*versions.end(),
             // Version 6 (two-phase transactions, KIP-939) is not stable in 4.3 and hidden by default.
             Self::InitProducerId => *versions.start()..=5,
@@ -213,8 +215,8 @@ impl ApiKey {
         })
     }
 
-    /// What is answered there. Kafka's brokers also answer requests about telemetry that they do not advertise, since
-    /// nobody collects metrics (KIP-714).
+    /// Returns the versions served on `listener`. Like Kafka's, brokers also serve the telemetry APIs, which are not
+    /// advertised because no metrics are collected (KIP-714).
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),
@@ -222,7 +224,7 @@ impl ApiKey {
         }
     }
 
-    /// What ApiVersions lists on that listener, by key.
+    /// Returns every API that ApiVersions lists on `listener`, ordered by key.
     pub fn all_advertised(listener: Listener) -> impl Iterator<Item = (Self, RangeInclusive<i16>)> {
         Self::ALL.iter().filter_map(move |&key| key.advertised(listener).map(|versions| (key, versions)))
     }
@@ -232,8 +234,8 @@ impl ApiKey {
         if version >= self.flexible_from() { 2 } else { 1 }
     }
 
-    /// Version of the response's header: 1 is flexible. ApiVersions keeps 0 for ever, since a client that asks in a
-    /// version the broker does not know gets its answer in version 0 (KIP-511).
+    /// Version of the response's header: 1 is flexible. ApiVersions always uses 0, because a request in a version
+    /// unknown to the broker gets a version 0 response (KIP-511).
     pub const fn response_header_version(self, version: i16) -> i16 {
         match self {
             Self::ApiVersions => 0,
@@ -366,7 +368,7 @@ mod tests {
         (80, 0, 1), (81, 0, 0), (83, 0, 0), (84, 0, 0), (85, 0, 1), (86, 0, 0), (87, 0, 1), (88, 0, 0), (89, 0, 0),
         (90, 0, 1), (91, 0, 0), (92, 0, 0),
     ];
-    /// And on its controller listener.
+    /// The same for Kafka's controller listener.
     #[rustfmt::skip]
     const KAFKA_CONTROLLER: &[(i16, i16, i16)] = &[
         (1, 4, 18), (17, 0, 1), (18, 0, 4), (19, 2, 7), (20, 1, 6), (29, 1, 3), (30, 1, 3), (31, 1, 3), (32, 1, 4),
@@ -388,8 +390,8 @@ mod tests {
         assert_eq!(ApiKey::all_advertised(Listener::Controller).count(), CONTROLLER_APIS.len());
     }
 
-    /// What Kafka's brokers and controllers serve and the lab's do not, as `fidelity` says: the newer kinds of
-    /// groups, several log directories.
+    /// APIs that Kafka serves and the lab does not, as documented in `fidelity`: the newer group types and multiple log
+    /// directories.
     #[rustfmt::skip]
     const MISSING: &[ApiKey] = &[
         ApiKey::ConsumerGroupHeartbeat, ApiKey::ConsumerGroupDescribe,

@@ -1,4 +1,4 @@
-//! ApiVersions (key 18): what this broker speaks, and the finalized features (KIP-511, KIP-584).
+//! ApiVersions (key 18): the supported API versions and the finalized features (KIP-511, KIP-584).
 
 use lab_derive::Message;
 

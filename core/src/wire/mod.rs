@@ -1,6 +1,6 @@
 //! The Kafka wire protocol. Read the modules in this order.
 
-// How a message is read and written: the `Message` derive builds on these.
+// Encoding and decoding. The `Message` derive builds on these modules.
 pub mod primitive;
 
 pub mod schema;
@@ -9,7 +9,7 @@ pub mod records;
 
 pub mod message;
 
-// Frames: which API, which version, which header, which error.
+// Framing: headers, API keys, versions and error codes.
 pub mod header;
 
 pub mod api;
@@ -18,10 +18,10 @@ pub mod frame;
 
 pub mod error;
 
-// Record batches: bytes that brokers store as they came.
+// Record batches, which brokers store as received.
 pub mod batch;
 
-// Records, and how clients find them.
+// Producing, fetching and discovery.
 pub mod api_versions;
 pub mod delete_records;
 pub mod describe_cluster;
@@ -77,7 +77,7 @@ pub mod push_telemetry;
 pub mod unregister_broker;
 pub mod update_features;
 
-// Quotas, and who may do what.
+// Quotas and security.
 pub mod alter_client_quotas;
 pub mod alter_user_scram_credentials;
 pub mod create_acls;
@@ -112,5 +112,5 @@ pub mod broker_registration;
 pub mod controller_registration;
 pub mod envelope;
 
-// Frames as people read them.
+// Frame annotation for display.
 pub mod annotate;

@@ -1,8 +1,8 @@
-//! Record batches, format 2 (KIP-98): bytes behind a header view.
+//! Record batches in format 2 (KIP-98), held as raw bytes with a decoded header.
 //!
-//! A broker keeps a batch as the bytes its producer made. It reads the 61-byte header, stamps the base offset and the
-//! leader epoch (both outside the checksum) and stores the rest untouched. Only clients, and the broker's own topics,
-//! open the records inside. Facts: `DefaultRecordBatch` and `DefaultRecord` of Apache Kafka.
+//! A broker stores a batch as its producer encoded it. It reads the 61-byte header, sets the base offset and the leader
+//! epoch (both outside the checksum) and leaves the rest untouched. Only clients and the broker's internal topics
+//! decode the records. Reference: Apache Kafka's `DefaultRecordBatch` and `DefaultRecord`.
 
 mod builder;
 mod codec;
@@ -31,11 +31,11 @@ pub use self::{
 #[allow(deprecated)]
 pub use crate::deprecated::batch::{stamp, validate_client_batch, validate_records};
 
-/// Records of one batch may unfold to this many bytes unless the caller says otherwise. Kafka has no such bound; a
-/// kilobyte of zeros packed a thousandfold must not take the memory of a node.
+/// The default limit on the decompressed size of one batch. Kafka has no such limit; it keeps a decompression bomb from
+/// exhausting a node's memory.
 pub const DEFAULT_DECOMPRESSED_LIMIT: usize = 128 << 20;
 
-/// What is wrong with a batch.
+/// An error in decoding or validating a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum BatchError {
     /// The bytes end before the batch does. Normal for the last batch of a fetch from Apache Kafka (KIP-74).
@@ -53,7 +53,7 @@ pub enum BatchError {
     Decompress { codec: &'static str, why: String },
     #[error("the records unfold to more than {limit} bytes")]
     TooLarge { limit: usize },
-    /// The number does not end within five bytes. Kafka has no error for it.
+    /// A record's length varint is longer than five bytes. Kafka has no error code for this.
     #[error("a record's length does not end")]
     EndlessLength,
     #[error("malformed record: {0}")]
@@ -70,7 +70,7 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Takes the first batch of `bytes`, which must hold it whole; what follows it is left out.
+    /// Parses the first batch in `bytes`, which must be complete. Trailing bytes are ignored.
     pub fn parse(bytes: &Bytes) -> Result<Self, BatchError> {
         let header = BatchHeader::parse(bytes)?;
         let need = header.total_len();
@@ -91,18 +91,19 @@ impl Batch {
         self.records_within(DEFAULT_DECOMPRESSED_LIMIT)
     }
 
-    /// As [`Self::records`], refusing batches that unfold to more than `limit` bytes.
+    /// Like [`Self::records`], but rejects a batch that decompresses to more than `limit` bytes.
     pub fn records_within(&self, limit: usize) -> Records {
         Records::new(&self.header, self.records_bytes(), limit)
     }
 
-    /// What follows the header.
+    /// Returns the bytes after the header.
     pub fn records_bytes(&self) -> Bytes {
         self.bytes.slice(HEADER_LEN..)
     }
 }
 
-/// The batches in `bytes`, one after another. Ends after the first error; a cut-short tail is [`BatchError::Incomplete`].
+/// Iterates over the batches in `bytes` and stops after the first error. A partial last batch yields
+/// [`BatchError::Incomplete`].
 pub fn batches(bytes: &Bytes) -> Batches {
     Batches { rest: bytes.clone() }
 }
@@ -192,7 +193,7 @@ mod tests {
         assert_eq!(found[2], Err(BatchError::Incomplete { have: 50, need: HEADER_LEN }));
     }
 
-    /// A few bytes that claim much: the claim is refused, not believed.
+    /// A huge count in a few bytes is rejected without allocating for it.
     #[test]
     fn hostile_counts_take_no_memory() {
         let mut body = bytes::BytesMut::new();
