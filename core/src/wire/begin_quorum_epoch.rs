@@ -1,4 +1,4 @@
-//! BeginQuorumEpoch (key 53): a new quorum leader says so (KIP-595).
+//! BeginQuorumEpoch (key 53): a new quorum leader announces its epoch (KIP-595).
 
 use lab_derive::Message;
 

@@ -1,5 +1,5 @@
-//! What consumers tell each other inside JoinGroup and SyncGroup: subscriptions to the leader, assignments back
-//! (`ConsumerProtocol`). Each stands behind its version as a 16-bit number.
+//! The consumer payloads of JoinGroup and SyncGroup: subscriptions sent to the group leader, and assignments sent back
+//! (`ConsumerProtocol`). Each is prefixed with its 16-bit version.
 
 use bytes::Bytes;
 use lab_derive::Message;
@@ -41,7 +41,7 @@ pub struct TopicPartitions {
     pub partitions: Vec<i32>,
 }
 
-/// With its version in front, the newest.
+/// Encodes a message in the newest version, prefixed with that version.
 pub fn encode(message: &impl Message) -> Bytes {
     fn newest<M: Message>(_: &M) -> i16 {
         *M::versions().end()
@@ -53,7 +53,8 @@ pub fn encode(message: &impl Message) -> Bytes {
     writer.into_bytes()
 }
 
-/// A newer version than we know is read as far as we know it: fields are only ever added at the end.
+/// Decodes a versioned message. An unknown newer version is read as the newest known one, because fields are only ever
+/// appended.
 pub fn decode<M: Message>(bytes: &Bytes) -> Result<M, DecodeError> {
     let mut reader = Reader::new(bytes);
     let version = reader.i16()?;

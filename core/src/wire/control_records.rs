@@ -5,7 +5,7 @@ use lab_derive::Message;
 use super::schema::Schema;
 use crate::id::Uuid;
 
-/// Name of a control record's type, and the fields of its value where those are known here.
+/// Returns the name of a control record type and, if known, the schema of its value.
 pub fn by_type(code: i16) -> Option<(&'static str, Option<&'static Schema>)> {
     Some(match code {
         0 => ("Abort", None),

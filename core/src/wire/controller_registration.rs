@@ -1,4 +1,4 @@
-//! ControllerRegistration (key 70): a controller says where it is and what it can do (KIP-919).
+//! ControllerRegistration (key 70): a controller registers its endpoints and supported features (KIP-919).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! DeleteRecords (key 21): the head of a partition's log goes (KIP-107).
+//! DeleteRecords (key 21): deletes a partition's records before an offset (KIP-107).
 
 use lab_derive::Message;
 
@@ -23,7 +23,7 @@ pub struct DeleteRecordsTopic {
 pub struct DeleteRecordsPartition {
     #[wire(versions = "0+")]
     pub partition_index: i32,
-    /// The first offset that stays; -1: all up to the high watermark go.
+    /// The first offset to retain, or -1 to delete up to the high watermark.
     #[wire(versions = "0+")]
     pub offset: i64,
 }
@@ -49,7 +49,7 @@ pub struct DeleteRecordsTopicResult {
 pub struct DeleteRecordsPartitionResult {
     #[wire(versions = "0+")]
     pub partition_index: i32,
-    /// Where the first of the live replicas begins; -1 with an error.
+    /// The smallest log start offset among the live replicas, or -1 on error.
     #[wire(versions = "0+")]
     pub low_watermark: i64,
     #[wire(versions = "0+")]

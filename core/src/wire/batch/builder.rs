@@ -1,4 +1,4 @@
-//! Makes batches: what producers, the quorum and the coordinators write.
+//! Builds record batches for producers, the quorum and the coordinators.
 
 use bytes::{Bytes, BytesMut};
 
@@ -8,7 +8,7 @@ use super::{
     record::put_record,
 };
 
-/// Collects records and makes one batch of them. Plain and uncompressed unless told otherwise; base offset 0 and no
+/// Collects records into one batch. By default the batch is non-idempotent and uncompressed, with base offset 0 and no
 /// leader epoch, as a producer sends it.
 #[derive(Clone, Debug)]
 pub struct BatchBuilder {
@@ -36,7 +36,7 @@ impl BatchBuilder {
         Self::with_capacity(0)
     }
 
-    /// With room for `bytes` of records.
+    /// Creates a builder with capacity for `bytes` of records.
     pub fn with_capacity(bytes: usize) -> Self {
         let mut buffer = BytesMut::with_capacity(HEADER_LEN + bytes);
         buffer.resize(HEADER_LEN, 0);
@@ -68,7 +68,7 @@ impl BatchBuilder {
         self
     }
 
-    /// As [`Self::producer`], for a builder that lives in a queue: sequences are drawn when the batch is drained.
+    /// Like [`Self::producer`], for a queued builder, whose sequence numbers are assigned when the batch is drained.
     pub fn set_producer(&mut self, producer_id: i64, producer_epoch: i16, base_sequence: i32) {
         (self.producer_id, self.producer_epoch, self.base_sequence) = (producer_id, producer_epoch, base_sequence);
     }
@@ -85,7 +85,7 @@ impl BatchBuilder {
         self
     }
 
-    /// Where the batch stands in the log, for whoever writes it without a leader's stamp (snapshots, tests).
+    /// Sets the base offset and leader epoch, for batches that no leader appends (snapshots, tests).
     #[must_use]
     pub fn at(mut self, base_offset: i64, leader_epoch: i32) -> Self {
         (self.base_offset, self.leader_epoch) = (base_offset, leader_epoch);
@@ -108,19 +108,19 @@ impl BatchBuilder {
         self.count += 1;
     }
 
-    /// Adds a record of another batch.
+    /// Adds a record from another batch.
     pub fn push_borrowed(&mut self, timestamp: i64, record: &BorrowedRecord<'_>) {
         let headers: Vec<_> = record.headers().map(|(key, value)| (String::from_utf8_lossy(key), value)).collect();
         let headers: Vec<_> = headers.iter().map(|(key, value)| (key.as_ref(), *value)).collect();
         self.push(timestamp, record.key, record.value, &headers);
     }
 
-    /// Records so far.
+    /// Returns the number of records so far.
     pub fn record_count(&self) -> i32 {
         self.count
     }
 
-    /// Bytes of the batch so far, before compression.
+    /// Returns the size of the batch so far in bytes, before compression.
     pub fn size(&self) -> usize {
         self.buffer.len()
     }
@@ -129,7 +129,7 @@ impl BatchBuilder {
         self.count == 0
     }
 
-    /// The finished batch.
+    /// Encodes the batch.
     pub fn build(self) -> Bytes {
         let codec = self.codec;
         if codec != Codec::None {
@@ -143,7 +143,7 @@ impl BatchBuilder {
         batch.freeze()
     }
 
-    /// The header of the batch, and its records packed by `pack` as the codec says.
+    /// Returns the batch's header and its records compressed by `pack`, which must match the builder's codec.
     pub fn pack(self, pack: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
         let packed = pack(&self.buffer[HEADER_LEN..]);
         let mut header = self.header(self.codec, packed.len());
@@ -169,11 +169,11 @@ impl BatchBuilder {
     }
 }
 
-/// What a control record says: the `type` in its key (`ControlRecordType`).
+/// The `type` in a control record's key (`ControlRecordType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ControlType {
     Abort = 0,
-    /// The end marker of a transaction that was committed.
+    /// The marker of a committed transaction.
     Commit = 1,
     LeaderChange = 2,
     SnapshotHeader = 3,
@@ -189,7 +189,7 @@ impl ControlType {
         [0, 0, high, low]
     }
 
-    /// Reads the key of a control record. `None`: a type this program does not know, to be skipped.
+    /// Parses the key of a control record. Returns `None` for an unknown type, which the caller should skip.
     pub fn from_key(key: &[u8]) -> Option<Self> {
         const ALL: [ControlType; 7] = [
             ControlType::Abort,
@@ -206,7 +206,7 @@ impl ControlType {
     }
 }
 
-/// A control batch of the quorum: each value is an encoded message (`LeaderChangeMessage`, ...).
+/// Builds a control batch for the quorum. Each value is an encoded message (`LeaderChangeMessage`, ...).
 pub fn control_batch(timestamp: i64, records: &[(ControlType, Bytes)]) -> Bytes {
     let mut builder = BatchBuilder::new().control();
     for (kind, value) in records {

@@ -1,4 +1,4 @@
-//! Compression of the records of a batch, by crates that also build for WASM.
+//! Record batch compression, using crates that also build for WASM.
 
 use std::io::{Read, Write};
 
@@ -21,7 +21,7 @@ pub enum Codec {
     Zstd = 4,
 }
 
-/// Bytes that snappy-java packs into one block.
+/// The uncompressed size of a snappy-java block.
 const XERIAL_BLOCK: usize = 32 << 10;
 
 impl Codec {
@@ -46,7 +46,8 @@ impl Codec {
         Self::ALL.into_iter().find(|codec| codec.name() == name)
     }
 
-    /// Compresses records. zstd is the pure-Rust encoder's fastest level: right, but it packs less than Kafka's.
+    /// Compresses records. zstd uses the pure-Rust encoder's fastest level, which is compatible but compresses less
+    /// than Kafka's.
     pub fn compress(self, records: &[u8]) -> Vec<u8> {
         match self {
             Self::None => records.to_vec(),
@@ -64,7 +65,8 @@ impl Codec {
                 out
             }
             Self::Lz4 => {
-                // Java's reader wants independent blocks of at most 64 KiB announced (`Lz4BlockInputStream`).
+                // Java's reader requires independent blocks with a declared size of at most 64 KiB
+                // (`Lz4BlockInputStream`).
                 let info = lz4_flex::frame::FrameInfo::new()
                     .block_size(lz4_flex::frame::BlockSize::Max64KB)
                     .block_mode(lz4_flex::frame::BlockMode::Independent);
@@ -88,11 +90,12 @@ impl Codec {
     }
 }
 
-/// How a broker packs records anew: `compression.type` and the level that belongs to it.
+/// The codec and level with which a broker recompresses records (`compression.type` and its level setting).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compression {
     pub codec: Codec,
-    /// Only gzip's has an effect: the encoders of LZ4 and zstd have one level each. -1: gzip's own default.
+    /// The compression level. It affects only gzip, where -1 selects the default; the LZ4 and zstd encoders have one
+    /// level each.
     pub level: i32,
 }
 

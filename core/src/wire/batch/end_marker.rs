@@ -11,7 +11,7 @@ pub struct EndMarker {
     pub producer_id: i64,
     pub producer_epoch: i16,
     pub committed: bool,
-    /// Of the coordinator that says so: an older one is not believed.
+    /// The epoch of the coordinator that wrote the marker, used to fence stale coordinators.
     pub coordinator_epoch: i32,
 }
 
@@ -25,7 +25,7 @@ impl EndMarker {
         builder
     }
 
-    /// `None`: the batch ends no transaction.
+    /// Parses a marker. Returns `None` if the batch is not a transaction marker.
     pub fn read(header: &BatchHeader, records: &Bytes) -> Option<Self> {
         let record = Records::new(header, records.clone(), records.len()).next()?.ok()?;
         let committed = match ControlType::from_key(&record.key?)? {

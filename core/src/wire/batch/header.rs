@@ -1,4 +1,4 @@
-//! The 61 bytes in front of every batch.
+//! The 61-byte header of a record batch.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,8 +16,8 @@ pub const NO_SEQUENCE: i32 = -1;
 pub const NO_TIMESTAMP: i64 = -1;
 
 pub(super) const CRC_AT: usize = 17;
-/// The checksum covers everything from the attributes on. Base offset and leader epoch lie before it, so that a
-/// broker can stamp them without hashing again.
+/// The checksum covers everything from the attributes on. The base offset and leader epoch precede it, so a broker can
+/// set them without recomputing it.
 pub(super) const CRC_FROM: usize = 21;
 
 const CODEC_MASK: i16 = 0x07;
@@ -31,7 +31,7 @@ pub(super) const DELETE_HORIZON: i16 = 0x40;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchHeader {
     pub base_offset: i64,
-    /// Bytes after this field; [`Self::total_len`] is what the batch takes.
+    /// The number of bytes after this field. [`Self::total_len`] gives the size of the whole batch.
     pub batch_length: i32,
     pub partition_leader_epoch: i32,
     pub crc: u32,
@@ -40,7 +40,7 @@ pub struct BatchHeader {
     /// Milliseconds; the delete horizon instead when [`Self::has_delete_horizon`].
     pub base_timestamp: i64,
     pub max_timestamp: i64,
-    /// -1: not idempotent.
+    /// The producer ID, or -1 if the producer is not idempotent.
     pub producer_id: i64,
     pub producer_epoch: i16,
     pub base_sequence: i32,
@@ -60,9 +60,9 @@ impl BatchHeader {
         Ok(header)
     }
 
-    /// As [`Self::parse`], and leaves the signs to the caller.
+    /// Like [`Self::parse`], but does not validate offsets and counts.
     pub fn decode(bytes: &[u8]) -> Result<Self, BatchError> {
-        // The length stands before the format, and older formats may be shorter than 61 bytes: look at both first.
+        // Check the magic byte first, because batches in older formats may be shorter than 61 bytes.
         if bytes.len() > 16 && bytes[16] as i8 != MAGIC {
             return Err(BatchError::Magic(bytes[16] as i8));
         }
@@ -89,7 +89,7 @@ impl BatchHeader {
         Ok(header)
     }
 
-    /// The 61 bytes that [`Self::decode`] reads.
+    /// Encodes the header; the inverse of [`Self::decode`].
     pub fn encode(&self) -> [u8; HEADER_LEN] {
         let mut bytes = [0; HEADER_LEN];
         let mut put = |at: usize, field: &[u8]| bytes[at..at + field.len()].copy_from_slice(field);
@@ -131,7 +131,8 @@ impl BatchHeader {
         self.attributes & CODEC_MASK != 0
     }
 
-    /// Timestamps are the broker's (`message.timestamp.type=LogAppendTime`), all equal to `max_timestamp`.
+    /// Whether the broker set the timestamps (`message.timestamp.type=LogAppendTime`), in which case all equal
+    /// `max_timestamp`.
     pub fn is_log_append_time(&self) -> bool {
         self.attributes & LOG_APPEND_TIME != 0
     }
@@ -167,8 +168,8 @@ impl BatchHeader {
         if computed == self.crc { Ok(()) } else { Err(BatchError::Crc { stored: self.crc, computed }) }
     }
 
-    /// Sets the maximum timestamp and whose it is, and if either changed computes the checksum anew
-    /// (`DefaultRecordBatch.setMaxTimestamp`, which then drops attributes that have no meaning).
+    /// Sets the maximum timestamp and the timestamp type. If either changes, clears undefined attribute bits and
+    /// recomputes the checksum (`DefaultRecordBatch.setMaxTimestamp`).
     pub fn set_max_timestamp(&mut self, log_append_time: bool, max_timestamp: i64, records: &[u8]) {
         if self.is_log_append_time() == log_append_time && self.max_timestamp == max_timestamp {
             return;

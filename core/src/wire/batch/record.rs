@@ -37,7 +37,7 @@ pub struct Records {
 }
 
 impl Records {
-    /// Of a batch with this header and these bytes behind it, which may unpack to `limit` bytes.
+    /// Creates an iterator over `packed`, the bytes after `header`, which may decompress to at most `limit` bytes.
     pub fn new(header: &BatchHeader, packed: Bytes, limit: usize) -> Self {
         let body = header.codec().and_then(|codec| codec.decompress(&packed, limit));
         Self {
@@ -93,10 +93,10 @@ impl Iterator for Records {
     }
 }
 
-/// A whole record, checked, in the memory of its batch (`DefaultRecord.readFrom`).
+/// A complete, validated record that borrows from its batch (`DefaultRecord.readFrom`).
 #[derive(Clone, Copy, Debug)]
 pub struct BorrowedRecord<'a> {
-    /// Of the whole record, its length prefix included.
+    /// The record's size in bytes, including its length prefix.
     pub len: usize,
     pub timestamp_delta: i64,
     pub offset_delta: i32,
@@ -107,7 +107,7 @@ pub struct BorrowedRecord<'a> {
 }
 
 impl<'a> BorrowedRecord<'a> {
-    /// Reads the record with which `bytes` begin. As in Kafka, any negative length is null, but not that of a header's key.
+    /// Parses the record at the start of `bytes`. As in Kafka, any negative length means null, except for a header key.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, BatchError> {
         let mut rest = bytes;
         let body_len = read_varint(&mut rest).map_err(|error| match error {
@@ -120,7 +120,7 @@ impl<'a> BorrowedRecord<'a> {
         Self::parse_body(body, len)
     }
 
-    /// Reads what follows the length prefix, all of it.
+    /// Parses the bytes after the length prefix, all of which must belong to the record.
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.
@@ -145,7 +145,7 @@ impl<'a> BorrowedRecord<'a> {
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> {
         let mut rest = self.headers;
         (0..self.header_count).map(move |_| {
-            let mut blob = || read_blob(&mut rest).expect("they were read before");
+            let mut blob = || read_blob(&mut rest).expect("the headers were validated by parse");
             (blob().expect("a header's key is never null"), blob())
         })
     }

@@ -1,4 +1,5 @@
-//! What compaction leaves of a batch (`MemoryRecords.filterTo`): records go, and offsets, sequences and the producer stay.
+//! Rewrites a batch after compaction (`MemoryRecords.filterTo`): records are removed, but offsets, sequence numbers and
+//! the producer ID are preserved.
 
 use bytes::{Bytes, BytesMut};
 
@@ -8,15 +9,16 @@ use super::{
     varint::{put_varint, put_varlong, read_varint, read_varlong, varlong_len},
 };
 
-/// A record that stays.
+/// A record that compaction retains.
 #[derive(Clone, Copy, Debug)]
 pub struct Kept<'a> {
-    /// As it stands in the unpacked batch, its length prefix included.
+    /// The record's uncompressed bytes, including its length prefix.
     pub bytes: &'a [u8],
     pub timestamp: i64,
 }
 
-/// The batch with only these of its records, at least one. `delete_horizon_ms`: when its tombstones may go (KIP-534).
+/// Rebuilds a batch with only the records in `kept`, which must not be empty. `delete_horizon_ms` is the time after
+/// which its tombstones may be removed (KIP-534).
 pub fn retained(header: &BatchHeader, kept: &[Kept<'_>], delete_horizon_ms: Option<i64>) -> Result<Bytes, BatchError> {
     let codec = header.codec()?;
     let base_timestamp = delete_horizon_ms.unwrap_or(kept[0].timestamp);
@@ -37,13 +39,14 @@ pub fn retained(header: &BatchHeader, kept: &[Kept<'_>], delete_horizon_ms: Opti
     Ok(assemble(changed, &records))
 }
 
-/// Nothing but the header: it tells what its producer wrote last, or where the log goes on.
+/// Returns the batch without records. Its header preserves the producer's last sequence number, or the log's next
+/// offset.
 pub fn emptied(header: &BatchHeader) -> Bytes {
     let attributes = header.attributes & KEPT;
     assemble(BatchHeader { attributes, base_timestamp: NO_TIMESTAMP, record_count: 0, ..*header }, &[])
 }
 
-/// Attributes that a batch keeps whatever becomes of its records.
+/// The attributes that compaction always preserves.
 const KEPT: i16 = LOG_APPEND_TIME | TRANSACTIONAL | CONTROL;
 
 fn assemble(mut header: BatchHeader, records: &[u8]) -> Bytes {
@@ -52,7 +55,7 @@ fn assemble(mut header: BatchHeader, records: &[u8]) -> Bytes {
     [&header.encode()[..], records].concat().into()
 }
 
-/// Copies a record whose time counts from another base now. All else in it is as its producer wrote it.
+/// Copies a record with a new timestamp delta, leaving all else unchanged.
 fn put_with_timestamp(out: &mut BytesMut, record: &[u8], timestamp_delta: i64) -> Result<(), BatchError> {
     const CUT: BatchError = BatchError::Record("cut short");
     let mut rest = record;

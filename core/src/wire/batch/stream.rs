@@ -1,7 +1,7 @@
-//! Reads records out of a compressed stream one by one, as a broker does: nothing is kept of what was read.
+//! Reads records from a compressed stream one by one without retaining them, as a broker does.
 //!
-//! It follows `DefaultRecord.readPartiallyFrom` and `ChunkedBytesStream` call by call, since their order decides whether a
-//! broken record or a broken stream is found first, and the two are different errors.
+//! The code follows `DefaultRecord.readPartiallyFrom` and `ChunkedBytesStream` call by call. Their order decides
+//! whether a corrupt record or a corrupt stream is detected first, and the two yield different errors.
 
 use std::io::{self, ErrorKind, Read};
 
@@ -12,7 +12,7 @@ use super::{
     varint::stream_varint,
 };
 
-/// What a broker looks at of a record in a batch that it stores as it came (`PartialDefaultRecord`).
+/// The record fields that a broker validates in a batch that it stores unchanged (`PartialDefaultRecord`).
 #[derive(Clone, Copy, Debug)]
 pub struct PartialRecord {
     pub timestamp_delta: i64,
@@ -26,12 +26,12 @@ pub struct RecordStream<'a> {
     chunk: Vec<u8>,
     position: usize,
     filled: usize,
-    /// Bytes that may yet be unpacked.
+    /// The number of bytes that may still be decompressed.
     left: usize,
     limit: usize,
 }
 
-/// Why the stream gives no record.
+/// The reason why a record could not be read.
 enum Fault {
     /// `InvalidRecordException`.
     Record(&'static str),
@@ -48,13 +48,13 @@ impl From<io::Error> for Fault {
 const CUT: Fault = Fault::Record("the records end too early");
 
 impl<'a> RecordStream<'a> {
-    /// Unpacks at most `limit` bytes.
+    /// Opens a stream that decompresses at most `limit` bytes.
     pub fn new(codec: Codec, packed: &'a [u8], limit: usize) -> Result<Self, BatchError> {
         let chunk = vec![0; Decoder::chunk_bytes(codec)];
         Ok(Self { codec, source: Decoder::new(codec, packed)?, chunk, position: 0, filled: 0, left: limit, limit })
     }
 
-    /// The next record, of which keys, values and headers are skipped. Its length prefix is not looked at.
+    /// Reads the next record, skipping its key, value and headers. The length prefix is not validated.
     pub fn next_partial(&mut self) -> Result<PartialRecord, BatchError> {
         self.partial().map_err(|fault| match fault {
             // `BufferUnderflowException`, which `readPartiallyFrom` catches.
@@ -65,7 +65,7 @@ impl<'a> RecordStream<'a> {
 
     fn partial(&mut self) -> Result<PartialRecord, Fault> {
         self.varint()?;
-        self.byte()?; // Attributes; at the end of the stream the next number finds out.
+        self.byte()?; // Attributes; the next varint detects the end of the stream.
         let timestamp_delta = self.varlong()?;
         let offset_delta = self.varint()?;
         let key_len = self.varint()?;
@@ -88,7 +88,7 @@ impl<'a> RecordStream<'a> {
         Ok(PartialRecord { timestamp_delta, offset_delta, has_key: key_len >= 0 })
     }
 
-    /// Puts the next record, without its length prefix, into `body` and reads it whole (`DefaultRecord.readFrom`).
+    /// Copies the next record, without its length prefix, into `body` and parses it fully (`DefaultRecord.readFrom`).
     pub fn next_whole<'b>(&mut self, body: &'b mut Vec<u8>) -> Result<BorrowedRecord<'b>, BatchError> {
         body.clear();
         let len = self.varint().and_then(|len| usize::try_from(len).map_err(|_| Fault::Record("negative length")));
@@ -104,7 +104,7 @@ impl<'a> RecordStream<'a> {
         BorrowedRecord::parse_body(body, body.len())
     }
 
-    /// Whether there is nothing behind the records (`ensureNoneRemaining`).
+    /// Whether no bytes follow the records (`ensureNoneRemaining`).
     pub fn is_at_end(&mut self) -> Result<bool, BatchError> {
         self.byte().map(|byte| byte.is_none()).map_err(|fault| self.error(fault))
     }
@@ -147,7 +147,7 @@ impl<'a> RecordStream<'a> {
         Ok(((raw >> 1) as i64) ^ -((raw & 1) as i64))
     }
 
-    /// Skips as many bytes; a negative length skips none.
+    /// Skips `bytes` bytes, or none if the length is negative.
     fn skip(&mut self, bytes: i32) -> Result<(), Fault> {
         let mut missing = usize::try_from(bytes).unwrap_or(0);
         while missing > 0 {
@@ -157,7 +157,7 @@ impl<'a> RecordStream<'a> {
             if missing == 0 {
                 break;
             }
-            // LZ4 skips in its own blocks; the others unpack into the buffer.
+            // LZ4 skips within its own blocks; the other codecs decompress into the buffer.
             let skipped = match &mut self.source {
                 Decoder::Lz4(lz4) => lz4.skip(missing)?,
                 _ => 0,

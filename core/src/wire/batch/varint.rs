@@ -1,17 +1,17 @@
-//! Zigzag varints, in which every number inside a record is written (`ByteUtils` of Apache Kafka).
+//! Zigzag varints, the encoding of the numbers in a record (Apache Kafka's `ByteUtils`).
 
 use bytes::BytesMut;
 
-/// Why no number could be read.
+/// An error in reading a varint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum VarintError {
-    /// The bytes end before the number does (`BufferUnderflowException`).
+    /// The input ends within the varint (`BufferUnderflowException`).
     Cut,
-    /// It goes on behind the longest number that there is (`IllegalArgumentException`).
+    /// The varint exceeds the maximum length (`IllegalArgumentException`).
     Endless,
 }
 
-/// Reads a signed varint and moves past it: at most five bytes, of which Kafka drops what is above 32 bits.
+/// Reads a signed varint of at most five bytes and advances past it. As in Kafka, bits above the 32nd are dropped.
 pub(super) fn read_varint(bytes: &mut &[u8]) -> Result<i32, VarintError> {
     // Most numbers in a record fit one byte.
     if let Some((&first, rest)) = bytes.split_first()
@@ -42,8 +42,9 @@ fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     Err(if bytes.len() < longest { VarintError::Cut } else { VarintError::Endless })
 }
 
-/// As [`read_varint`], from a stream that gives `None` at its end. Java takes the end for a byte of ones, so a number that
-/// is cut short is endless. The number is one of 64 bits that the caller cuts to what it wants.
+/// Reads a raw varint of at most `longest` bytes from a stream that yields `None` at its end. Java reads the end as a
+/// byte of all ones, so a truncated varint and an overlong one both return `None`. The caller narrows the 64-bit
+/// result.
 pub(super) fn stream_varint<E>(
     longest: usize,
     mut next: impl FnMut() -> Result<Option<u8>, E>,
@@ -79,12 +80,12 @@ fn put_raw(out: &mut BytesMut, mut raw: u64) {
     out.extend_from_slice(&buffer[..=len]);
 }
 
-/// Bytes that [`put_varint`] takes.
+/// Returns the number of bytes that [`put_varint`] writes.
 pub(super) fn varint_len(value: i32) -> usize {
     raw_len(u64::from(((value << 1) ^ (value >> 31)) as u32))
 }
 
-/// Bytes that [`put_varlong`] takes.
+/// Returns the number of bytes that [`put_varlong`] writes.
 pub(super) fn varlong_len(value: i64) -> usize {
     raw_len(((value << 1) ^ (value >> 63)) as u64)
 }

@@ -1,5 +1,5 @@
-//! gzip, as `java.util.zip.GZIPInputStream` of Java 17 reads it: members one after another, and what follows the last of
-//! them is ignored when it is no header of a member.
+//! gzip, as read by Java 17's `java.util.zip.GZIPInputStream`: concatenated members, with trailing bytes ignored unless
+//! they form a member header.
 
 use std::io::{self, ErrorKind, Read};
 
@@ -12,9 +12,9 @@ const MAGIC: [u8; 2] = [0x1f, 0x8b];
 const DEFLATE: u8 = 8;
 /// The largest window of deflate, 32 KiB.
 const WINDOW_BITS: u8 = 15;
-/// The buffer between the packed bytes and the inflater.
+/// The size of the inflater's input buffer.
 const CHUNK_BYTES: usize = 8192;
-/// Bytes behind a member, its trailer included, that are too few for another member.
+/// If at most this many bytes follow a member's data, including its trailer, Java does not look for another member.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {
@@ -22,7 +22,7 @@ pub(in super::super) struct GzipDecoder<'a> {
     inflate: Inflate,
     crc: Crc,
     done: bool,
-    /// Bytes of `rest` that Java's inflater has been given.
+    /// The number of bytes of `rest` that Java's inflater would already hold.
     chunk_left: usize,
 }
 
@@ -38,7 +38,7 @@ impl<'a> GzipDecoder<'a> {
         })
     }
 
-    /// Checks the end of a member and goes on to the next. `Ok(false)`: there is none.
+    /// Verifies a member's trailer and advances to the next member. Returns `Ok(false)` if there is none.
     fn next_member(&mut self) -> io::Result<bool> {
         let behind = self.rest.len();
         let (trailer, rest) = self.rest.split_first_chunk::<8>().ok_or_else(|| invalid("the trailer is cut short"))?;
@@ -56,8 +56,8 @@ impl<'a> GzipDecoder<'a> {
 }
 
 impl GzipDecoder<'_> {
-    /// Unpacks into `buf` what fits, of as much input as Java gives to its inflater at a time (`Inflater.inflate`): what came
-    /// before an error in the same call is lost.
+    /// Decompresses into `buf`, using the same input chunks as Java's `Inflater.inflate`. Output produced before an
+    /// error in the same call is lost.
     fn inflate(&mut self, buf: &mut [u8]) -> io::Result<(usize, Status)> {
         let mut filled = 0;
         loop {

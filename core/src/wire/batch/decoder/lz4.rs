@@ -1,5 +1,5 @@
-//! The LZ4 frame format, as Kafka's own `Lz4BlockInputStream` reads it: one frame of independent blocks. It looks at the
-//! checksums of the header and of blocks, not at that of the content, and at nothing behind the end mark.
+//! The LZ4 frame format, as read by Kafka's `Lz4BlockInputStream`: one frame of independent blocks. Header and block
+//! checksums are verified; the content checksum and anything after the end mark are ignored.
 
 use std::io::{self, ErrorKind, Read};
 
@@ -9,7 +9,7 @@ use super::invalid;
 
 const MAGIC: u32 = 0x184D_2204;
 const NOT_COMPRESSED: u32 = 1 << 31;
-/// No block unpacks to more times its size: a byte can at most lengthen a match by 255.
+/// The maximum expansion ratio of a block: one byte can lengthen a match by at most 255.
 const MOST_GROWTH: usize = 256;
 
 pub(in super::super) struct Lz4Decoder<'a> {
@@ -98,7 +98,7 @@ impl<'a> Lz4Decoder<'a> {
         Ok(())
     }
 
-    /// What is left of the block, or the next block. Empty at the end, and for a block without content.
+    /// Returns the rest of the current block, or the next block. Empty at the end of the frame and for an empty block.
     fn available(&mut self) -> io::Result<&[u8]> {
         if !self.done && self.position == self.block.len() {
             self.read_block()?;
@@ -106,7 +106,7 @@ impl<'a> Lz4Decoder<'a> {
         Ok(if self.done { &[] } else { &self.block[self.position..] })
     }
 
-    /// Skips within the block (`skip`); zero at the end of it.
+    /// Skips within one block, like Java's `skip`. Returns the number of bytes skipped, which is 0 at the end.
     pub(in super::super) fn skip(&mut self, bytes: usize) -> io::Result<usize> {
         let count = self.available()?.len().min(bytes);
         self.position += count;
@@ -124,8 +124,8 @@ impl Read for Lz4Decoder<'_> {
     }
 }
 
-/// A block in which a match points at itself, which `lz4_flex` refuses: liblz4, behind Kafka's reader, writes zeros for it
-/// (`LZ4_decompress_safe`). `None`: the block is wrong elsewhere.
+/// Decompresses a block with a zero-distance match. `lz4_flex` rejects it, but liblz4, which Kafka uses, writes zeros
+/// (`LZ4_decompress_safe`). Returns `None` if the block is otherwise invalid.
 fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     let mut block = Vec::new();
     loop {
@@ -147,7 +147,7 @@ fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     }
 }
 
-/// Of literals or of a match: 15 goes on in bytes of their own.
+/// Reads a literal or match length, where 15 means that extension bytes follow.
 fn length(short: u8, packed: &mut &[u8]) -> Option<usize> {
     let mut len = usize::from(short);
     if short == 15 {

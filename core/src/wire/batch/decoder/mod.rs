@@ -1,11 +1,11 @@
-//! Decompression as Java does it: what its readers tolerate is tolerated here, and nothing else.
+//! Decompression that accepts exactly what Kafka's Java readers accept.
 //!
-//! Each codec is a [`Read`] over the packed bytes that fails in the same call in which Java's stream throws, because a
-//! broker reads records out of the stream one by one: whether a record or the stream is found wrong first decides which
-//! error a client gets. No codec holds more than a block, or a window, of what it unpacks.
+//! Each codec is a [`Read`] over the compressed bytes that fails in the same call in which Java's stream throws. This
+//! matters because a broker reads records from the stream one by one, and the client's error code depends on whether a
+//! record or the stream fails first. No codec buffers more than one block or window of output.
 //!
-//! `Ok(0)` means what a Java stream says with -1 (or with 0, as `Lz4BlockInputStream` does for an empty block). An error of
-//! the kind [`ErrorKind::UnexpectedEof`] is a `BufferUnderflowException`, which Java takes for a broken record.
+//! `Ok(0)` corresponds to a Java stream returning -1 (or 0, as `Lz4BlockInputStream` does for an empty block).
+//! [`ErrorKind::UnexpectedEof`] corresponds to a `BufferUnderflowException`, which Java treats as a corrupt record.
 
 mod gzip;
 mod lz4;
@@ -17,7 +17,7 @@ use std::io::{self, Error, ErrorKind, Read};
 pub(super) use self::snappy::XERIAL_MAGIC;
 use super::{BatchError, Codec};
 
-/// What one batch is packed in.
+/// The decompressor of one batch.
 pub(super) enum Decoder<'a> {
     None(&'a [u8]),
     Gzip(Box<gzip::GzipDecoder<'a>>),
@@ -27,7 +27,7 @@ pub(super) enum Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    /// Reads as much as Java reads when it opens the stream (`Compression.wrapForInput`).
+    /// Opens the stream, reading exactly as much as Java does (`Compression.wrapForInput`).
     pub(super) fn new(codec: Codec, packed: &'a [u8]) -> Result<Self, BatchError> {
         let decoder = match codec {
             Codec::None => Ok(Self::None(packed)),
@@ -39,7 +39,7 @@ impl<'a> Decoder<'a> {
         decoder.map_err(|error| failed(codec, &error))
     }
 
-    /// The buffer that Java puts before the stream (`decompressionOutputSize`).
+    /// Returns the size of the buffer through which Java reads the stream (`decompressionOutputSize`).
     pub(super) fn chunk_bytes(codec: Codec) -> usize {
         if matches!(codec, Codec::Gzip | Codec::Zstd) { 16 << 10 } else { 2 << 10 }
     }
@@ -61,7 +61,7 @@ pub(super) fn failed(codec: Codec, why: &Error) -> BatchError {
     BatchError::Decompress { codec: codec.name(), why: why.to_string() }
 }
 
-/// Bytes that no reader of this codec takes.
+/// Creates the error for data that is invalid for the codec.
 fn invalid(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Error {
     Error::new(ErrorKind::InvalidData, why)
 }

@@ -1,5 +1,5 @@
-//! Snappy, as `SnappyInputStream` of snappy-java reads it: chunks behind the xerial header, more streams behind the first,
-//! or one raw block without any header.
+//! Snappy, as read by snappy-java's `SnappyInputStream`: one or more concatenated streams of chunks with a xerial
+//! header, or a single raw block without a header.
 
 use std::io::{self, Read};
 
@@ -7,7 +7,7 @@ use super::invalid;
 
 /// The framing that the Java client puts around snappy blocks. librdkafka writes it too, and reads raw blocks.
 pub(in super::super) const XERIAL_MAGIC: &[u8; 8] = b"\x82SNAPPY\0";
-/// The magic and two version numbers, of which nobody looks at those of the first stream.
+/// The length of the magic and two version numbers. The first stream's versions are not checked.
 const HEADER_LEN: usize = 16;
 
 pub(in super::super) struct SnappyDecoder<'a> {
@@ -34,7 +34,8 @@ impl<'a> SnappyDecoder<'a> {
 
     fn unpack(&mut self, block: &[u8]) -> io::Result<()> {
         let len = snap::raw::decompress_len(block).map_err(invalid)?;
-        // No block can grow its bytes more than about 22 times (3 bytes make 64): a larger claim is told to make us allocate.
+        // A block expands at most about 22 times (3 bytes yield 64), so reject a larger declared size before
+        // allocating.
         if len > block.len().saturating_mul(32) {
             return Err(invalid("the announced size cannot be true"));
         }
@@ -73,7 +74,7 @@ impl<'a> SnappyDecoder<'a> {
 }
 
 impl Read for SnappyDecoder<'_> {
-    /// Fills all of `buf`, if there is as much.
+    /// Fills `buf` completely, unless the data ends first.
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {

@@ -1,6 +1,6 @@
-//! zstd, as `ZstdInputStream` of zstd-jni reads it: frames one after another, with skippable ones between them. A frame that
-//! is cut short is an error if it is the first, and the end of the data otherwise. What the blocks before a wrong one hold is
-//! given before that is said.
+//! zstd, as read by zstd-jni's `ZstdInputStream`: concatenated frames, possibly with skippable ones between them. A
+//! truncated frame is an error if it is the first, and otherwise ends the data. The output of the blocks before an
+//! invalid one is returned before the error.
 
 use std::{
     borrow::Cow,
@@ -14,15 +14,15 @@ use super::invalid;
 const MAGIC: u32 = 0xFD2F_B528;
 /// Skippable frames have this magic or one of the 15 above it.
 const SKIPPABLE: u32 = 0x184D_2A50;
-/// Of the frame's descriptor: a checksum follows the blocks.
+/// The frame descriptor flag for a checksum after the blocks.
 const CHECKSUM: u8 = 0x04;
-/// Of a block's header.
+/// The block header flag for a frame's last block.
 const LAST_BLOCK: u8 = 0x01;
 const BLOCK_HEADER_LEN: usize = 3;
 const MOST_BLOCK_BYTES: u64 = 128 << 10;
-/// What Kafka asks zstd-jni for at once (`ZstdCompression.decompressionOutputSize`).
+/// The size of each read that Kafka makes from zstd-jni (`ZstdCompression.decompressionOutputSize`).
 const CHUNK_BYTES: usize = 16 << 10;
-/// Types of blocks: as it is, one byte repeated, compressed, and one that is not used.
+/// Block types: raw, run-length encoded, compressed and reserved.
 const RAW: u8 = 0;
 const RUN: u8 = 1;
 const PACKED: u8 = 2;
@@ -31,11 +31,11 @@ const RESERVED: u8 = 3;
 pub(in super::super) struct ZstdDecoder<'a> {
     rest: &'a [u8],
     frame: Option<Box<Frame<'a>>>,
-    /// A frame has been read to its end.
+    /// Whether at least one frame has been read to its end.
     some_finished: bool,
-    /// The frame is cut short: said when all of its whole blocks have been read.
+    /// The error for a truncated frame, reported after all its complete blocks have been read.
     fault: Option<io::Error>,
-    /// What was unpacked last, and how much of it has been given.
+    /// The last decompressed chunk, of which `given` bytes have been returned.
     chunk: Vec<u8>,
     given: usize,
 }
@@ -44,11 +44,11 @@ struct Frame<'a> {
     decoder: FrameDecoder,
     source: Cursor<Cow<'a, [u8]>>,
     given: u64,
-    /// What the header announces.
+    /// The decompressed size declared in the header.
     content_size: Option<u64>,
-    /// Where the header of the last block that was unpacked is, and where that block ends.
+    /// The start and end positions of the last decompressed block, including its header.
     last_block: Option<(u64, u64)>,
-    /// What is wrong with the block behind the last one.
+    /// The error in the block after the last valid one.
     fault: Option<io::Error>,
 }
 
@@ -57,7 +57,7 @@ impl<'a> ZstdDecoder<'a> {
         Self { rest: packed, frame: None, some_finished: false, fault: None, chunk: Vec::new(), given: 0 }
     }
 
-    /// Goes on to the next frame that has content. `Ok(false)`: there is none.
+    /// Advances to the next non-skippable frame. Returns `Ok(false)` if there is none.
     fn next_frame(&mut self) -> io::Result<bool> {
         while !self.rest.is_empty() {
             match frame_len(self.rest)? {
@@ -90,11 +90,11 @@ impl<'a> ZstdDecoder<'a> {
         self.fault.take().map_or(Ok(false), Err)
     }
 
-    /// Unpacks the next 16 KiB, or what is left of the frame. None are left where nothing is there afterwards.
+    /// Decompresses the next 16 KiB, or the rest of the frame. The chunk is empty only at the end of the data.
     fn next_chunk(&mut self) -> io::Result<()> {
         (self.chunk, self.given) = (Vec::new(), 0);
         while self.chunk.is_empty() && (self.frame.is_some() || self.next_frame()?) {
-            let frame = self.frame.as_mut().expect("there is one");
+            let frame = self.frame.as_mut().expect("the loop condition opened a frame");
             let mut chunk = vec![0; CHUNK_BYTES];
             let count = frame.read(&mut chunk)?;
             chunk.truncate(count);
@@ -109,7 +109,7 @@ impl<'a> ZstdDecoder<'a> {
     }
 }
 
-/// Makes a whole frame of what is there of one that is cut short: its last block ends with it, and there is no checksum.
+/// Turns a truncated frame into a valid one, by marking its last block as final and dropping the checksum flag.
 fn finish(blocks: &[u8], last_header: usize) -> Vec<u8> {
     let mut frame = blocks.to_vec();
     frame[4] &= !CHECKSUM;
@@ -128,13 +128,14 @@ fn block_type(header: u8) -> u8 {
 
 impl<'a> Frame<'a> {
     fn open(bytes: Cow<'a, [u8]>, content_size: Option<u64>) -> io::Result<Box<Self>> {
-        // A decoder of its own: one that is used again reserves what the header claims as window.
+        // Use a fresh decoder, because a reused one allocates the window size that the header declares.
         let (mut decoder, mut source) = (FrameDecoder::new(), Cursor::new(bytes));
         decoder.init(&mut source).map_err(invalid)?;
         Ok(Box::new(Self { decoder, source, given: 0, content_size, last_block: None, fault: None }))
     }
 
-    /// Fills `buf`, unless the frame ends. Meets a wrong block as soon as all before it has been given.
+    /// Fills `buf`, unless the frame ends first. Reports an invalid block as soon as all earlier output has been
+    /// returned.
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
@@ -162,8 +163,8 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Ends with the last block that could be unpacked, of which the decoder keeps back what later ones may refer to:
-    /// unpacks all of it again.
+    /// Ends the frame at the last valid block. The decoder withholds output that later blocks may refer to, so the
+    /// shortened frame is decompressed again.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
@@ -208,8 +209,8 @@ impl Read for ZstdDecoder<'_> {
 }
 
 enum FrameLen {
-    /// The bytes end before the frame does. Where the header of its last whole block is, and where that block ends.
-    /// `why`: what is wrong with the one behind it, if it is there.
+    /// The frame is truncated or has an invalid block. `last_whole_block` holds the start and end of the last complete
+    /// block, and `why` the defect of the next one, if any.
     Cut {
         last_whole_block: Option<(usize, usize)>,
         why: Option<&'static str>,
@@ -243,14 +244,14 @@ fn frame_len(bytes: &[u8]) -> io::Result<FrameLen> {
 
 struct FrameHeader {
     len: usize,
-    /// What the blocks give together.
+    /// The total decompressed size, if declared.
     content_size: Option<u64>,
     most_block_bytes: usize,
     has_checksum: bool,
 }
 
 impl FrameHeader {
-    /// `None`: the bytes end before it does.
+    /// Parses a frame header. Returns `None` if it is truncated.
     fn read(bytes: &[u8]) -> io::Result<Option<Self>> {
         let Some(&descriptor) = bytes.get(4) else { return Ok(None) };
         if descriptor & 0x08 != 0 {
@@ -268,7 +269,8 @@ impl FrameHeader {
             2 => Some(size + 256),
             _ => Some(size),
         };
-        // Of a single segment the content is the window; otherwise its size is a power of two and some eighths (RFC 8878, 3.1.1.1.2).
+        // In a single-segment frame the window is the content size. Otherwise it is a power of two plus some eighths
+        // (RFC 8878, 3.1.1.1.2).
         let window = match content_size {
             Some(size) if single_segment => size,
             _ => {
@@ -302,7 +304,7 @@ fn walk_blocks(bytes: &[u8], frame: &FrameHeader) -> FrameLen {
                 _ => size,
             };
         if end > bytes.len() {
-            // Of a block that is not compressed, each byte is given as it comes.
+            // A raw block is returned byte by byte, even if it is truncated.
             if kind == RAW && content < bytes.len() {
                 last_whole_block = Some((at, bytes.len()));
             }
@@ -325,13 +327,13 @@ fn walk_blocks(bytes: &[u8], frame: &FrameHeader) -> FrameLen {
     }
 }
 
-/// A number of `len` bytes; `None`: the bytes end before it does.
+/// Reads a little-endian number of `len` bytes, or returns `None` if the input is too short.
 fn little_endian(bytes: &[u8], from: usize, len: usize) -> Option<u64> {
     Some(bytes.get(from..from + len)?.iter().rev().fold(0, |number, &byte| number << 8 | u64::from(byte)))
 }
 
-/// Whether bits are set that have no meaning in the modes of a compressed block (RFC 8878, 3.1.1.3.2.1). libzstd looks at
-/// them since 1.5.6, `ruzstd` does not. `None`: the block ends before.
+/// Whether reserved bits are set in the compression modes of a block (RFC 8878, 3.1.1.3.2.1). libzstd checks them since
+/// 1.5.6; `ruzstd` does not. Returns `None` if the block is too short.
 fn has_reserved_mode(block: &[u8]) -> Option<bool> {
     let first = *block.first()?;
     let number = |len: usize| little_endian(block, 0, len);
