@@ -19,54 +19,55 @@ use crate::{
     pace,
 };
 
-/// A question, and what the person did with it.
+/// The question on screen and the learner's answer so far.
 #[derive(Clone, PartialEq)]
 pub struct Asked {
     /// The name of its template.
     pub name: String,
-    /// Or why there is none now.
+    /// The question, or the reason why it cannot be asked now.
     pub question: Result<Question, Waits>,
     pub draft: Draft,
     pub locked: bool,
-    /// After a right answer: which event decided it?
+    /// The follow-up to a correct answer, which asks for the deciding event.
     pub cause: Option<Question>,
-    /// What it was asked of, if not of the cluster on screen.
+    /// The stand-in cluster, if the question was not computed on the cluster on screen.
     pub instead: Option<Instead>,
-    /// The partition that it speaks of.
+    /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
-    /// The cluster that it was asked of.
+    /// The point in the cluster's history at which the question was asked.
     pub of: Instant,
-    /// The cluster on screen has been advanced to the state that the question describes.
+    /// Whether the cluster on screen has been advanced to the state that the question describes.
     pub has_premise: bool,
 }
 
-/// Why a question is not asked now.
+/// The reason why a question cannot be asked now.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Waits {
     pub why: String,
-    /// By now it can be asked.
+    /// Whether the question can now be asked again.
     pub over: bool,
-    /// Time runs, and the question comes back by itself when it stands: its text, what was chosen until then, and the draft.
+    /// Set during playback, so that the question is restored on pause: its text, the texts of the chosen options, and
+    /// the draft.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl Waits {
-    /// It waits for a state of the cluster, which may come by itself.
+    /// Whether the question is waiting for a cluster state that may be reached without any action.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }
 }
 
-/// A question that may be asked for.
+/// A question that the learner can select.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Offered {
     pub name: String,
     pub concept: String,
-    /// What has to be so first.
+    /// The precondition that is not met yet.
     pub not_now: Option<String>,
 }
 
-/// A moment of a branch, and how much had happened by then.
+/// A point in history: a branch, a time, and the number of events by then.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Instant {
     branch: usize,
@@ -88,7 +89,7 @@ impl Asked {
 }
 
 impl Course {
-    /// What is drawn for the question on screen.
+    /// The random seed for the question on screen.
     fn seed(&self, backend: &Backend) -> u64 {
         backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
     }
@@ -124,11 +125,11 @@ impl Course {
         Ok(())
     }
 
-    /// An open question is about the cluster that is seen, or it is none. While time runs it waits.
+    /// Withdraws an unanswered question that no longer matches the cluster on screen, and suspends it during playback.
     pub(super) fn keep_true(&mut self, backend: &Backend, playing: bool) {
         let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
         match &mut asked.question {
-            // From the moment that time runs: a short wait may be over within one frame.
+            // Check `playing` too, because a short wait may finish within one frame.
             Ok(question) if playing || asked.of != Instant::of(backend) => {
                 let why = if playing {
                     "The question returns when the simulation pauses."
@@ -141,19 +142,19 @@ impl Course {
                 asked.question = Err(Waits { why: why.into(), over: !playing, again });
             }
             Ok(_) => {}
-            // Of the cluster as it is by now. If it is the same question still, what was chosen stays chosen.
+            // Recompute the question for the current state. If its text is unchanged, restore the selection.
             Err(Waits { again: Some(again), .. }) if !playing => {
                 let ((stem, chosen, draft), name) = (std::mem::take(again), asked.name.clone());
                 let lesson = self.lesson.clone();
                 let Some(template) = lesson.quiz(&name) else { return };
-                // Under the same number the same is drawn.
+                // The same count gives the same seed.
                 self.count -= 1;
                 self.ask(backend, template);
                 if let Some(Asked { question: Ok(question), draft: now, .. }) = &mut self.asked
                     && question.stem == stem
                 {
                     let place = |text: &String| question.options.iter().position(|option| option.text == *text);
-                    // An option that is no longer there takes the choice with it.
+                    // If a chosen option no longer exists, the selection is discarded.
                     if let Some(chosen) = chosen.iter().map(place).collect() {
                         *now = Draft { chosen, ..draft };
                     }
@@ -170,7 +171,7 @@ impl Course {
         }
     }
 
-    /// The lesson's questions, and which of them can be asked now.
+    /// Returns the lesson's questions, each with its unmet precondition, if any.
     pub(super) fn questions(&self, backend: &Backend) -> Vec<Offered> {
         let facts = self.progress.variables(&self.lesson);
         let offered = |template: &Template| Offered {
@@ -182,7 +183,7 @@ impl Course {
     }
 }
 
-/// The partition that a question names, so that the stage can draw it large.
+/// Returns the partition that a question names, so that the stage can enlarge it.
 fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
     names.into_iter().find(|name| {
@@ -191,9 +192,9 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
 }
 
 impl Lab {
-    /// Asks of the cluster as it is now, which stands still for it.
+    /// Pauses the simulation and asks a question about the cluster's current state.
     pub fn ask(&self, quiz: &str) {
-        // Not of a run with another setting, nor of an answer that is shown.
+        // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
         self.back_to_my_run();
         self.change(|state| {
             let State { course: Some(course), backend, playing, .. } = state else { return };
@@ -227,12 +228,12 @@ impl Lab {
                 interview.answered(course, text, right);
             }
         });
-        // The verdict is on screen first: this takes a moment.
+        // The search takes a moment, so render the verdict first.
         let lab = self.clone();
         Timeout::new(100, move || lab.find_cause()).forget();
     }
 
-    /// Asks which event decided a right answer.
+    /// Computes the follow-up to a correct answer, which asks for the deciding event.
     fn find_cause(&self) {
         self.change(|state| {
             let State { course: Some(course), backend, .. } = state else { return };
@@ -251,7 +252,8 @@ impl Lab {
         });
     }
 
-    /// Plays on a branch of its own what the question's fork did, from where it was asked.
+    /// Demonstrates the answer: forks at the point where the question was asked and plays the question's actions on the
+    /// new branch.
     pub fn show_me(&self) {
         let result = self.change(|state| {
             let State { course: Some(course), backend, playing, attention_until, story, jumps, .. } = state else {
@@ -277,7 +279,7 @@ impl Lab {
         }
     }
 
-    /// Leaves the branch of an answer.
+    /// Returns from a demonstrated answer or a what-if run to the learner's own run.
     pub fn back_to_my_run(&self) {
         self.stop_watching();
         let back = self.0.state.borrow_mut().course.as_mut().and_then(|course| course.back_to.take());

@@ -1,7 +1,7 @@
-//! `until CONDITION`: on to the moment at which something is the case, as a debugger runs to a breakpoint.
+//! `until CONDITION`: runs the simulation until a condition holds, as a debugger runs to a breakpoint.
 //!
-//! Playing shows what happens; at its fastest a minute goes by in a blink. Here time is looked at every few
-//! milliseconds, so that whoever wants to do something at a certain moment is there at that moment.
+//! Playback at top speed is too fast to stop by hand. Here the condition is checked every few simulated milliseconds,
+//! so that the user can act at a precise moment.
 
 use lab_core::{
     goal::{Evidence, Expr},
@@ -12,18 +12,18 @@ use lab_lessons::{Line, Variables, read_line};
 
 use super::{Lab, State};
 
-/// So often it is looked whether the condition holds, in simulated time.
+/// The interval between checks of the condition, in simulated time.
 const LOOK_MS: u64 = 10;
-/// So much simulated time is waited at most.
+/// The maximum simulated time to wait for a condition.
 const MOST_MS: u64 = 120_000;
-/// So long a frame of the screen may take: nobody follows what happens meanwhile.
+/// The wall-clock budget per animation frame. Smooth animation does not matter while fast-forwarding.
 pub(super) const FRAME_MS: f64 = 30.0;
-/// The same while a long link is replayed, where drawing every few milliseconds would take most of the time.
+/// The budget while a long link is replayed, where frequent rendering would take most of the time.
 pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
-/// What time runs for.
+/// The target of a fast-forward: a condition, a time, or whichever comes first.
 pub(super) struct Awaited {
-    /// `None`: only for time to pass.
+    /// `None` to wait only until `last`.
     condition: Option<Expr>,
     variables: Variables,
     evidence: Evidence,
@@ -39,13 +39,13 @@ impl Awaited {
     }
 }
 
-/// Whether a line asks for time to pass.
+/// Whether a line is an `until` or `wait` command.
 pub fn is_wait(line: &str) -> bool {
     matches!(line.split_whitespace().next(), Some("until" | "wait"))
 }
 
 impl State {
-    /// Has time run until `to`, as fast as it can.
+    /// Fast-forwards to `to`.
     pub(super) fn run_to(&mut self, to: Time) {
         let evidence = Evidence::default();
         let awaited = Awaited { condition: None, variables: Variables::default(), evidence, last: to };
@@ -54,7 +54,7 @@ impl State {
 }
 
 impl Lab {
-    /// Begins to run as fast as the page can until what `line` says: `until EXPRESSION`, or `wait 5s`. Then time stands.
+    /// Starts fast-forwarding as `line` specifies (`until EXPRESSION` or `wait 5s`), and pauses at the target.
     pub fn run_on(&self, line: &str) -> Result<(), String> {
         if self.is_live() {
             return Err("a real cluster runs in real time, so the page cannot advance its clock".into());
@@ -63,7 +63,7 @@ impl Lab {
             state.backend.halted().map_or(Ok(()), Err)?;
             let (variables, mut evidence) = match &state.course {
                 Some(course) => (course.progress.variables(&course.lesson), course.progress.evidence.clone()),
-                // All that happened counts.
+                // Without a lesson, the condition sees the entire history.
                 None => (Variables::default(), Evidence::begin(&ClusterView::default())),
             };
             let names: Vec<&str> = variables.0.keys().map(String::as_str).collect();
@@ -85,7 +85,7 @@ impl Lab {
         })
     }
 
-    /// Runs towards what is awaited, for so long at most. Whether anything is.
+    /// Fast-forwards towards the target for at most `most_ms` of wall-clock time. Returns whether there was a target.
     pub(super) fn run_awaited(&self, most_ms: f64) -> bool {
         let Some(mut awaited) = self.0.state.borrow_mut().awaited.take() else { return false };
         let clock = web_sys::window().and_then(|window| window.performance());
@@ -96,7 +96,7 @@ impl Lab {
                 let next = state.backend.now().plus_ms(LOOK_MS).min(awaited.last);
                 let before = state.backend.event_count();
                 state.backend.run_until(next);
-                // Nothing changes where nothing happens, but for how long something is so.
+                // Without new events, only a duration in the condition can change its value.
                 let may_hold = state.backend.event_count() > before || next.as_ms() % 100 < LOOK_MS;
                 if may_hold && awaited.holds(state) {
                     state.playing = false;

@@ -1,4 +1,5 @@
-//! The lesson that is taken: fed from whatever cluster there is, rewound with it, blind while an answer is shown.
+//! The state of the current lesson. It follows the events of either backend, rewinds with it, and ignores a
+//! demonstrated answer.
 
 use std::rc::Rc;
 
@@ -20,32 +21,32 @@ use crate::{
     memory::{Left, Memory, Taken},
 };
 
-/// A lesson and how far the person is.
+/// A lesson and the learner's progress in it.
 pub struct Course {
     pub lesson: Rc<Lesson>,
     pub progress: Progress,
     /// The question on screen.
     pub asked: Option<Asked>,
     begin: ClusterView,
-    /// Events before this one do not count.
+    /// The index of the first event that counts.
     from: u64,
     branch: usize,
-    /// While an answer is shown on a branch of its own: the branch to go back to, and where one was in it.
+    /// While an answer is demonstrated on its own branch: the branch and time to return to.
     pub back_to: Option<(usize, Time)>,
-    /// What is seen of that branch.
+    /// The demonstration branch and the evidence observed on it.
     aside: Option<(usize, Evidence)>,
-    /// How many questions were asked: each gets a seed of its own.
+    /// The number of questions asked, which gives each its own seed.
     pub(super) count: u64,
-    /// What the browser was told last; `None` while a lesson is only asked about.
+    /// The progress last saved to storage; `None` if the lesson only supplies an interview question.
     remembered: Option<Taken>,
-    /// How much had been done when all goals were met.
+    /// The number of actions taken when all goals were met.
     passed_with: Option<usize>,
-    /// What the browser keeps of where one is.
+    /// The position last saved to storage.
     left: Left,
     pub(super) stepper: Stepper,
 }
 
-/// What the lesson's pane draws.
+/// The state that the lesson's pane renders.
 #[derive(Clone, PartialEq)]
 pub struct CourseView {
     pub title: String,
@@ -56,14 +57,14 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// How much was done until then, and how much is enough.
+    /// The number of actions taken to pass, and the lesson's par.
     pub acts: Option<(usize, usize)>,
     pub asked: Option<Asked>,
-    /// Once all goals were met: the lesson's questions.
+    /// The lesson's questions, once all goals are met.
     pub questions: Vec<Offered>,
-    /// The partition that the step speaks of.
+    /// The partition that the step is about.
     pub about: Option<TopicPartition>,
-    /// None in an incident: they are to be found.
+    /// The records to mark as lost or duplicated. Empty in an incident, where the learner has to find them.
     pub mishaps: Rc<[Mishap]>,
     pub variables: Variables,
     pub showing: bool,
@@ -76,7 +77,8 @@ impl Course {
         Self::resume(lesson, backend, backend.view(), start)
     }
 
-    /// Goes on with a lesson where it was left. `backend` has its cluster at that instant, `begin` is how it began.
+    /// Resumes a lesson at a saved position. `backend` is the cluster at that position, and `begin` is its view at the
+    /// start of the lesson.
     pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: Left) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
@@ -86,7 +88,7 @@ impl Course {
         course.stepper =
             Stepper::resume(course.progress.step, backend.now(), left.session.is_empty() || backend.acts() == Some(0));
         course.left = left;
-        // A question is about the cluster as it is now.
+        // Catch up on events first, because a question is about the cluster's current state.
         course.take_in(backend, &backend.view());
         course.predict(backend);
         course.remember();
@@ -111,10 +113,10 @@ impl Course {
         }
     }
 
-    /// Keeps where one is, for who loads the page again. An answer that is shown is no place to come back to.
+    /// Saves the position for the next page load. A demonstrated answer is not saved.
     pub(super) fn leave_here(&mut self, backend: &Backend) {
         if backend.original().is_some() {
-            // Nor is a run with another setting.
+            // A run with a changed setting is not saved either.
             return;
         }
         let (Some(session), None, Some(_)) = (backend.session(), self.back_to, self.remembered) else { return };
@@ -135,7 +137,7 @@ impl Course {
         }
     }
 
-    /// A question of an interview: its lesson is not taken, only asked about.
+    /// Creates the state for one interview question, without tracking progress in its lesson.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         let lesson = course.lesson.clone();
@@ -145,7 +147,7 @@ impl Course {
         course
     }
 
-    /// Tells the browser how far the lesson was taken.
+    /// Saves the lesson's progress to storage.
     fn remember(&mut self) {
         let few_acts = self.passed_with.is_some_and(|acts| acts <= self.lesson.most_acts());
         let passed = self.progress.passed && (few_acts || !self.lesson.boss);
@@ -156,7 +158,7 @@ impl Course {
         }
     }
 
-    /// Asks the question of the present step, if it has one: before anything happens.
+    /// Asks the current step's prediction question, if it has one.
     fn predict(&mut self, backend: &Backend) {
         self.asked = None;
         let lesson = self.lesson.clone();
@@ -169,7 +171,7 @@ impl Course {
         }
     }
 
-    /// Looks at what happened since.
+    /// Processes the events since the last call.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
         if self.back_to.is_some() {
             return self.take_in_aside(backend, view);
@@ -179,12 +181,12 @@ impl Course {
         self.keep_true(backend, playing);
     }
 
-    /// No goal is reached on a branch that is only shown, but its records are marked as one's own are.
+    /// Observes a demonstration branch. It meets no goals, but its records are marked like those of the learner's run.
     fn take_in_aside(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
         let (_, evidence) = self.aside.get_or_insert_with(|| {
-            // From the oldest event that is kept.
+            // Start from the oldest retained event.
             let events = view.events - backend.events_since(0).len() as u64;
             (branch, Evidence::begin(&ClusterView { events, ..ClusterView::default() }))
         });
@@ -195,7 +197,7 @@ impl Course {
     fn take_in(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         if branch != self.branch {
-            // Another history: what was seen is read again from the beginning, what was answered stays.
+            // The branch changed: read the events again from the start, but keep the learner's answers.
             self.branch = branch;
             let (learner, step, passed) =
                 (self.progress.evidence.learner.clone(), self.progress.step, self.progress.passed);
@@ -232,7 +234,7 @@ impl Course {
             module: lesson.module.clone(),
             step: progress.step,
             steps: lesson.steps.len(),
-            // What was reached once stays reached, whatever is done afterwards.
+            // Once the lesson is passed, its goals stay met whatever happens later.
             goals: progress
                 .goals(lesson)
                 .into_iter()
@@ -250,7 +252,8 @@ impl Course {
     }
 }
 
-/// Events until the shown history went its own way: whoever goes back to before the lesson's beginning may act there, too.
+/// Returns the number of events before the current branch's earliest fork. A learner can rewind to before the lesson's
+/// start and act there.
 fn first_parted(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));
@@ -267,7 +270,7 @@ pub(super) fn current(backend: &Backend) -> usize {
 }
 
 impl Lab {
-    /// The lesson's own data, if one is taken.
+    /// Returns the current lesson, if there is one.
     pub fn lesson(&self) -> Option<Rc<Lesson>> {
         self.0.state.borrow().course.as_ref().map(|course| course.lesson.clone())
     }
@@ -282,14 +285,14 @@ impl Lab {
     }
 
     pub fn go_to_step(&self, step: usize) {
-        // What is done where an answer is shown does not count.
+        // Actions on a demonstration branch do not count.
         self.back_to_my_run();
         self.change(|state| {
             let State { course: Some(course), backend, playing, .. } = state else { return };
             course.progress.step = step.min(course.lesson.steps.len().saturating_sub(1));
             course.stepper.open(course.progress.step, backend.now());
             course.predict(backend);
-            // A step begins when it has been read.
+            // Pause so that the learner can read the step first.
             *playing = false;
         });
     }

@@ -1,4 +1,4 @@
-//! An answer that somebody is putting together: options, a number, an order, or words of one's own.
+//! The learner's answer while it is being edited: options, a number, an order, or free text.
 
 use lab_lessons::{Kind, Reply, quiz::Question};
 
@@ -6,32 +6,32 @@ use super::Lab;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Draft {
-    /// Options by their place in the question. Of an order all of them, as they were put.
+    /// Indexes of the chosen options. For an ordering question, all options in the learner's order.
     pub chosen: Vec<usize>,
-    /// A number, or one's own words.
+    /// A number or free text.
     pub typed: String,
-    /// One's own words are there, and the points stand beside them.
+    /// Whether the free text has been submitted and the key points are shown next to it.
     pub told: bool,
 }
 
 impl Draft {
-    /// With nothing chosen. What has an order has one from the beginning.
+    /// Creates an empty draft. An ordering question starts with the order as listed.
     pub(super) fn new(question: &Question) -> Self {
         let chosen = if question.kind == Kind::Order { (0..question.options.len()).collect() } else { Vec::new() };
         Self { chosen, ..Self::default() }
     }
 
-    /// The answer, once it is one.
+    /// Returns the answer if the draft is complete.
     pub fn reply(&self, kind: Kind) -> Option<Reply> {
         match kind {
             Kind::Number => self.typed.trim().parse().ok().map(Reply::Number),
-            // Whoever had none of the points has answered too.
+            // Ticking none of the key points is also an answer.
             Kind::Words => self.told.then(|| Reply::Options(self.chosen.clone())),
             _ => (!self.chosen.is_empty()).then(|| Reply::Options(self.chosen.clone())),
         }
     }
 
-    /// Chooses an option: instead of the other, or beside them.
+    /// Toggles an option if `several` is set, and otherwise makes it the only choice.
     pub fn choose(&mut self, option: usize, several: bool) {
         match (several, self.chosen.iter().position(|chosen| *chosen == option)) {
             (true, Some(at)) => {
@@ -42,7 +42,7 @@ impl Draft {
         }
     }
 
-    /// Puts what stands at a place one place earlier or later.
+    /// Moves the item at `place` one position earlier or later.
     pub fn shift(&mut self, place: usize, later: bool) {
         let other = if later { place.checked_add(1) } else { place.checked_sub(1) };
         if let Some(other) = other.filter(|other| *other < self.chosen.len()) {
@@ -52,7 +52,7 @@ impl Draft {
 }
 
 impl Lab {
-    /// Changes the answer to the question on screen, until it is locked in.
+    /// Edits the answer to the question on screen, unless it is locked in.
     pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
         self.course(|course, _| {
             if let Some(asked) = course.asked.as_mut().filter(|asked| !asked.locked) {

@@ -1,4 +1,4 @@
-//! The same seed with another setting, and the run before it: its ghost, drawn behind the one that is shown.
+//! Reruns of the same seed with another setting, and the baseline run that is drawn behind the current one.
 
 use std::{
     cell::{Ref, RefCell},
@@ -10,18 +10,18 @@ use lab_core::{seam::Time, trace::Event, view::ClusterView};
 use super::{Lab, State};
 use crate::backend::Backend;
 
-/// So long the page may stand still for a run.
+/// The longest that a rerun may block the page.
 const AT_ONCE_MS: f64 = 300.0;
-/// A ghost is played on by so much at a time.
+/// The baseline run advances in increments of this length.
 const STRETCH_US: u64 = 1_000_000;
 
-/// A run that another one is a variation of.
+/// The baseline run that the current run is a variation of.
 pub struct Ghost {
-    /// Its branch, and how much was done there.
+    /// The baseline's branch index and number of actions.
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
-    /// Shared with what this ghost was before: only new ones are added.
+    /// Shared with earlier values of this baseline, so that only new events are appended.
     events: Rc<RefCell<Vec<Event>>>,
 }
 
@@ -32,19 +32,19 @@ impl PartialEq for Ghost {
 }
 
 impl Ghost {
-    /// What people see of it, a little further than the present, oldest first.
+    /// The baseline's visible events, oldest first, up to slightly beyond the current time.
     pub fn events(&self) -> Ref<'_, Vec<Event>> {
         self.events.borrow()
     }
 }
 
 impl State {
-    /// The ghost at this instant, and a little further.
+    /// Returns the baseline run, advanced to slightly beyond the current time.
     pub(super) fn ghost(&mut self) -> Option<Rc<Ghost>> {
         let now = self.backend.now();
         let run = self.backend.original()?;
         let known = self.ghost.take().filter(|ghost| ghost.run == run);
-        // It waits where the shown run hurries.
+        // The baseline is not advanced while the current run fast-forwards.
         if self.awaited.is_some() || known.as_ref().is_some_and(|ghost| ghost.until >= now) {
             self.ghost.clone_from(&known);
             return known;
@@ -59,18 +59,18 @@ impl State {
 }
 
 impl Lab {
-    /// Runs the same seed with another setting (`min.insync.replicas=1`) up to this instant, and shows it.
+    /// Reruns the same seed with another setting (`min.insync.replicas=1`) up to the current time, and shows that run.
     pub fn vary(&self, setting: &str) -> Result<(), String> {
         is_a_setting(setting)?;
         self.run_beside(|backend| backend.vary(setting))
     }
 
-    /// Does the same in another cluster, given as the text of its scenario, and shows it.
+    /// Replays the same actions on another cluster, given as scenario text, and shows that run.
     pub fn rebuild(&self, text: &str) -> Result<(), String> {
         self.run_beside(|backend| backend.rebuild(text))
     }
 
-    /// The run that is shown, by all in which it differs from the first.
+    /// Returns the current branch's name, which lists how it differs from the first run.
     pub fn shown_run(&self) -> String {
         let branches = self.0.state.borrow().backend.branches();
         branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
@@ -84,14 +84,14 @@ impl Lab {
             state.run_to(to);
             Ok::<(), String>(())
         })?;
-        // Most are there at once. One watches the others get there.
+        // Most runs finish within this budget. Longer ones continue on screen.
         self.run_awaited(AT_ONCE_MS);
         Ok(())
     }
 }
 
 impl Lab {
-    /// The session of the present, as in a link, if it can be run with this setting.
+    /// Returns the current session in link form if it can be rerun with this setting.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         is_a_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)

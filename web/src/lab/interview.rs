@@ -29,7 +29,7 @@ pub struct Interview {
     trouble: Option<String>,
 }
 
-/// What the interview page draws.
+/// The state that the interview page renders.
 #[derive(Clone, PartialEq)]
 pub struct InterviewView {
     pub place: Place,

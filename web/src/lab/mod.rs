@@ -1,4 +1,4 @@
-//! The page's one handle on the cluster: components send it wishes, and it publishes a [`Snapshot`] to draw.
+//! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
 
 mod asked;
 mod awaited;
@@ -49,51 +49,51 @@ use crate::{
     story::Story,
 };
 
-/// Everything that is drawn at one instant.
+/// The state that the page renders at one instant.
 #[derive(Clone, PartialEq)]
 pub struct Snapshot {
     pub view: Rc<ClusterView>,
     pub now: Time,
     pub head: Time,
-    /// Left end of the time line: the opening, or earlier once somebody stepped there.
+    /// The left end of the timeline: the opening time, or earlier if the user has stepped back further.
     pub from: Time,
-    /// What was done before is not told: an incident began with it.
+    /// Actions before this time are hidden, because they set up an incident.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// How many times faster than real time a scene plays while nothing is on its wires.
+    /// The speed multiplier of a scene while none of its messages is in flight.
     pub waiting_speed: f64,
     /// The run of a lesson's what-if comparison that is shown instead of the learner's cluster.
     pub watching: Option<usize>,
     pub background: bool,
-    /// Compared by version, read through [`Lab::story`].
+    /// The version of the event history, for change detection. Read the events through [`Lab::story`].
     pub story: u64,
-    /// Visible events up to now and in all.
+    /// The number of visible events up to now, and in total.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
-    /// The run that this one is a variation of.
+    /// The baseline run that the current run is a variation of.
     pub ghost: Option<Rc<Ghost>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
-    /// What cannot be rewound says why.
+    /// The reason why the cluster cannot be rewound, if it cannot.
     pub no_rewind: Option<String>,
-    /// Why its processes cannot be stopped or killed here.
+    /// The reason why the cluster's processes cannot be stopped or killed, if they cannot.
     pub no_faults: Option<String>,
-    /// Counts steps and seeks, so that listeners can tell them from playing.
+    /// Counts steps and seeks, so that listeners can distinguish them from playback.
     pub jumps: u64,
-    /// What was asked for while time stands.
+    /// Requests made while paused, which take effect once time advances.
     pub waits: Vec<String>,
-    /// The newest command of the console for a tool of Kafka's.
+    /// The console's latest Kafka tool command and its output.
     pub typed: Option<Rc<Typed>>,
-    /// Time stopped because nothing happened for long.
+    /// Whether playback paused itself because the cluster was idle.
     pub idle: bool,
-    /// Whether the person has sent a record.
+    /// Whether the user has produced a record.
     pub produced: bool,
-    /// The lesson that is taken.
+    /// The current lesson.
     pub course: Option<Rc<CourseView>>,
-    /// The interview that is held.
+    /// The current interview.
     pub interview: Option<Rc<InterviewView>>,
-    /// What is broken for somebody to find out.
+    /// The hidden fault that the user has to identify.
     pub mystery: Option<Mystery>,
 }
 
@@ -103,29 +103,29 @@ struct State {
     speed: f64,
     background: bool,
     attention_until: Time,
-    /// When something was last seen to happen, or Play was pressed; and when time stopped because nothing did.
+    /// The time of the last visible event or press of Play, and the time at which playback paused itself as idle.
     busy_at: Time,
     idle_at: Option<Time>,
     from: Time,
     story: Story,
     ghost: Option<Rc<Ghost>>,
     jumps: u64,
-    /// Whether the person has sent a record.
+    /// Whether the user has produced a record.
     produced: bool,
-    /// What was asked for last and needs time, and when.
+    /// The latest requests that need time to take effect, and when they were made.
     wishes: (Time, Vec<String>),
-    /// Time runs until the tool is done that was asked for while it stood.
+    /// Whether playback is running only until a tool that was started while paused has finished.
     for_tool: bool,
-    /// Time runs until this is the case.
+    /// The condition or time that the simulation is fast-forwarding to.
     awaited: Option<Awaited>,
     typed: Option<Rc<Typed>>,
     course: Option<Course>,
-    /// Its questions are asked through `course`.
+    /// The current interview. Its questions are asked through `course`.
     interview: Option<Interview>,
-    /// A lesson on a real cluster, which has to come up first.
+    /// A lesson that is waiting for its live cluster to become ready.
     to_come: Option<Lesson>,
     mystery: Option<Mystery>,
-    /// Where the browser keeps what is done without a lesson, and what it keeps there.
+    /// The storage address of a Sandbox run, and the session last stored there.
     kept: Option<(String, String)>,
     kept_at: Time,
     /// Whether the halt of the simulation has been reported.
@@ -136,13 +136,13 @@ struct State {
 }
 
 impl State {
-    /// All branches, with clients by their names.
+    /// Returns all branches, with client ids in their names replaced by client names.
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let mut branches = self.backend.branches();
         let is_secret = self.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
         for branch in branches.iter_mut().filter(|branch| branch.parent.is_some()) {
             branch.name = model::with_names(view, &branch.name);
-            // What was done to it is to be found out.
+            // The action in the name would reveal the hidden fault.
             if is_secret {
                 branch.name.truncate(branch.name.find(':').unwrap_or(branch.name.len()));
             }
@@ -162,10 +162,10 @@ impl State {
         }
     }
 
-    /// Keeps a run that is nobody's lesson.
+    /// Saves a Sandbox run to session storage. Lessons, interviews and hidden faults are not saved here.
     fn keep(&mut self) {
         let now = self.backend.now();
-        // While it plays once in a second is enough.
+        // During playback, saving once per simulated second is enough.
         if self.playing && now.ms_since(self.kept_at) <= 1000 {
             return;
         }
@@ -197,7 +197,7 @@ impl State {
         Ok(())
     }
 
-    /// Shows the lesson what has happened, and stops time at the end of a step.
+    /// Feeds new events to the lesson, and pauses at the end of a step.
     fn follow_lesson(&mut self, view: &ClusterView) {
         let is_flying = self.scene_flight().is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.parked.is_none()) else { return };
@@ -209,7 +209,7 @@ impl State {
         }
     }
 
-    /// Notes what waits for time. A real cluster's runs by itself.
+    /// Records an action that needs simulated time to take effect. Does nothing on a live cluster.
     fn wish(&mut self, action: &Action) {
         if self.backend.seed().is_none() {
             return;
@@ -221,7 +221,7 @@ impl State {
         self.wishes.1.extend(model::needs_time(action));
     }
 
-    /// Begins the lesson that was waited for, once the real cluster has what it is about.
+    /// Starts the pending lesson once the live cluster has the topics and clients that it needs.
     fn begin_live_lesson(&mut self) -> Result<(), String> {
         let Backend::Live(live) = &self.backend else { return Ok(()) };
         let Some(begun) = self.to_come.as_ref().and(live.lesson_begun()) else { return Ok(()) };
@@ -229,7 +229,7 @@ impl State {
         begun?;
         let view = self.backend.view();
         if view.headline().is_empty() && !lesson.facts.is_empty() || !Progress::begin(&lesson, &view).knows(&lesson) {
-            // Not yet.
+            // The cluster is not ready yet.
             self.to_come = Some(lesson);
             return Ok(());
         }
@@ -238,11 +238,11 @@ impl State {
     }
 }
 
-/// A sentence for the person.
+/// A notification for the user.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Said {
     pub text: String,
-    /// Something was refused or went wrong.
+    /// Whether it reports a rejection or an error.
     pub is_trouble: bool,
     /// A link for the user to copy.
     pub link: Option<String>,
@@ -267,7 +267,7 @@ impl PartialEq for Lab {
     }
 }
 
-/// The time line begins this long before the opening, so that what is done at once can be rewound.
+/// The timeline starts this long before the opening time, so that an immediate action can be rewound.
 const BEFORE_US: u64 = 1_000_000;
 
 impl Lab {
@@ -316,12 +316,12 @@ impl Lab {
         self.report_trouble();
     }
 
-    /// Says what was refused or went wrong.
+    /// Shows an error notification.
     pub fn say(&self, text: impl Into<String>) {
         self.emit(Said { text: text.into(), is_trouble: true, link: None });
     }
 
-    /// Says what somebody asked for.
+    /// Shows an informational notification.
     pub fn tell(&self, text: impl Into<String>) {
         self.emit(Said { text: text.into(), is_trouble: false, link: None });
     }
@@ -411,25 +411,25 @@ impl Lab {
         let snapshot = self.snapshot();
         let publish = self.0.publish.borrow().clone();
         publish.emit(snapshot);
-        // Before the page listens, a message would be lost.
+        // A notification would be lost if the page were not listening yet.
         if self.0.is_heard.get() {
             self.report_trouble();
         }
     }
 
-    /// Changes the state, then publishes what came of it.
+    /// Applies `change` to the state, then publishes a new snapshot.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let result = change(&mut self.0.state.borrow_mut());
         self.publish();
         result
     }
 
-    /// Draws the present again, for a live cluster whose clock has moved on.
+    /// Publishes a new snapshot, for a live cluster whose clock has advanced.
     pub(crate) fn redraw(&self) {
         self.publish();
     }
 
-    // Reading.
+    // Queries.
 
     pub fn story<T>(&self, read: impl FnOnce(&Story) -> T) -> T {
         read(&self.0.state.borrow().story)
@@ -459,9 +459,9 @@ impl Lab {
         self.0.state.borrow().backend.compare(left, right)
     }
 
-    // Acting.
+    // Actions.
 
-    /// Does it, and says why if it cannot be done.
+    /// Performs an action, or returns why it was rejected.
     pub fn act(&self, action: &Action) -> Result<(), String> {
         self.change(|state| state.act(action))
     }
@@ -470,7 +470,7 @@ impl Lab {
         matches!(self.0.state.borrow().backend, Backend::Live(_))
     }
 
-    /// As [`Self::act`], for those who wait for a real cluster's answer.
+    /// Like [`Self::act`], but calls `done` with the result, which a live cluster reports asynchronously.
     pub fn act_then(&self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         match &mut self.0.state.borrow_mut().backend {
             Backend::Live(live) => live.act_then(action, done),
@@ -478,7 +478,7 @@ impl Lab {
         }
     }
 
-    /// As [`Self::act`], telling the person what went wrong.
+    /// Like [`Self::act`], but shows an error as a notification.
     pub fn wish(&self, action: &Action) {
         if let Err(error) = self.act(action) {
             self.say(error);
@@ -489,7 +489,7 @@ impl Lab {
         self.0.state.borrow().backend.share()
     }
 
-    /// The text of the scenario that is simulated.
+    /// The text of the simulated scenario.
     pub fn scenario(&self) -> Option<String> {
         self.0.state.borrow().backend.scenario()
     }
@@ -503,7 +503,7 @@ impl Lab {
     }
 }
 
-/// Where the time line begins.
+/// Returns the start time of the timeline.
 fn opening(backend: &Backend) -> Time {
     Time(backend.opens_at().0.saturating_sub(BEFORE_US)).min(backend.now())
 }

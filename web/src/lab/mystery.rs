@@ -1,4 +1,4 @@
-//! "Break something for me": a fault that nobody is told of until somebody has named it.
+//! "Break something for me": injects a fault that stays hidden until the user has named it.
 
 use lab_core::{
     id::{NodeId, NodeKind},
@@ -10,7 +10,7 @@ use lab_core::{
 use super::{Lab, State};
 use crate::luck::draw;
 
-/// A slow network adds this to each way.
+/// The latency that a slow network adds in each direction.
 const SLOW_MS: u64 = 700;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,14 +50,14 @@ impl Fault {
     }
 }
 
-/// What is broken, since when, and what somebody said it was.
+/// The hidden fault, the time of its injection, and the user's answers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Mystery {
     pub broker: NodeId,
     pub fault: Fault,
     pub at: Time,
     pub named: Option<(NodeId, Fault)>,
-    /// The first answer, if it was wrong: there is a second try.
+    /// The first answer, if it was wrong. The user gets a second try.
     pub missed: Option<(NodeId, Fault)>,
 }
 
@@ -66,12 +66,12 @@ impl Mystery {
         self.named == Some((self.broker, self.fault))
     }
 
-    /// The deed itself is not told. What follows from it is.
+    /// Whether the event is the injection itself, which is hidden. Its consequences are not.
     pub(super) fn hides(&self, event: &Event) -> bool {
         self.named.is_none() && event.at == self.at && event.kind.is_action()
     }
 
-    /// Nobody looks into a process or a cable from outside.
+    /// Hides the faulty links and the paused state, which an outside observer could not see.
     pub(super) fn mask(&self, view: &mut ClusterView) {
         if self.named.is_some() {
             return;
@@ -87,7 +87,7 @@ impl Mystery {
 impl State {
     fn mend(&mut self) {
         if let Some(mystery) = self.mystery.take() {
-            // It may have been mended already.
+            // Errors are ignored because the user may already have removed the fault.
             let _ = self.backend.act(&Action::Resume { node: mystery.broker });
             let _ = self.backend.act(&Action::Heal);
             self.story.clear();
@@ -96,7 +96,7 @@ impl State {
 }
 
 impl Lab {
-    /// Breaks something of a broker that runs, and lets time go on.
+    /// Injects a random fault into a running broker and resumes playback.
     pub fn break_something(&self) {
         let trouble = self.change(|state| {
             state.mend();
@@ -126,7 +126,7 @@ impl Lab {
         }
     }
 
-    /// Says what is broken. From now on all is shown.
+    /// Submits the user's guess. A correct guess or a second one reveals the fault.
     pub fn name_fault(&self, broker: NodeId, fault: Fault) {
         self.change(|state| {
             if let Some(mystery) = &mut state.mystery {

@@ -1,4 +1,4 @@
-//! Opening a cluster: what the address names, in the simulator or for real.
+//! Opens the simulated or live cluster that the URL names.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -12,11 +12,12 @@ use crate::{
     route::SANDBOX,
 };
 
-/// Seed of the sandbox a page opens with, so that two people see the same.
+/// The Sandbox's default seed, fixed so that all users see the same run.
 pub(super) const SEED: u64 = 0x7F3A;
 
 impl Lab {
-    /// Opens what the address says. A link that cannot be read opens the sandbox; the second value says what is wrong.
+    /// Opens the cluster for a URL fragment. An invalid link opens the Sandbox, and the second value is the error
+    /// message.
     pub fn open(fragment: &str) -> (Self, Option<String>) {
         let fragment = fragment.trim_start_matches('#');
         let sandbox = || Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the sandbox is a scenario that exists")));
@@ -87,7 +88,7 @@ impl Lab {
         }
     }
 
-    /// One question of a lesson, as in an interview.
+    /// Opens one question of a lesson, as in an interview.
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
         let trouble = lab.ask_only(path).err();
@@ -95,7 +96,7 @@ impl Lab {
         (lab, trouble.map(says))
     }
 
-    /// The lesson where it was left, unless it has become another since.
+    /// Resumes a lesson at its saved position, unless the lesson has changed since.
     fn resume(name: &str) -> Option<Self> {
         let (left, lesson) = (Left::load(name)?, lab_lessons::lesson(name).ok()?);
         let (sim, begin) = Sim::left(&lesson, &left.session)?;
@@ -129,7 +130,7 @@ impl Lab {
         }
     }
 
-    /// Begins a lesson.
+    /// Starts a lesson from the beginning.
     fn take(backend: Backend, lesson: Lesson) -> Self {
         let course = Course::new(lesson, &backend);
         let lab = Self::new(backend);
@@ -165,7 +166,7 @@ impl Lab {
         if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
             self.say(format!("The lesson cannot run on this cluster: {why}"));
         }
-        // Several messages of one turn are drawn once.
+        // Coalesce a burst of messages into one render.
         if !self.0.pending.replace(true) {
             let lab = self.clone();
             gloo::timers::callback::Timeout::new(50, move || {

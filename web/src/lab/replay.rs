@@ -1,26 +1,26 @@
-//! The recording of a real node, run again in the browser: the same program must do the same here.
+//! Replays a real node's recording in the browser, where the same program must behave identically.
 
 use lab_core::recording::{Recording, ReplayError};
 use serde::Serialize;
 
-/// What came of it.
+/// The result of a replay.
 #[derive(Serialize)]
 pub struct Outcome {
     pub node: i32,
     pub program: &'static str,
-    /// 16 hexadecimal digits, as `kafka-lab replay` prints them; where the replay differs, the hash it had there.
+    /// 16 hexadecimal digits, as `kafka-lab replay` prints them. If the replay diverged, the hash at that point.
     pub hash: String,
     pub inputs: u64,
-    /// Every input had the outcome that was recorded.
+    /// Whether every input had its recorded outcome.
     pub matches: bool,
-    /// What differs.
+    /// A description of the divergence.
     pub why: Option<String>,
 }
 
-/// Replays a recording given as base64. What is no recording, or a damaged one, is an error that says so.
+/// Replays a base64 recording. Returns an error if the input is not a recording or is corrupt.
 pub fn replay(base64: &str) -> Result<Outcome, String> {
     let window = web_sys::window().ok_or("there is no window")?;
-    // The browser gives one character for each byte.
+    // `atob` returns one character per byte.
     let binary = window.atob(base64).map_err(|_| "this is not base64")?;
     let bytes: Vec<u8> = binary.chars().map(|c| c as u8).collect();
     let recording = Recording::open(bytes).map_err(|error| error.to_string())?;

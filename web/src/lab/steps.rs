@@ -8,27 +8,28 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::{Lab, State, course::Course};
 use crate::backend::{Backend, Session, Sim};
 
-/// After a step's goal is met, time runs at least this long, and at most until the second limit while records still travel.
+/// After a step's goal is met, time runs for at least the first duration, and up to the second while records are in
+/// flight.
 const SETTLE_MS: (u64, u64) = (30, 200);
 
-/// How far the learner is with the steps.
+/// The learner's progress through the steps.
 #[derive(Default)]
 pub(super) struct Stepper {
     /// The number of steps that have been completed. Rewinding does not lower it.
     completed: usize,
-    /// Whether the present step's action has been started.
+    /// Whether the current step's action has been started.
     has_started: bool,
-    /// The lines of that action that are still to run, and when the first of them, a wait, is over.
+    /// The remaining lines of that action, and the end time of the first if it is a wait.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
-    /// When the present step's goal was met.
+    /// The time at which the current step's goal was met.
     met_at: Option<Time>,
     /// When each step was first opened.
     starts: BTreeMap<usize, Time>,
 }
 
 impl Stepper {
-    /// Continues at a step of which the action may have been performed already.
+    /// Resumes at a step whose action may already have been performed.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -51,7 +52,7 @@ pub(crate) enum StepPhase {
     Done,
 }
 
-/// What the lesson frame draws of the present step.
+/// The state of the current step that the lesson frame renders.
 #[derive(Clone, PartialEq)]
 pub(crate) struct StepView {
     pub scene: Scene,
@@ -116,7 +117,7 @@ impl Course {
         }
     }
 
-    /// The present step's offers whose values are known.
+    /// Returns the current step's offers whose variables have values.
     fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
@@ -128,7 +129,8 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Completes the present step once its goal is met and, while time plays, what is on the wires has landed. Whether it just did.
+    /// Completes the current step once its goal is met and, during playback, the messages in flight have arrived.
+    /// Returns whether this call completed it.
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -143,7 +145,7 @@ impl Course {
         has_settled
     }
 
-    /// Takes the next action off the queue, unless a wait stands before it.
+    /// Dequeues the next action, unless an unfinished wait precedes it.
     fn next_action(&mut self, now: Time) -> Option<Result<Action, String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
@@ -174,7 +176,7 @@ impl Course {
 }
 
 impl State {
-    /// Performs the actions of the present step that are due.
+    /// Performs the current step's actions that are due.
     pub(super) fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(action) =
@@ -185,14 +187,15 @@ impl State {
         Ok(())
     }
 
-    /// Simulated time plays; a live cluster runs by itself.
+    /// Resumes playback of a simulation. A live cluster is always running.
     fn resume(&mut self) {
         (self.playing, self.busy_at) = (self.backend.seed().is_some(), self.backend.now());
     }
 }
 
 impl Lab {
-    /// The primary button: starts the step's action, unless that is the learner's to do, and plays until the step's goal is met.
+    /// Handles the primary button: starts the step's action, unless the learner has to perform it, and plays until the
+    /// step's goal is met.
     pub(crate) fn run_step(&self) {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
@@ -219,15 +222,16 @@ impl Lab {
         result.unwrap_or_else(|why| self.say(why));
     }
 
-    /// Performs the lines of an offer, which are separated by semicolons, and plays on.
+    /// Performs an offer's semicolon-separated lines and resumes playback.
     pub(crate) fn take_offer(&self, lines: &str) {
         self.course(|course, _| course.stepper.queue.extend(lines.split("; ").map(str::to_owned)));
         self.start_step(|_| false);
     }
 
-    /// A button on a scene: performs the action and plays on, so that its effect is seen.
+    /// Handles a button on a scene: performs the action and resumes playback to show its effect.
     pub(crate) fn act_on_scene(&self, action: &Action) {
-        // Time plays first. An action on a paused cluster would complete its step at once, and nothing would stop time again.
+        // Resume first. On a paused cluster the action would complete its step immediately, and nothing would pause
+        // playback again.
         let was_playing = self.0.state.borrow().playing;
         self.change(State::resume);
         if let Err(why) = self.act(action) {
@@ -236,13 +240,13 @@ impl Lab {
         }
     }
 
-    /// Returns the cluster to where the present step began, without what was done since.
+    /// Returns the cluster to the start of the current step, discarding what happened since.
     pub(crate) fn replay_step(&self) {
         let result = self.change(|state| {
             let State { course: Some(course), backend, .. } = state else { return Ok(()) };
             let step = course.progress.step;
             let Some(&start) = course.stepper.starts.get(&step) else { return Ok(()) };
-            // The step's first action happened at its very start, so the new branch leaves just before that.
+            // The step's first action happened exactly at its start, so fork just before that.
             backend.seek(Time(start.0.saturating_sub(1)));
             backend.fork()?;
             backend.run_until(start);
