@@ -1,4 +1,4 @@
-//! Reading stored JSON field by field, so that one unreadable field does not take the others with it.
+//! Reads stored JSON field by field, so that one unreadable field does not invalidate the others.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub fn parse<T: DeserializeOwned>(text: &str) -> Option<T> {
 }
 
 pub fn to_json(value: &impl Serialize) -> String {
-    serde_json::to_string(value).expect("names and numbers can be written")
+    serde_json::to_string(value).expect("the value serializes to JSON")
 }
 
 /// Reads a struct whose fields all have defaults from those fields that are readable and valid by themselves.

@@ -1,5 +1,5 @@
-//! Lessons as files of their own, brought when they are opened. The page names them (`xtask/src/page.rs` writes the list into
-//! it), so that whoever keeps the page keeps them too.
+//! Downloads lesson files on demand. The page lists their names (written by `xtask/src/page.rs`), so that caching the
+//! page caches them too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,12 +16,12 @@ use yew::prelude::*;
 
 use crate::memory::Memory;
 
-/// The element that holds the names of the files, by lesson.
+/// The id of the element that maps lessons to file names.
 const NAMES: &str = "lessons";
 /// The entry in that list for the model answers.
 const ANSWERS: &str = "asked.md";
 
-/// What a lesson's file holds.
+/// The contents of a lesson's file.
 #[derive(Deserialize)]
 struct File {
     lesson: String,
@@ -30,21 +30,21 @@ struct File {
     exercise: Option<String>,
 }
 
-/// The lessons that an address is about and that are not here yet.
+/// Returns the lessons that a URL needs and that are not loaded yet.
 pub fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
     let name = about.unwrap_or_default().split(['/', '&']).next().unwrap_or_default();
     let mut names = BTreeSet::from([name.to_owned()]);
     if address == "interview" {
-        // It goes on where it was left.
+        // A stored interview resumes, so it needs the lessons of its questions.
         let rounds = Memory::load().sitting.unwrap_or_default().rounds;
         names.extend(rounds.into_iter().flat_map(|round| round.into_lessons()));
     }
     LIST.iter().map(|entry| entry.name).filter(|known| names.contains(*known) && !is_here(known)).collect()
 }
 
-/// Brings the files of some lessons. One that does not come is missing, and whoever opens it says so.
+/// Downloads the files of these lessons. A failed download is reported when the lesson is opened.
 pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     let files = files();
     for name in names.into_iter().filter(|name| !is_here(name)) {

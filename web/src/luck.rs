@@ -1,11 +1,12 @@
-//! All that the page leaves to chance. It comes from `Math.random` alone, which tests of the page replace by a seeded one.
+//! The page's only source of randomness. It uses `Math.random`, which the browser tests replace with a seeded
+//! generator.
 
-/// One of `0..of`.
+/// Returns a random index in `0..of`.
 pub fn draw(of: usize) -> usize {
     (js_sys::Math::random() * of as f64) as usize
 }
 
-/// For what is another one each time: an incident, an interview.
+/// Returns a random seed, for an incident or an interview.
 pub fn seed() -> u64 {
     draw(u32::MAX as usize) as u64
 }

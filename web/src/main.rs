@@ -1,4 +1,4 @@
-//! The page: a cluster drawn from views and events alone. It knows where they come from only in `backend`.
+//! The web page. It renders a cluster from views and events alone; only `backend` knows where they come from.
 #![forbid(unsafe_code)]
 
 mod app;

@@ -1,6 +1,5 @@
-//! What the page remembers of a learner between visits: one value in local storage, read and written here only. `file` takes
-//! it out of the browser and brings it back, `read` parses it, `recall` says what should be asked again, and `status`
-//! derives each lesson's state.
+//! The learner's progress between visits: one value in local storage, read and written only here. `file` exports and
+//! imports it, `read` parses it, `recall` schedules reviews, and `status` derives each lesson's state.
 
 mod file;
 mod read;
@@ -24,20 +23,20 @@ use crate::{
 };
 
 const KEY: &str = "kafka-lab.learner";
-/// What browsers tell other tabs when storage has changed. This tab tells itself.
+/// The event that browsers send to other tabs when storage changes. This tab dispatches it to itself after an import.
 pub const CHANGED: &str = "storage";
-/// Older answers are forgotten.
+/// The maximum number of stored answers. The oldest are evicted.
 const ANSWERS: usize = 400;
-/// As are places in lessons: each holds all that was done there.
+/// The maximum number of saved lesson positions, each of which contains a whole session. The oldest are evicted.
 const PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Memory {
-    /// By name of the lesson.
+    /// Progress by lesson name.
     pub lessons: BTreeMap<String, Taken>,
-    /// Of interviews, oldest first.
+    /// Interview answers, oldest first.
     pub answers: Vec<Answer>,
-    /// Whoever opens one of these lessons again goes on here.
+    /// The position at which each of these lessons resumes.
     pub places: BTreeMap<String, Left>,
     /// The current interview, or the last one with its results.
     pub sitting: Option<Sitting>,
@@ -57,7 +56,7 @@ pub struct Unreadable {
     pub text: String,
 }
 
-/// How far a lesson was taken.
+/// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Taken {
@@ -74,20 +73,20 @@ pub struct Answer {
     pub quiz: String,
     pub concept: String,
     pub level: String,
-    /// It was a follow-up.
+    /// Whether the question was a follow-up.
     pub follow: bool,
     pub right: bool,
     pub sure: bool,
 }
 
-/// Where a lesson was left.
+/// The saved position in a lesson.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Left {
     /// Milliseconds since 1970.
     pub at_ms: f64,
     pub lesson: String,
-    /// The cluster and all that was done to it, as in a link.
+    /// The session, including all its actions, in link form.
     pub session: String,
     pub step: usize,
     /// The name of that step. Places stored by 0.2.0 have only its index.
@@ -96,7 +95,7 @@ pub struct Left {
     pub stepped: i64,
     /// For each question answered: the answer, and whether it was right.
     pub answers: BTreeMap<String, (String, bool)>,
-    /// All goals were met once: that stays.
+    /// Whether all goals were ever met. It is never reset.
     pub passed: bool,
 }
 
@@ -156,7 +155,7 @@ impl Memory {
         (!Self::persists() && !HAS_WARNED.replace(true)).then(|| warning.into())
     }
 
-    /// Keeps the interview that somebody is in, or that there is none any more.
+    /// Stores the current interview, or clears it.
     pub fn sit(sitting: Option<Sitting>) {
         let memory = Self::load();
         if memory.sitting != sitting {
@@ -168,7 +167,7 @@ impl Memory {
         Storage::Local.set(KEY, to_json(self));
     }
 
-    /// Adds what another browser remembers. Nothing that is known here is lost by it.
+    /// Merges in progress from another browser, keeping the furthest progress and the latest position of each lesson.
     pub fn add(&mut self, other: Self) {
         for (name, taken) in other.lessons {
             let known = self.lessons.entry(name).or_default();
@@ -196,7 +195,7 @@ impl Memory {
         }
     }
 
-    /// What is there, in words.
+    /// Returns a one-line summary of the progress.
     pub fn says(&self) -> String {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
         let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
@@ -230,7 +229,7 @@ impl Memory {
     }
 }
 
-/// Whether what another tab has stored is another place in the lesson or interview at this address.
+/// Whether another tab's storage event changed the position in the lesson or interview at this address.
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {
@@ -241,7 +240,7 @@ pub fn has_moved(changed: &Event, address: &str) -> bool {
     text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
 }
 
-/// The memory as it is, also after another tab or a file has changed it.
+/// The stored progress, updated when another tab or an import changes it.
 #[hook]
 pub fn use_memory() -> Memory {
     let memory = use_state(Memory::load);

@@ -1,4 +1,5 @@
-//! What is drawn of a view: small values that compare equal when nothing visible changed, so that nothing is redrawn.
+//! View models derived from a cluster view. They are small values that compare equal when nothing visible has changed,
+//! which avoids re-rendering.
 
 mod api;
 pub mod group;
@@ -32,7 +33,7 @@ pub use self::{
     wish::{needs_time, together},
 };
 
-/// Which sign a broker's card carries.
+/// The status shown on a broker's card.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
     Alive,
@@ -43,7 +44,7 @@ pub enum Condition {
 }
 
 impl Condition {
-    /// The word of the contract.
+    /// The status name, which is part of the page's accessibility contract.
     pub fn word(self) -> &'static str {
         match self {
             Self::Alive => "alive",
@@ -65,28 +66,29 @@ pub fn condition(view: &ClusterView, node: &NodeView) -> Condition {
     }
 }
 
-/// The active controller holds this broker for gone.
+/// Whether the active controller has fenced this broker.
 pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
     let active = view.active_controller().and_then(|n| n.controller.as_ref()?.active.as_ref());
     active.is_some_and(|active| active.brokers.iter().any(|b| b.id == broker && b.fenced))
 }
 
-/// Everybody runs and reaches everybody: what does not happen now does not happen by itself. Where that is not so, somebody's
-/// session may run out.
+/// Whether every node is alive and unfenced and no link has a fault. Otherwise a session may still expire without
+/// further action.
 pub fn is_whole(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| node.process == ProcessState::Alive && !fenced(view, node.id);
     view.nodes.iter().all(runs) && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
 }
 
-/// Whether nothing is under way that will end by itself, as a transaction that nobody ends.
+/// Whether the cluster is quiescent: nothing is pending that will complete on its own, such as an abandoned
+/// transaction.
 pub fn is_settled(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
-    // One that is within a transaction will end it.
+    // A producer inside a transaction is going to end it.
     let ends =
         |phase| matches!(phase, TransactionPhase::Open | TransactionPhase::Committing | TransactionPhase::Aborting);
     let nobody_waits =
         view.producers().all(|p| p.waiting == 0 && !(p.process == ProcessState::Alive && ends(p.transaction)));
-    // One that is not in its group yet will get there.
+    // A consumer that has not joined its group yet is going to.
     let groups = view.groups();
     let is_member = |c: &ConsumerView| {
         let mut stable = groups.iter().filter(|group| group.state == GroupState::Stable);
@@ -100,9 +102,10 @@ pub fn is_settled(view: &ClusterView) -> bool {
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
-/// When the session of a silent broker ends, and how long it has been silent: milliseconds.
+/// Returns a broker's remaining session time, the time since its last heartbeat, and its session timeout, in
+/// milliseconds.
 pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
-    // While none is active nobody counts.
+    // Only an active controller tracks sessions.
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;
     let active = active.controller.as_ref()?.active.as_ref()?;
     let registration = active.brokers.iter().find(|b| b.id == broker && !b.fenced)?;
@@ -119,18 +122,18 @@ pub fn controllers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
     view.nodes.iter().filter(|node| node.controller.is_some())
 }
 
-/// Partitions in large letters; when no controller is active, the last thing the brokers themselves believe.
+/// Returns the partition summaries. Without an active controller, they are derived from the brokers' own state.
 pub fn headlines(view: &ClusterView) -> Vec<Headline> {
     let mut headlines = view.headline();
     if headlines.is_empty() {
         headlines = believed(view);
     }
-    // Kafka's own topics come after what people made.
+    // Internal topics come after user topics.
     headlines.sort_by_key(|h| is_internal(&h.partition));
     headlines
 }
 
-/// `__consumer_offsets` and its like.
+/// Whether the partition belongs to an internal topic, such as `__consumer_offsets`.
 pub fn is_internal(partition: &PartitionView) -> bool {
     partition.name.topic.starts_with("__")
 }
@@ -161,19 +164,19 @@ fn believed(view: &ClusterView) -> Vec<Headline> {
     found
 }
 
-/// Consumers that read on their own, those that were killed included: who never ran is not there yet.
+/// Returns the consumers without a group, including killed ones but not those that never ran.
 pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     let ran = |c: &ConsumerView| c.process != ProcessState::Down || !c.positions.is_empty();
     let alone = |c: &&ConsumerView| c.group_id.is_none() && ran(c);
     view.consumers().filter(alone).cloned().collect()
 }
 
-/// What clients are called on the stage.
+/// Returns the clients' display names.
 pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
     view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned())).collect()
 }
 
-/// The same words with clients called by their names: `remove-consumer 1102` becomes `remove-consumer B`.
+/// Replaces client ids in `text` with their names: `remove-consumer 1102` becomes `remove-consumer B`.
 pub fn with_names(view: &ClusterView, text: &str) -> String {
     let named = |word: &str| {
         let id = word.parse().ok().map(NodeId);
@@ -183,7 +186,7 @@ pub fn with_names(view: &ClusterView, text: &str) -> String {
     text.split(' ').map(named).collect::<Vec<_>>().join(" ")
 }
 
-/// `ISR 2/3 ≥ min 2`. Without an active controller nobody says the minimum.
+/// Returns a label such as `ISR 2/3 ≥ min 2`. Without an active controller the minimum is unknown and omitted.
 pub fn isr_words(p: &PartitionView) -> String {
     let (isr, all, min) = (p.isr.len(), p.replicas.len(), p.min_insync_replicas);
     match min {
@@ -197,13 +200,14 @@ pub fn list(nodes: &[NodeId], between: &str) -> String {
     nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
 }
 
-/// A number that whoever only asks is not told.
+/// Formats a number, or "unknown" if it is negative, as for values that an attached cluster does not report.
 pub fn known(number: impl Into<i64>) -> String {
     let number = number.into();
     if number < 0 { "unknown".into() } else { number.to_string() }
 }
 
-/// The description of the contract: `leader broker 1, epoch 3, in-sync 1 2 3, high watermark 41, log end 42`.
+/// Returns a partition's accessible description, in the contract's format: `leader broker 1, epoch 3, in-sync 1 2 3,
+/// high watermark 41, log end 42`.
 pub fn partition_words(h: &Headline) -> String {
     let leader = if h.partition.leader < 0 { "none".into() } else { format!("broker {}", h.partition.leader) };
     format!(
@@ -215,7 +219,7 @@ pub fn partition_words(h: &Headline) -> String {
     )
 }
 
-/// `alive, rack b, leads orders-0, follows orders-1 (in sync)`
+/// Returns a broker's accessible description: `alive, rack b, leads orders-0, follows orders-1 (in sync)`.
 pub fn broker_words(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
     let condition = condition(view, node);
     let mut words = vec![condition.word().to_string()];
@@ -235,7 +239,7 @@ pub fn broker_words(view: &ClusterView, node: &NodeView, headlines: &[Headline])
     words.join(", ")
 }
 
-/// The whole cluster in one paragraph.
+/// Describes the whole cluster in one paragraph.
 pub fn describe(view: &ClusterView) -> String {
     let headlines = headlines(view);
     let brokers =
@@ -245,7 +249,7 @@ pub fn describe(view: &ClusterView) -> String {
     format!("{}. {}.", up_words(view), all.join(". "))
 }
 
-/// `2 of 3 brokers up, 3 of 3 controllers`
+/// Returns a summary such as `2 of 3 brokers up, 3 of 3 controllers`.
 pub fn up_words(view: &ClusterView) -> String {
     let up = |node: &&NodeView| node.process != ProcessState::Down;
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());

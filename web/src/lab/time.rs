@@ -1,4 +1,4 @@
-//! Time, as the person moves it: play, seek, step, fork, switch.
+//! The user's control of simulated time: play, seek, step, fork and switch.
 
 use lab_core::{
     seam::Time,
@@ -14,12 +14,12 @@ use crate::{
     scene::Subject,
 };
 
-/// So many instants are passed over at most to find one that changes the picture.
+/// The maximum number of instants that a step skips to find one with a visible change.
 const PASSED_OVER: usize = 100;
-/// So much simulated time may pass at once until a tool has answered; less while somebody watches it pass.
+/// The maximum simulated time skipped while waiting for a tool to finish. The limit is lower during playback.
 const ANSWERED_MS: u64 = 1000;
 const ANSWERED_PLAYING_MS: u64 = 100;
-/// More than these do not happen in one instant.
+/// An upper bound on the number of events at one instant.
 const AT_ONCE: usize = 200;
 
 impl State {
@@ -28,7 +28,7 @@ impl State {
         if self.backend.seed().is_some() { self.speed * f64::from(step.map_or(1, |step| step.speed)) } else { 1.0 }
     }
 
-    /// The next frame that the scene on screen draws, if there is one on the network.
+    /// Returns the send and arrival times of the next in-flight frame that the current scene draws.
     pub(super) fn scene_flight(&mut self) -> Option<(Time, Time)> {
         let (scene, brokers) = (self.scene.as_ref()?, self.backend.brokers());
         self.backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
@@ -45,7 +45,7 @@ impl State {
         pace.advance(&mut self.backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
     }
 
-    /// Goes to the next event that is seen, or back to the one before.
+    /// Steps to the next or previous visible event.
     fn step(&mut self, step: Step) -> Option<Event> {
         let mut found = None;
         for _ in 0..PASSED_OVER {
@@ -62,9 +62,9 @@ impl State {
 }
 
 impl Lab {
-    /// What one frame of the screen plays.
+    /// Advances playback by one animation frame.
     pub fn tick(&self, elapsed_ms: f64) {
-        // A frame that was asked for before time was stopped comes after it.
+        // An animation frame that was requested before a pause can fire after it.
         if !self.0.state.borrow().playing {
             return;
         }
@@ -91,7 +91,7 @@ impl Lab {
             if new.iter().any(|event| !event.kind.is_background()) {
                 state.busy_at = now;
             } else if now.ms_since(state.busy_at) > pace::IDLE_MS && model::is_settled(&state.backend.view()) {
-                // Nobody learns from a clock that runs by itself.
+                // Pause when the cluster is idle, since there is nothing left to watch.
                 (state.playing, state.idle_at) = (false, Some(now));
             }
             result
@@ -104,7 +104,7 @@ impl Lab {
         self.0.state.borrow_mut().scene = scene;
     }
 
-    /// Types a line for a tool of Kafka's. Time runs until it has answered, also where it stood.
+    /// Sends a line to a Kafka tool. Time advances until the tool finishes, even if playback was paused.
     pub fn type_line(&self, line: &str) -> Result<(), String> {
         self.act(&Action::Type { line: line.into() })?;
         self.change(|state| {
@@ -150,7 +150,7 @@ impl Lab {
         }
         self.change(|state| {
             let to = to.min(state.backend.head());
-            // Who goes back wants to look: what comes next is seen when it is asked for.
+            // Rewinding pauses playback, because the user wants to inspect that moment.
             state.playing &= to >= state.backend.now();
             state.backend.seek(to);
             state.jumps += 1;
@@ -184,7 +184,7 @@ impl Lab {
         self.change(|state| state.speed = speed);
     }
 
-    /// One speed faster (1) or slower (-1).
+    /// Selects the next faster (1) or slower (-1) speed.
     pub fn shift_speed(&self, by: isize) {
         let speed = self.0.state.borrow().speed;
         let at = pace::SPEEDS.iter().position(|s| (s - speed).abs() < 1e-9).unwrap_or(2);

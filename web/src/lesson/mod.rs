@@ -25,7 +25,7 @@ pub struct LessonProps {
     pub step: usize,
     pub settings: Settings,
     pub snapshot: Rc<Snapshot>,
-    /// What the inspector shows.
+    /// The inspector's current tab.
     pub tab: Tab,
 }
 
@@ -43,7 +43,7 @@ pub fn Lesson(props: &LessonProps) -> Html {
     }
 }
 
-/// Without a lesson: a walk through the sandbox.
+/// The guided tour of the Sandbox, shown when there is no lesson.
 #[component]
 fn Tour(props: &LessonProps) -> Html {
     let choose = use_choose();

@@ -1,4 +1,4 @@
-//! Find the fault: something breaks, and the learner says what it is.
+//! "Find the fault": the lab injects a hidden fault, and the learner identifies it.
 
 use std::rc::Rc;
 
@@ -54,7 +54,7 @@ fn solution(mystery: &Mystery) -> String {
     format!("Since {} broker {} {}.", pace::seconds(mystery.at), mystery.broker, mystery.fault.name())
 }
 
-/// Who, and what.
+/// The form for naming the broker and its fault.
 #[component]
 fn Name(props: &FindTheFaultProps) -> Html {
     let lab = use_lab();

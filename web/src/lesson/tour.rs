@@ -1,4 +1,4 @@
-//! The steps of the tour. Each is done when the events say so, in whatever order things were tried.
+//! The steps of the tour. Completion is derived from the events, so the order of the user's actions does not matter.
 
 use lab_core::{
     client::partition_for_key,
@@ -15,11 +15,11 @@ use crate::{
 
 pub struct TourStep {
     pub title: &'static str,
-    /// `{partition}` is one that broker 1 should lead.
+    /// The step's text. `{partition}` stands for a partition whose preferred leader is broker 1.
     pub text: &'static str,
-    /// The same where real processes run.
+    /// The text for a live cluster.
     pub live: &'static str,
-    /// What the button says that does it for you.
+    /// The label of the button that performs the step.
     pub button: &'static str,
 }
 
@@ -63,7 +63,8 @@ pub const STEPS: [TourStep; 6] = [
 ];
 
 impl TourStep {
-    /// The words, with the partition whose preferred leader broker 1 is: on every branch, and also once it is dead.
+    /// Returns the step's text with the partition filled in. Using the preferred leader keeps it the same on every
+    /// branch and after broker 1 is killed.
     pub fn words(&self, snapshot: &Snapshot) -> String {
         if snapshot.live.is_some() {
             return self.live.into();
@@ -86,11 +87,11 @@ pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
     Some(format!("kafka-lab topics create orders --partitions 3 --replication-factor {}{bootstrap}", brokers.min(3)))
 }
 
-/// Whether a step has been done, by the events of this branch.
+/// Whether a step is complete, according to the events of the current branch.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
     let any = |wanted: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(wanted));
     match step {
-        // Time has run, wherever it came from.
+        // Time has advanced, by any means.
         0 => match &snapshot.live {
             Some(live) => live.connected,
             None => snapshot.playing || snapshot.head.ms_since(snapshot.from) > 1000 || snapshot.branches.len() > 1,
@@ -98,13 +99,13 @@ pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
         1 => any(&|e| killed(e, &snapshot.view)) || snapshot.branches.len() > 1,
         2 => any(&|e| elected(e, &snapshot.view)) || snapshot.branches.len() > 1,
         3 => tab == Tab::Why || snapshot.branches.len() > 1,
-        // Back, and then something else.
+        // A second branch means that the user rewound and then acted differently.
         4 => snapshot.branches.len() > 1 || snapshot.live.is_some(),
         _ => snapshot.produced && snapshot.waits.is_empty(),
     }
 }
 
-/// Whether a partition that lost its leader got another.
+/// Whether the event is a failover to a new leader.
 fn elected(event: &Event, view: &ClusterView) -> bool {
     let EventKind::PartitionChanged { leader, previous_leader, .. } = event.kind else { return false };
     leader >= 0 && leader != previous_leader && previous_leader >= 0 && view.at >= event.at
@@ -115,7 +116,7 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Does the step for who would rather watch. `back`: somebody has gone back in time.
+/// Performs a step for the user. `back` is whether the user has already rewound.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

@@ -1,4 +1,4 @@
-//! The words of a lesson as HTML, with their values.
+//! Renders a lesson's text as HTML.
 
 use lab_lessons::{
     Inline,
@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 const WORD_JOINER: char = '\u{2060}';
 
-/// One paragraph whose values are filled in.
+/// Renders a paragraph whose variables are already filled in, linking each glossary term that is not in `known`.
 pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
     let pieces = inline(text).into_iter().map(|piece| match piece {
         Inline::Plain(text) | Inline::Tie { text, .. } => linked(&text, known),
@@ -22,7 +22,7 @@ pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
 fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
     let mut after_word = false;
     let pieces = glossary::find(text, known).into_iter().map(|piece| match piece {
-        // A full stop does not begin a line: a button could end before it.
+        // A line can break after a button, so join the punctuation to it.
         Piece::Text(text) if std::mem::take(&mut after_word) && text.starts_with(['.', ',', ':', ';', '?', '!', ')']) => {
             html! { { format!("{WORD_JOINER}{text}") } }
         }
@@ -35,7 +35,7 @@ fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
     pieces.collect()
 }
 
-/// Text whose values are filled in already.
+/// Renders text whose variables are already filled in, without glossary links.
 pub fn filled(text: &str) -> Html {
     inline(text)
         .into_iter()

@@ -1,11 +1,11 @@
-//! Progress as a file: to take it to another browser, or to keep it. What is read is added to what is there, so that no file can
-//! take anything away.
+//! Export and import of progress as a file, for backup or for another browser. An import is merged into the existing
+//! progress, so a file never removes progress.
 
 use serde::{Deserialize, Serialize};
 
 use super::{CHANGED, Memory, Unreadable, read::paths};
 
-/// The form of these files. One of another number is refused: guessing would spoil what is there.
+/// The file format version. Other versions are rejected, since misreading them could corrupt existing progress.
 const FORM: u32 = 1;
 
 #[derive(Serialize)]
@@ -15,7 +15,7 @@ struct File {
     memory: Memory,
 }
 
-/// What makes a file one of these, read alone to tell what is wrong with the others.
+/// The version field alone, parsed first to give a precise error for other files.
 #[derive(Deserialize)]
 struct Mark {
     kafka_lab_progress: Option<u32>,
@@ -24,7 +24,7 @@ struct Mark {
 impl Memory {
     pub fn to_file(&self) -> String {
         let file = File { kafka_lab_progress: FORM, memory: self.clone() };
-        serde_json::to_string_pretty(&file).expect("names and numbers can be written")
+        serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
     }
 
     /// The progress in a file, and its entries that are unreadable or beyond the limits.
@@ -49,7 +49,7 @@ impl Memory {
         Ok((memory, unreadable))
     }
 
-    /// Adds a file's progress to this browser's, and says what is there now.
+    /// Merges a file's progress into this browser's, and returns a summary of the result.
     pub fn import(text: &str) -> Result<String, String> {
         let (file, unreadable) = Self::from_file(text)?;
         let mut memory = Self::load();

@@ -9,10 +9,10 @@ use crate::lenient::{Object, Raw, parse, salvage};
 
 /// The start of the year 2200. Scheduling adds up to a century to a time, and panics near the end of the calendar.
 const LATEST_MS: f64 = 7_258_118_400_000.0;
-/// Lessons, places, steps of a lesson, and rounds and answers of one interview.
+/// The maximum number of lessons, saved positions, steps of a lesson, and rounds and answers of one interview.
 const MAX_COUNT: usize = 1000;
 const MAX_ANSWERS: usize = 100_000;
-/// Single steps through events in one lesson.
+/// The maximum count of single-event steps in one lesson.
 const MAX_STEPPED: i64 = 1_000_000_000;
 
 impl Memory {

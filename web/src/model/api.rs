@@ -1,13 +1,13 @@
-//! How a request is marked on its chip.
+//! The abbreviation and shape of each API on a message chip.
 
 use lab_core::wire::api::ApiKey;
 
-/// The two letters of a request on its chip, and the shape of its family.
+/// Returns an API's two-letter abbreviation and its family, which determines the chip's shape.
 pub fn api_mark(api_key: i16) -> (&'static str, Family) {
     ApiKey::from_code(api_key).and_then(mark).unwrap_or(("··", Family::Data))
 }
 
-/// `None`: nobody serves it.
+/// Returns `None` for an API that no listener serves.
 #[expect(clippy::too_many_lines, reason = "one flat match")]
 fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
     Some(match api {
