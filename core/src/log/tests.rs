@@ -1,5 +1,4 @@
-//! Behaviour of logs as text files: `core/testdata/log/*.txt` hold commands, `----`, and what must come
-//! out.
+//! Scripted log tests. Each file in `core/testdata/log/*.txt` holds commands, `----`, and the expected output.
 
 use std::{collections::BTreeMap, fmt::Write};
 
@@ -28,20 +27,20 @@ fn text_files() {
     });
 }
 
-/// Logs by name on one disk; commands act on the one in use.
+/// Named logs on one disk. Commands apply to the current log.
 #[derive(Default)]
 struct World {
     disk: MemDisk,
     config: LogConfig,
     name: String,
     logs: BTreeMap<String, Log>,
-    /// One that is under way.
+    /// The flush in progress, if any.
     flush: Option<Flush>,
     now_ms: i64,
 }
 
 impl World {
-    /// The log in use and the disk that it is on.
+    /// Returns the current log and its disk.
     fn parts(&mut self) -> (&mut Log, &mut MemDisk) {
         (self.logs.get_mut(&self.name).expect("open a log first"), &mut self.disk)
     }
@@ -59,7 +58,7 @@ impl World {
         }
     }
 
-    /// What is done to logs.
+    /// Runs a command that modifies a log.
     fn act(&mut self, verb: &str, words: &Words<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {
@@ -113,7 +112,7 @@ impl World {
         Ok(out)
     }
 
-    /// What befalls the disk.
+    /// Runs a command that injects a disk fault.
     fn harm(&mut self, verb: &str, words: &Words<'_>) -> Result<String, DiskError> {
         match verb {
             "crash" => {
@@ -141,7 +140,7 @@ impl World {
         Ok(String::new())
     }
 
-    /// What a log holds, and what it answers.
+    /// Runs a command that inspects or queries a log.
     fn show(&mut self, verb: &str, words: &Words<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {
@@ -232,7 +231,7 @@ impl World {
         describe_append(log.append_internal(disk, batch, words.number("epoch").unwrap()))
     }
 
-    /// Copies from another log as a follower does, one fetch after another.
+    /// Replicates another log as a follower does, one fetch at a time.
     fn follow(&mut self, words: &Words<'_>) -> String {
         let leader = self.logs[words.0[0]].clone();
         let (max, now_ms) = (words.number("max").unwrap_or(1000), self.now_ms);
@@ -257,7 +256,7 @@ impl World {
         Ok(format!("{gone} gone, start {}", log.log_start_offset()))
     }
 
-    /// `keys`: so many have room in the map of offsets.
+    /// Runs a cleaning pass. `keys` sets the capacity of the offset map.
     fn clean(&mut self, words: &Words<'_>) -> Result<String, DiskError> {
         let mut disk = Dying { disk: std::mem::take(&mut self.disk), left: usize::MAX };
         let log = self.logs.get_mut(&self.name).expect("open a log first");
@@ -271,7 +270,7 @@ impl World {
         })
     }
 
-    /// Every batch, as `kafka-dump-log --print-data-log` tells of it.
+    /// Prints every batch, like `kafka-dump-log --print-data-log`.
     fn records(&self) -> Result<String, DiskError> {
         let mut out = String::new();
         let log = &self.logs[&self.name];
@@ -335,7 +334,7 @@ impl World {
         out
     }
 
-    /// What who reads committed records is told: how far he may read, and which transactions there were aborted.
+    /// Prints what a `read_committed` consumer receives: the last stable offset and the aborted transactions.
     fn stable(&mut self, words: &Words<'_>) -> Result<String, DiskError> {
         let (log, disk) = self.parts();
         let high_watermark = words.number("hw").unwrap_or(log.log_end_offset());
@@ -380,8 +379,9 @@ impl World {
         Ok(out)
     }
 
-    /// `append epoch=1 a b c [pid=7 pepoch=0 seq=0] [codec=gzip] [txn] [ts=5] [step=1]`: words that are no options are
-    /// the values of records, whose timestamps grow by `step`; with `keyed`, `a:1` is a key and its value, `a:null` a tombstone.
+    /// `append epoch=1 a b c [pid=7 pepoch=0 seq=0] [codec=gzip] [txn] [ts=5] [step=1]`. Arguments that are not options
+    /// are record values, whose timestamps increase by `step`. With `keyed`, `a:1` is a key and value, and `a:null` a
+    /// tombstone.
     fn append(&mut self, words: &Words<'_>) -> String {
         let mut batch = BatchBuilder::new();
         if let Some(pid) = words.number("pid") {

@@ -1,9 +1,9 @@
-//! `.timeindex`: from timestamps to offsets (`TimeIndex`, KIP-33).
+//! The `.timeindex` file: maps timestamps to offsets (`TimeIndex`, KIP-33).
 
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
 
-/// No record before `base_offset + offset` of the segment is newer than `timestamp`, and the batch there is as new.
+/// `timestamp` is the segment's largest up to `base_offset + offset`, and the batch at that offset has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TimeEntry {
     pub(super) timestamp: i64,
@@ -29,19 +29,19 @@ impl Entry for TimeEntry {
 pub(super) type TimeIndex = Index<TimeEntry>;
 
 impl TimeIndex {
-    /// Adds an entry unless it says nothing new.
+    /// Adds an entry if its timestamp is larger than the last entry's.
     pub(super) fn maybe_push(&mut self, disk: &mut dyn Disk, entry: TimeEntry) {
         if entry.timestamp >= 0 && self.last().is_none_or(|last| entry.timestamp > last.timestamp) {
             self.push(disk, entry);
         }
     }
 
-    /// Offset (relative) before which all records are older than `timestamp`.
+    /// Returns a relative offset before which all records are older than `timestamp`.
     pub(super) fn offset_before(&self, disk: &dyn Disk, timestamp: i64) -> DiskResult<u32> {
         Ok(self.last_before(disk, |entry| entry.timestamp < timestamp)?.map_or(0, |entry| entry.offset))
     }
 
-    /// Timestamps grow; offsets do not shrink.
+    /// Whether timestamps strictly increase and offsets never decrease.
     pub(super) fn is_sane(&self, disk: &dyn Disk) -> DiskResult<bool> {
         let entries = self.entries(disk)?;
         Ok(entries.windows(2).all(|w| w[0].timestamp < w[1].timestamp && w[0].offset <= w[1].offset))

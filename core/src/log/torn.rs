@@ -1,5 +1,5 @@
-//! A loss of power at every byte: each file of a log but the log itself may end anywhere behind what was synced, and nothing is lost
-//! by it, as indexes, snapshots, epochs and aborted transactions can be made anew. The log itself: `properties.rs`.
+//! Torn write tests. A power loss can truncate any auxiliary file at any unsynced byte, yet no data is lost, because
+//! indexes, snapshots, epochs and aborted transactions can be rebuilt. The property tests cover the `.log` files.
 
 use bytes::Bytes;
 
@@ -17,12 +17,12 @@ fn config() -> LogConfig {
     LogConfig { segment_bytes: 1200, index_interval_bytes: 200, ..LogConfig::default() }
 }
 
-/// What a log tells.
+/// The observable state of a log.
 #[derive(Debug, PartialEq)]
 struct Told {
     batches: Vec<Bytes>,
     aborted: Vec<AbortedTxn>,
-    /// Of each producer: where it goes on.
+    /// The last sequence number of each producer.
     sequences: Vec<Option<i32>>,
     epochs: Vec<(i32, i64)>,
     last_stable_offset: i64,
@@ -42,7 +42,8 @@ fn told(log: &Log, disk: &MemDisk) -> Told {
     }
 }
 
-/// Two producers write as they like, and a third in transactions, of which every second is aborted. The last one is open.
+/// Builds a log with two idempotent producers and a transactional one. Every second transaction is aborted, and the
+/// last is left open.
 fn written() -> (MemDisk, Log, i64) {
     let (mut disk, mut log) = (MemDisk::new(), Log::of_new_partition(DIR, config(), TOPIC));
     let (mut sequences, mut flushed) = ([0; 3], 0);
@@ -91,7 +92,7 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
             assert_eq!(told(&log, &disk), expected, "{path} ends at {cut} of {len}");
             kinds.insert(path.rsplit(['.', '/']).next().unwrap().to_owned());
         }
-        // Somebody has taken it away, as files of the first version lack `.txnindex`.
+        // The file is missing entirely, as `.txnindex` is in logs written by the first release.
         let mut disk = disk.clone();
         disk.remove(path).unwrap();
         let (log, _) = Log::open_from(&mut disk, DIR, config(), OpenFrom::default()).unwrap();
@@ -103,11 +104,12 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     );
 }
 
-/// `rm *index` is what people try first. Kafka 4.3.1 then makes all three anew; a `.txnindex` alone it does not miss.
+/// `rm *index` is a common repair attempt, after which Kafka 4.3.1 rebuilds all three indexes. It does not detect the
+/// loss of `.txnindex` alone.
 #[test]
 fn whatever_kinds_of_files_are_taken_away_they_are_made_anew() {
     const KINDS: [&str; 5] = [".index", ".timeindex", ".snapshot", ".txnindex", "aborted-checkpoint"];
-    // Without the last two, and with all else, nothing says that something is missing.
+    // If only the last two kinds are removed, the loss cannot be detected.
     for (taken, clean_shutdown) in
         (0..32).filter(|&taken| taken != 0b11000).flat_map(|taken| [(taken, true), (taken, false)])
     {

@@ -1,36 +1,37 @@
-//! The transactions of a partition: which are open, which have a marker that is not safe yet, and whose first batch a coordinator
-//! was asked about (`ProducerStateManager.ongoingTxns`, `unreplicatedTxns`, `VerificationStateEntry`).
+//! The transactions of a partition: open ones, completed ones whose marker is not yet replicated, and those being
+//! verified with the coordinator (`ProducerStateManager.ongoingTxns`, `unreplicatedTxns`, `VerificationStateEntry`).
 
 use std::collections::BTreeMap;
 
-/// A marker has ended it.
+/// A transaction that a marker has completed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CompletedTxn {
     pub producer_id: i64,
     pub first_offset: i64,
-    /// Of the marker.
+    /// Offset of the marker.
     pub last_offset: i64,
     pub is_aborted: bool,
 }
 
-/// A coordinator was asked whether this partition is in the producer's transaction, and nothing was appended since (KIP-890).
+/// A pending check with the coordinator that this partition is in the producer's transaction. It lasts until the
+/// producer's next append (KIP-890).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Verification {
     pub guard: u64,
     pub producer_epoch: i16,
-    /// Of all batches that came meanwhile.
+    /// The lowest sequence number of all batches received during the verification.
     pub lowest_sequence: i32,
-    /// The client has a new epoch for each transaction, and so begins each at sequence 0.
+    /// Whether the client bumps its epoch for each transaction, and so starts each at sequence 0.
     pub epoch_bump: bool,
-    /// It was there when producers were last looked through: nothing comes of it any more.
+    /// Whether it already existed at the last producer expiration check. If so, the next check removes it.
     is_old: bool,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
-    /// Producers by the first offset of what they have open.
+    /// Producer ids by the first offset of their open transaction.
     ongoing: BTreeMap<i64, i64>,
-    /// By first offset, the offset of the marker.
+    /// Marker offsets of completed but unreplicated transactions, by first offset.
     unreplicated: BTreeMap<i64, i64>,
     verifications: BTreeMap<i64, Verification>,
     last_guard: u64,
@@ -46,26 +47,26 @@ impl Transactions {
         self.unreplicated.insert(completed.first_offset, completed.last_offset);
     }
 
-    /// First offset of the oldest that is open.
+    /// Returns the first offset of the oldest open transaction.
     pub fn first_ongoing(&self) -> Option<i64> {
         self.ongoing.first_key_value().map(|(&first, _)| first)
     }
 
-    /// First offset of the oldest that is open, or whose marker not all in-sync replicas have.
+    /// Returns the first offset of the oldest transaction that is open or whose marker is not below the high watermark.
     pub fn first_unstable(&self, high_watermark: i64) -> Option<i64> {
         let is_early = bug!(MarkerCountsEarly);
         let unreplicated = self.unreplicated.iter().find(|&(_, &marker)| marker >= high_watermark && !is_early);
         unreplicated.map(|(&first, _)| first).into_iter().chain(self.first_ongoing()).min()
     }
 
-    /// Forgets those that are over for good.
+    /// Removes the completed transactions whose marker is below the high watermark.
     pub fn replicated_to(&mut self, high_watermark: i64) {
         if !self.unreplicated.is_empty() {
             self.unreplicated.retain(|_, marker| *marker >= high_watermark);
         }
     }
 
-    /// What the first batch has to show when it is appended.
+    /// Starts or updates a verification. Returns the guard that must accompany the first batch when it is appended.
     pub fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
         let guard = self.last_guard + 1;
         let new = Verification { guard, producer_epoch, lowest_sequence: sequence, epoch_bump, is_old: false };
@@ -81,7 +82,7 @@ impl Transactions {
         known.guard
     }
 
-    /// Forgets questions after which nothing came.
+    /// Expires verifications that no append followed.
     pub fn forget_old(&mut self) {
         self.verifications.retain(|_, verification| !std::mem::replace(&mut verification.is_old, true));
     }
@@ -90,8 +91,8 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// A batch was appended, or a marker with that epoch: the next transaction is another one. But where a marker brings the epoch
-    /// of the next transaction, what was asked in that epoch was asked about the next already (`UnifiedLog.updateProducers`).
+    /// Clears the producer's verification after a batch or marker is appended. The exception is a marker that bumps the
+    /// epoch: a verification at the new epoch already belongs to the next transaction (`UnifiedLog.updateProducers`).
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {
@@ -104,7 +105,7 @@ impl Transactions {
 mod tests {
     use super::*;
 
-    /// As the bytecode of 4.3.1 has it. Whose guard is void is told `INVALID_TXN_STATE`.
+    /// Matches the bytecode of Kafka 4.3.1. A producer whose guard was cleared receives `INVALID_TXN_STATE`.
     #[test]
     fn only_the_marker_of_the_transaction_before_leaves_a_guard_alone() {
         for (epoch_bump, marker_epoch, stays) in

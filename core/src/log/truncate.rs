@@ -1,4 +1,4 @@
-//! Cutting the end off: what a follower does when it learns that a leader went another way.
+//! Log truncation, which a follower performs when its log has diverged from the leader's.
 
 use bytes::Bytes;
 
@@ -15,10 +15,10 @@ use crate::{
 };
 
 impl Log {
-    /// Removes every batch that holds or follows `offset`. Producer state is that of what is left.
+    /// Removes the batch that contains `offset` and all later batches, then rebuilds producer state.
     pub fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
         if offset >= self.log_end_offset() {
-            // A leader that announced its epoch and then appended nothing has left an entry at the end.
+            // A leader that recorded its epoch but appended nothing leaves an entry at the log end.
             return self.epochs.truncate_from_end(disk, self.log_end_offset());
         }
         if offset < self.segments[0].base_offset {
@@ -37,12 +37,12 @@ impl Log {
             segment.truncate(disk, position, first.min(offset))?;
             segment.next_offset = first.min(offset);
         } else {
-            // The whole segment lies before the cut; it is active again.
+            // The whole segment precedes the truncation point and becomes active again.
             segment.load(disk).map_err(|error| error.broken("segment"))?;
-            // Compaction may have taken its last records.
+            // Compaction may have removed its last records.
             segment.next_offset = offset;
         }
-        // Or else the old bytes may be back after a power loss, in front of new segments.
+        // Sync the directory at the next flush, or a power loss could restore truncated data ahead of new segments.
         self.active_mut().name_synced = false;
         let end = self.log_end_offset();
         self.recovery_point = self.recovery_point.min(end);
@@ -52,13 +52,13 @@ impl Log {
         if bug!(TruncatedBatchesRemembered) { Ok(()) } else { self.rebuild_producers(disk, end) }
     }
 
-    /// Forgets leader epochs that begin at the log end: announced, or lost with their records in a power loss. For logs
-    /// in which only records begin epochs.
+    /// Removes leader epochs that start at the log end: those without records, or whose records were lost in a power
+    /// loss. For logs in which only a record can start an epoch.
     pub fn forget_epochs_without_records(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         self.epochs.truncate_from_end(disk, self.log_end_offset())
     }
 
-    /// Throws everything away and begins again at `offset`: the leader no longer has what would come before.
+    /// Deletes all data and restarts the log at `offset`. Used when the leader no longer has the earlier offsets.
     pub fn truncate_fully_and_start_at(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<()> {
         self.make_files(disk)?;
         self.truncations += 1;
@@ -76,12 +76,13 @@ impl Log {
         Ok(())
     }
 
-    /// Producer state of the log as it is: the newest snapshot at or before `trusted`, and what was appended since.
+    /// Rebuilds producer state from the latest snapshot at or before `trusted`, replaying the batches after it.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.log_start_offset;
         for offset in snapshots(disk, &self.dir)?.into_iter().rev() {
-            // `ProducerStateManager.truncateAndReload`: not even the one at the log's start counts.
+            // As in `ProducerStateManager.truncateAndReload`, even a snapshot exactly at the log start offset is out of
+            // range.
             let in_range = offset > self.log_start_offset && offset <= trusted;
             let good = if in_range { ProducerStates::read_snapshot(disk, &self.dir, offset) } else { None };
             match good {
@@ -90,7 +91,7 @@ impl Log {
                     from = offset;
                     break;
                 }
-                // Of records that are gone, of a future that did not happen, or torn.
+                // The snapshot is for deleted or truncated records, or is corrupt.
                 None => disk.remove(&snapshot_path(&self.dir, offset))?,
             }
         }
@@ -101,7 +102,8 @@ impl Log {
         Ok(())
     }
 
-    /// Takes the batches of a segment into account from that offset on. Returns the transactions that were aborted there.
+    /// Replays segment `at` into the producer state, starting at offset `from`. Returns the transactions aborted in
+    /// that range.
     fn replay_producers(&mut self, disk: &dyn Disk, at: usize, from: i64) -> DiskResult<Vec<AbortedTxn>> {
         let mut aborted = Vec::new();
         let segment = &self.segments[at];

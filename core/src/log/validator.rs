@@ -1,8 +1,8 @@
-//! What a leader checks of a client's batch before its log takes it, and what it computes anew (`LogValidator`, and
+//! Validates a client's batch and recomputes its header fields before the leader appends it (`LogValidator`,
 //! `UnifiedLog.analyzeAndValidateRecords`).
 //!
-//! Every record is parsed as Kafka parses it, because one that no consumer can read stops a partition for good. The checks
-//! run in Kafka's order: of several things that are wrong, the client hears of the same one.
+//! Every record is parsed as Kafka parses it, because one unreadable record blocks a partition's consumers permanently.
+//! The checks run in Kafka's order, so a batch with several defects gets the same error.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -13,19 +13,19 @@ use crate::wire::batch::{
     HEADER_LEN, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP, RecordStream,
 };
 
-/// Kafka's answer lists every bad record. A small batch can unfold to millions of them, so here there is an end.
+/// Maximum number of record errors reported. Kafka lists them all, but a small compressed batch can hold millions.
 const RECORD_ERRORS_MAX: usize = 10_000;
 
-/// What the topic demands of a batch, and the broker's time.
+/// The topic's requirements for a batch, and the broker's current time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordRules {
-    /// The topic is compacted.
+    /// Whether records must have keys, because the topic is compacted.
     pub keys_required: bool,
     pub log_append_time: bool,
     pub timestamp_before_max_ms: i64,
     pub timestamp_after_max_ms: i64,
     pub max_message_bytes: u32,
-    /// `compression.type`; `None`: as the producer packed them.
+    /// `compression.type`; `None` keeps the producer's codec.
     pub compression: Option<Compression>,
     /// Unix milliseconds.
     pub now_ms: i64,
@@ -44,26 +44,27 @@ impl RecordRules {
         }
     }
 
-    /// Whether checking the batch takes longer than a pass over its bytes: it has to be unpacked or packed.
+    /// Whether validating the batch requires compression or decompression, and so costs more than one pass over its
+    /// bytes.
     pub fn is_long_work(&self, batch: &[u8]) -> bool {
         let packed = BatchHeader::decode(batch).is_ok_and(|header| header.is_compressed());
         packed || self.compression.is_some_and(|compression| compression.codec != Codec::None)
     }
 }
 
-/// Who wrote a batch, and so what its producer's state is asked (`AppendOrigin`).
+/// The source of a batch, which determines the producer state checks that apply (`AppendOrigin`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Origin {
     Client,
-    /// Records of this broker's own: they have no sequence.
+    /// Records created by this broker, which have no sequence numbers.
     Coordinator,
-    /// The end of a transaction, of that version (KIP-1228).
+    /// A transaction marker, with its transaction version (KIP-1228).
     Marker {
         transaction_version: i8,
     },
 }
 
-/// A batch that may be appended: [`validate`] makes one, or this broker itself.
+/// A batch that is ready to append: either checked by [`validate`] or created by this broker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ValidBatch {
     header: BatchHeader,
@@ -72,7 +73,7 @@ pub struct ValidBatch {
 }
 
 impl ValidBatch {
-    /// Of what this broker has just written.
+    /// Wraps a batch that this broker created, without validating its records.
     pub fn of_own(bytes: &Bytes, origin: Origin) -> Result<Self, AppendError> {
         let batch = Batch::parse(bytes)?;
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
@@ -91,27 +92,27 @@ impl ValidBatch {
         self.origin
     }
 
-    /// With the maximum timestamp, attributes and checksum that it is stored with.
+    /// Returns the header as it will be stored, with its final maximum timestamp, attributes and checksum.
     pub fn header(&self) -> &BatchHeader {
         &self.header
     }
 
-    /// The records, packed as the topic wants them.
+    /// Returns the records, compressed as the topic requires.
     pub fn records(&self) -> &Bytes {
         &self.records
     }
 }
 
-/// What is wrong with single records of a batch.
+/// The errors of individual records in a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadRecords {
-    /// At least one has a time that the topic does not allow, which makes it the error of the batch.
+    /// Whether any record has an invalid timestamp, which makes `INVALID_TIMESTAMP` the batch's error.
     pub untimely: bool,
-    /// Index in the batch, and what is wrong with it.
+    /// The index in the batch and the error message of each invalid record.
     pub records: Vec<(i32, String)>,
 }
 
-/// Checks the one batch that `bytes` are: its frame, its header, and every record in it.
+/// Validates the single batch in `bytes`: its framing, its header and every record.
 pub fn validate(bytes: &Bytes, rules: &RecordRules) -> Result<ValidBatch, AppendError> {
     let header = check_header(bytes, rules)?;
     let source = header.codec()?;
@@ -130,7 +131,7 @@ pub fn validate(bytes: &Bytes, rules: &RecordRules) -> Result<ValidBatch, Append
     Ok(valid)
 }
 
-/// Base offset, size, then checksum (`UnifiedLog.analyzeAndValidateRecords`).
+/// Checks the base offset, the size and the checksum, in that order (`UnifiedLog.analyzeAndValidateRecords`).
 fn check_header(bytes: &[u8], rules: &RecordRules) -> Result<BatchHeader, AppendError> {
     if let Some(base_offset) = bytes.first_chunk::<8>()
         && *base_offset != [0; 8]
@@ -163,14 +164,14 @@ fn check_counts(header: &BatchHeader) -> Result<(), AppendError> {
     if header.is_control() {
         return wrong("clients may not write control batches");
     }
-    // Without a producer id nobody looks at epoch and sequence, and clients leave there what they like.
+    // Without a producer id, epoch and sequence are ignored, and clients may send arbitrary values.
     if header.has_producer_id() && header.base_sequence < 0 {
         return wrong("a producer id without a sequence");
     }
     Ok(())
 }
 
-/// A batch whose records have not been looked at.
+/// A batch whose records have not been validated yet.
 struct Unchecked<'a> {
     header: BatchHeader,
     records: Bytes,
@@ -179,7 +180,8 @@ struct Unchecked<'a> {
 }
 
 impl Unchecked<'_> {
-    /// `assignOffsetsNonCompressed`. At the offset deltas of the records nobody looks.
+    /// Validates an uncompressed batch in place (`assignOffsetsNonCompressed`). The records' offset deltas are not
+    /// checked.
     fn keep_plain(self) -> Result<ValidBatch, AppendError> {
         let mut seen = Seen::new(&self);
         let mut rest = &self.records[..];
@@ -194,7 +196,7 @@ impl Unchecked<'_> {
         self.keep(seen)
     }
 
-    /// `validateMessagesAndAssignOffsetsCompressed`, in place.
+    /// Validates a compressed batch in place (`validateMessagesAndAssignOffsetsCompressed`).
     fn keep_packed(self) -> Result<ValidBatch, AppendError> {
         let mut seen = Seen::new(&self);
         let mut dense = true;
@@ -207,7 +209,7 @@ impl Unchecked<'_> {
             let good = seen.record(index, record.timestamp_delta, record.has_key);
             dense &= !good || record.offset_delta == index;
         }
-        // Kafka would pack the records anew, for which it has skipped too much of them.
+        // Kafka would try to rebuild the batch and fail, because it has skipped parts of the records.
         let sparse =
             AppendError::Unreadable(BatchError::Invalid("offset deltas of packed records are not 0, 1, 2, ..."));
         seen.check_records()?;
@@ -221,7 +223,7 @@ impl Unchecked<'_> {
         Ok(ValidBatch { header, records: self.records, origin: Origin::Client })
     }
 
-    /// `buildRecordsAndAssignOffsets`: the records are read whole and packed as the topic wants them.
+    /// Decodes the records in full and rebuilds the batch with the topic's codec (`buildRecordsAndAssignOffsets`).
     fn pack_anew(self, target: Compression) -> Result<ValidBatch, AppendError> {
         let header = &self.header;
         let mut seen = Seen::new(&self);
@@ -270,7 +272,7 @@ impl Unchecked<'_> {
         if negative_time {
             return unreadable("a record's timestamp is before 1970");
         }
-        // What nobody looks at in a batch that stays as it is, a new one may not have (`MemoryRecordsBuilder`).
+        // `MemoryRecordsBuilder` rejects these values in a rebuilt batch, although in-place validation ignores them.
         let unsound = header.producer_epoch == NO_PRODUCER_EPOCH || header.base_sequence <= NO_SEQUENCE;
         if header.producer_id != NO_PRODUCER_ID && unsound {
             return unreadable("a producer id without epoch or sequence");
@@ -281,11 +283,11 @@ impl Unchecked<'_> {
     }
 }
 
-/// What has been learned of the records so far.
+/// Accumulates the maximum timestamp and the errors of the records validated so far.
 struct Seen<'a> {
     rules: &'a RecordRules,
     base_timestamp: i64,
-    /// The client says that the broker has set the time.
+    /// The batch's timestamp, if the client marked it as `LogAppendTime`.
     append_time: Option<i64>,
     max_timestamp: i64,
     wrong: BadRecords,
@@ -307,7 +309,7 @@ impl<'a> Seen<'a> {
         self.append_time.unwrap_or(self.base_timestamp.wrapping_add(delta))
     }
 
-    /// Whether the topic allows this record (`LogValidator.validateRecord`).
+    /// Validates one record against the topic's rules, and returns whether it is valid (`LogValidator.validateRecord`).
     fn record(&mut self, index: i32, timestamp_delta: i64, has_key: bool) -> bool {
         let timestamp = self.timestamp(timestamp_delta);
         self.max_timestamp = self.max_timestamp.max(timestamp);
@@ -347,7 +349,7 @@ impl<'a> Seen<'a> {
         Err(AppendError::BadRecords(std::mem::replace(&mut self.wrong, none)))
     }
 
-    /// The maximum timestamp that the batch is stored with.
+    /// Returns the maximum timestamp to store in the batch, or the record errors.
     fn finish(mut self) -> Result<i64, AppendError> {
         self.check_records()?;
         Ok(if self.rules.log_append_time { self.rules.now_ms } else { self.max_timestamp })

@@ -1,4 +1,4 @@
-//! What AlterConfigs and IncrementalAlterConfigs have in common (Kafka: `ConfigAdminManager`, `ControllerApis`).
+//! Logic shared by AlterConfigs and IncrementalAlterConfigs (Kafka: `ConfigAdminManager`, `ControllerApis`).
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ pub const SUBTRACT: i8 = 3;
 
 pub type Refusal = (ErrorCode, Option<String>);
 
-/// What is asked to become of one key.
+/// A requested change to one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyChange {
     pub name: String,
@@ -19,7 +19,7 @@ pub struct KeyChange {
     pub value: Option<String>,
 }
 
-/// What is asked to become of a resource.
+/// The requested changes to one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceChange {
     /// Kafka: `ConfigResource.Type`.
@@ -28,7 +28,7 @@ pub struct ResourceChange {
     pub keys: Vec<KeyChange>,
 }
 
-/// What became of it.
+/// The result of altering one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceResult {
     pub kind: i8,
@@ -44,14 +44,14 @@ impl ResourceResult {
     }
 }
 
-/// Either API.
+/// An AlterConfigs or IncrementalAlterConfigs request.
 pub trait AlterRequest: Request {
-    /// All that is set on a resource is replaced.
+    /// Whether the request replaces a resource's entire configuration.
     const WHOLE: bool;
 
     fn changes(&self) -> Vec<ResourceChange>;
     fn validate_only(&self) -> bool;
-    /// The same request, of some resources.
+    /// Returns a copy of the request with only the resources for which `wanted` is true.
     fn only(&self, wanted: &[bool]) -> Self;
     fn response(results: Vec<ResourceResult>) -> Self::Response;
     fn results(response: Self::Response) -> Vec<ResourceResult>;
@@ -113,8 +113,8 @@ alter_request!(incremental::IncrementalAlterConfigsRequest, IncrementalAlterConf
     .config_operation);
 alter_request!(whole::AlterConfigsRequest, AlterConfigsResponse, true, |_c| SET);
 
-/// Kafka cannot say a sentence that is longer than any text may be, such as one about a value of that length: it says of all
-/// that was asked that it failed, whatever became of it.
+/// Whether an error message exceeds the protocol's maximum string length, as when it quotes a very long value. Kafka
+/// cannot serialize such a response, and reports every resource as failed, whatever its actual result.
 pub fn is_unspeakable(message: Option<&String>) -> bool {
     message.is_some_and(|text| text.len() > i16::MAX as usize)
 }
@@ -127,16 +127,16 @@ fn fail_if_unspeakable(results: &mut [ResourceResult]) {
     }
 }
 
-/// Which resources the request names more than once.
+/// Returns the resources that the request lists more than once.
 pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
     let mut seen = BTreeSet::new();
     changes.iter().map(|c| (c.kind, c.name.as_str())).filter(|key| !seen.insert(*key)).collect()
 }
 
-/// What can be said of a resource's keys without knowing them (Kafka: `ConfigAdminManager.preprocess`).
+/// Runs the checks that need no knowledge of the keys' definitions (Kafka: `ConfigAdminManager.preprocess`).
 ///
 /// # Errors
-/// A key that stands there twice, or without a value.
+/// A key is duplicated or has no value.
 pub fn check_keys(change: &ResourceChange) -> Result<(), Refusal> {
     let refuse = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let mut seen = BTreeSet::new();
@@ -151,7 +151,7 @@ pub fn check_keys(change: &ResourceChange) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// A list with more or fewer items (Kafka: `ConfigurationControlManager.incrementalAlterConfigResource`).
+/// Applies APPEND or SUBTRACT to a list value (Kafka: `ConfigurationControlManager.incrementalAlterConfigResource`).
 pub fn changed_list(current: Option<&str>, operation: i8, asked: &str) -> String {
     let mut items: Vec<&str> = current.map_or_else(Vec::new, split);
     items.retain(|item| !item.is_empty());
@@ -166,7 +166,7 @@ pub fn changed_list(current: Option<&str>, operation: i8, asked: &str) -> String
     items.join(",")
 }
 
-/// As `String.split` of Java: empty items at the end do not count, but an empty text is one item.
+/// Splits on commas like Java's `String.split`: trailing empty items are dropped, but an empty string yields one item.
 fn split(text: &str) -> Vec<&str> {
     let mut items: Vec<&str> = text.split(',').collect();
     while items.len() > 1 && items.last().is_some_and(|item| item.is_empty()) {

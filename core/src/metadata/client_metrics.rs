@@ -1,5 +1,5 @@
-//! Subscriptions of clients' metrics (KIP-714; Kafka: `ClientMetricsConfigs`): they are kept and shown, and no client is
-//! asked for metrics.
+//! Client metrics subscriptions (KIP-714; Kafka: `ClientMetricsConfigs`). They are stored and described, but no metrics
+//! are collected from clients.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,7 @@ pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Refusal> 
     if let Some(unknown) = all.keys().find(|key| table::key(Scope::ClientMetrics, key).is_none()) {
         return request(format!("Unknown client metrics configuration: {unknown}"));
     }
-    // First each as a value of its type, then what they say.
+    // Parse all values by type first, then validate their contents.
     let mut parsed = Vec::new();
     for key in table::keys(Scope::ClientMetrics) {
         if let Some(value) = all.get(key.name) {
@@ -57,9 +57,9 @@ pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Refusal> 
     Ok(())
 }
 
-/// `NAME=PATTERN`.
+/// Whether `pattern` is a valid `NAME=PATTERN` entry.
 fn is_match(pattern: &str) -> bool {
-    // As `String.split` of Java: nothing behind the last sign does not count.
+    // Like Java's `String.split`, ignore trailing empty items.
     let text = pattern.trim_end_matches('=');
     let Some((name, pattern)) = text.split_once('=') else { return false };
     !pattern.contains('=') && PARAMETERS.contains(&trim(name)) && is_regular_expression(trim(pattern))

@@ -1,5 +1,6 @@
-//! Values of configuration in force, and where each comes from: set on a topic or a group, on a broker, on all brokers,
-//! in a node's file, or Kafka's default (KIP-226; Kafka: `ConfigHelper`, `DynamicBrokerConfig`, `LogConfig`).
+//! Resolves effective config values and their sources: a topic or group override, a dynamic broker config, the
+//! cluster-wide default, the node's properties file, or Kafka's default (KIP-226; Kafka: `ConfigHelper`,
+//! `DynamicBrokerConfig`, `LogConfig`).
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,8 @@ pub const ELR_VERSION: &str = "eligible.leader.replicas.version";
 pub const KRAFT_VERSION: &str = "kraft.version";
 pub const TRANSACTION_VERSION: &str = "transaction.version";
 
-/// Kafka's default of a key of brokers or topics; of what it derives from a coarser unit, that of the topic's key.
+/// Returns Kafka's default for a broker or topic key. A broker key that Kafka derives from a coarser unit takes the
+/// default of its topic key.
 pub fn default_value(key: &str) -> Option<String> {
     let of_broker = table::key(Scope::Broker, key).and_then(|key| key.default);
     let of_topic = || table::key(Scope::Topic, key).and_then(|key| key.default);
@@ -33,7 +35,7 @@ pub fn default_value(key: &str) -> Option<String> {
     of_broker.or_else(of_topic).or_else(derived).map(str::to_owned)
 }
 
-/// Where a value comes from; numbers are those of `DescribeConfigs` (KIP-226).
+/// The source of a config value. The discriminants are those of `DescribeConfigs` (KIP-226).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum Source {
@@ -48,7 +50,7 @@ pub enum Source {
     Group = 8,
 }
 
-/// A value that could be in force, under the name by which it was given.
+/// A candidate value for a key, with the name under which it was set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Candidate {
     pub name: String,
@@ -56,7 +58,7 @@ pub struct Candidate {
     pub source: Source,
 }
 
-/// A value in force, and all that it could have been, the strongest first.
+/// An effective value and all its candidates, in order of precedence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Value {
     pub value: Option<String>,
@@ -69,7 +71,7 @@ impl Value {
     }
 }
 
-/// The value of a topic's key as `node` has to use it, or nothing when there is no such key.
+/// Returns the effective value of a topic key on `node`, or `None` if the key is unknown.
 pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
     let key = table::key(Scope::Topic, key)?;
     image
@@ -78,8 +80,8 @@ pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeCon
         .or_else(|| inherited(image, key, node))
 }
 
-/// What a topic or a group has of its broker where nothing is set on itself (Kafka: `extractLogConfigMap`,
-/// `GroupCoordinatorConfig.extractGroupConfigMap`). `None`: there is no value at all.
+/// Returns the value that a topic or group inherits from the broker if it has no override, or `None` if there is none
+/// (Kafka: `extractLogConfigMap`, `GroupCoordinatorConfig.extractGroupConfigMap`).
 pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> Option<String> {
     match inherited_raw(image, key, node) {
         (Some(value), Source::Default) => Some(value),
@@ -87,7 +89,7 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
     }
 }
 
-/// As it was given, in the key's own unit, and where.
+/// Returns the inherited value and its source. The value is converted to the key's unit but not otherwise normalized.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -106,7 +108,7 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// In the unit of the finer key. Times below zero mean that there is no limit (Kafka: `logRetentionTimeMillis`).
+/// Converts a synonym's value to the finer unit. A negative time means unlimited (Kafka: `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -126,16 +128,16 @@ fn converted(synonym: &Synonym, text: &str) -> String {
     }
 }
 
-/// As it is used. What is no value of the key, which nobody could set, stays as it is.
+/// Normalizes a value. An invalid value, which validation should have rejected, is returned unchanged.
 fn read(key: &ConfigKey, value: &str) -> String {
     key.parse(value).unwrap_or_else(|_| value.to_owned())
 }
 
-/// A topic's key, for whoever asks where its value comes from (Kafka: `ConfigHelper.createTopicConfigEntry`).
+/// Describes a topic key with its value and sources (Kafka: `ConfigHelper.createTopicConfigEntry`).
 pub fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
     let mut synonyms = key.synonyms.first().map_or_else(Vec::new, |s| Layers::of(image, node).candidates(s.name));
     let set = image.config(&ConfigResource::topic(topic), key.name);
-    // Of a key that Kafka does not show by itself it shows the text.
+    // Kafka reports the raw text of an internal key.
     let set = set.map(|value| if key.internal { value.to_owned() } else { read(key, value) });
     if let Some(value) = set.clone() {
         synonyms.insert(0, Candidate { name: key.name.into(), value, source: Source::Topic });
@@ -143,7 +145,7 @@ pub fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node:
     Value { value: set.or_else(|| inherited(image, key, node)), synonyms }
 }
 
-/// A group's key (Kafka: `ConfigHelper.createGroupConfigEntry`).
+/// Describes a group key (Kafka: `ConfigHelper.createGroupConfigEntry`).
 pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
     let mut synonyms = match key.synonyms.first() {
         Some(synonym) => Layers::of(image, node).candidates(synonym.name),
@@ -156,18 +158,18 @@ pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node:
     Value { value: set.or_else(|| inherited(image, key, node)), synonyms }
 }
 
-/// A key of client metrics (Kafka: `ConfigHelper.createClientMetricsConfigEntry`).
+/// Describes a client metrics key (Kafka: `ConfigHelper.createClientMetricsConfigEntry`).
 pub fn describe_client_metrics(image: &MetadataImage, name: &str, key: &ConfigKey) -> Value {
     let set = image.config(&ConfigResource::client_metrics(name), key.name).map(|value| read(key, value));
     let of = |value: &String| Candidate { name: key.name.into(), value: value.clone(), source: Source::ClientMetrics };
     Value { synonyms: set.iter().map(of).collect(), value: set.or_else(|| key.default.map(str::to_owned)) }
 }
 
-/// What a broker's configuration is made of, the strongest first.
+/// The layers of a broker's configuration, in order of precedence.
 #[derive(Clone, Copy, Debug)]
 pub struct Layers<'a> {
     pub broker: &'a BTreeMap<String, String>,
-    /// The default of all brokers.
+    /// The cluster-wide defaults.
     pub cluster: &'a BTreeMap<String, String>,
     pub node: &'a NodeConfig,
 }
@@ -178,12 +180,12 @@ impl<'a> Layers<'a> {
         Self { broker: of(ConfigResource::broker(node.node_id)), cluster: of(ConfigResource::cluster()), node }
     }
 
-    /// A broker's key (Kafka: `ConfigHelper.createBrokerConfigEntry`), also one that Kafka does not know.
+    /// Describes a broker key, even one that Kafka does not define (Kafka: `ConfigHelper.createBrokerConfigEntry`).
     pub fn describe(&self, name: &str) -> Value {
         Value { value: self.value(name), synonyms: self.candidates(name) }
     }
 
-    /// The value in force.
+    /// Returns the effective value.
     pub fn value(&self, name: &str) -> Option<String> {
         let key = table::key(Scope::Broker, name);
         let default = || key.and_then(|key| key.default).map(str::to_owned);
@@ -195,7 +197,7 @@ impl<'a> Layers<'a> {
             if let Some(value) = layer.get(name) {
                 return read(value);
             }
-            // A finer unit takes the coarser ones away (Kafka: `DynamicBrokerConfig.overrideProps`).
+            // A key in a finer unit overrides its coarser synonyms (Kafka: `DynamicBrokerConfig.overrideProps`).
             if overriding(name).any(|finer| layer.contains_key(finer)) {
                 return default();
             }
@@ -207,7 +209,7 @@ impl<'a> Layers<'a> {
         self.value(name)?.parse().ok()
     }
 
-    /// Everything that the value could be, by its synonyms (Kafka: `ConfigHelper.configSynonyms`).
+    /// Returns all candidate values of the key and its synonyms (Kafka: `ConfigHelper.configSynonyms`).
     fn candidates(&self, name: &str) -> Vec<Candidate> {
         let names = table::broker_synonyms(name);
         let mut all = Vec::new();
@@ -223,8 +225,8 @@ impl<'a> Layers<'a> {
         all.into_iter().skip_while(|candidate| candidate.name != name).collect()
     }
 
-    /// Intervals of assignments stay within the bounds of the node's file
-    /// (Kafka: `GroupCoordinatorConfig.clampDynamicConfigs`).
+    /// Clamps an assignment interval to the bounds in the node's static configuration (Kafka:
+    /// `GroupCoordinatorConfig.clampDynamicConfigs`).
     fn clamped(&self, key: &ConfigKey, value: String) -> String {
         let kind = key.name.strip_prefix("group.").and_then(|name| name.strip_suffix(".assignment.interval.ms"));
         let Some(kind) = kind.filter(|kind| !kind.contains('.')) else { return value };
@@ -236,7 +238,7 @@ impl<'a> Layers<'a> {
     }
 }
 
-/// Keys that can be set while a broker runs and then count instead of `name`.
+/// Returns the dynamic keys that override `name` when set.
 fn overriding(name: &str) -> impl Iterator<Item = &'static str> {
     const FINER: [&str; 4] = ["log.flush.interval.ms", "log.retention.ms", "log.roll.jitter.ms", "log.roll.ms"];
     FINER.into_iter().filter(move |finer| *finer != name && table::broker_synonyms(finer).contains(&name))
@@ -246,7 +248,7 @@ fn of_default(name: &str, value: &str) -> Candidate {
     Candidate { name: name.into(), value: value.into(), source: Source::Default }
 }
 
-/// Whether anybody may see the value of a key of that resource.
+/// Whether the key's value is sensitive and must be hidden.
 pub fn is_sensitive(scope: Scope, name: &str) -> bool {
     match scope {
         Scope::Broker | Scope::Quota => table::broker_kind(name).is_sensitive(),
@@ -254,7 +256,7 @@ pub fn is_sensitive(scope: Scope, name: &str) -> bool {
     }
 }
 
-/// Why a key that was just set changes nothing, as a sentence; `None`: it does.
+/// Returns a message that explains why setting the key has no effect, or `None` if it takes effect.
 pub fn without_effect(scope: Scope, name: &str) -> Option<&'static str> {
     let key = match scope {
         Scope::Broker | Scope::Quota => table::broker_key(name).or_else(|| {
@@ -265,7 +267,7 @@ pub fn without_effect(scope: Scope, name: &str) -> Option<&'static str> {
     };
     match key {
         None => Some("Kafka has no such key, so it has no effect"),
-        Some(key) if !key.is_acted_on() => Some("the lab does not act on this key, so it has no effect"),
+        Some(key) if !key.is_acted_on() => Some("the lab does not implement this key, so it has no effect"),
         Some(key) if key.name != name && !fields::LISTENER_ACTED_ON.contains(&key.name) => {
             Some("this key cannot be set for one listener, so it has no effect")
         }

@@ -1,5 +1,6 @@
-//! DescribeConfigs (key 32): every broker and controller answers it from its image and its own configuration, and
-//! ListConfigResources (key 74) (KIP-226, KIP-1142; Kafka: `ConfigHelper`, `KafkaApis.handleListConfigResources`).
+//! DescribeConfigs (key 32), which every broker and controller serves from its metadata image and its own
+//! configuration, and ListConfigResources (key 74) (KIP-226, KIP-1142; Kafka: `ConfigHelper`,
+//! `KafkaApis.handleListConfigResources`).
 
 use super::{
     configs::{self, Layers, Source, Value},
@@ -27,23 +28,23 @@ use crate::{
 
 const LOGGER: i8 = 8;
 
-/// Whoever is asked: what it knows of the cluster, how it was started, and its loggers.
+/// The context of a DescribeConfigs request: the serving node's metadata image, static configuration and loggers.
 #[derive(Clone, Copy, Debug)]
 pub struct Asked<'a> {
     pub image: &'a MetadataImage,
     pub node: &'a NodeConfig,
     pub loggers: &'a Loggers,
-    /// Whoever wants to know.
+    /// The principal that sent the request.
     pub principal: &'a str,
 }
 
 type Refusal = (ErrorCode, String);
 
-/// The whole answer.
+/// Builds the DescribeConfigs response.
 pub fn describe(asked: &Asked<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
     let is_known =
         |r: &DescribeConfigsResource| r.resource_type == LOGGER || ResourceType::from_code(r.resource_type).is_some();
-    // Who may see it cannot be said of a resource of no kind, and then nothing is answered at all.
+    // A resource of unknown type cannot be authorized, so it fails the whole request.
     let all_known = request.resources.iter().all(is_known);
     let result = |resource: &DescribeConfigsResource| {
         let found = if all_known {
@@ -65,14 +66,14 @@ pub fn describe(asked: &Asked<'_>, request: &DescribeConfigsRequest) -> Describe
     };
     let mut resources: Vec<&DescribeConfigsResource> = request.resources.iter().collect();
     if all_known {
-        // Kafka lists what may not be seen last (`ConfigHelper.handleDescribeConfigsRequest`).
+        // Kafka lists unauthorized resources last (`ConfigHelper.handleDescribeConfigsRequest`).
         resources.sort_by_key(|resource| asked.check(resource).is_err());
     }
     DescribeConfigsResponse { results: resources.into_iter().map(result).collect(), ..Default::default() }
 }
 
 impl Asked<'_> {
-    /// Whether whoever wants to know may.
+    /// Checks that the principal is authorized to describe `resource`.
     fn check(&self, resource: &DescribeConfigsResource) -> Result<(), Refusal> {
         let kind = ResourceType::from_code(resource.resource_type);
         let what = kind.map_or(Resource::Cluster, |kind| kind.authorized_as(&resource.resource_name));
@@ -125,7 +126,7 @@ fn entries(
     }
 }
 
-/// A broker knows only its own configuration.
+/// Checks that `name` is this node's id, because a broker can describe only its own configuration.
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Refusal> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),
@@ -137,7 +138,7 @@ fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Refusal> {
     Err((ErrorCode::InvalidRequest, why))
 }
 
-/// What is wanted of one resource.
+/// Builds the config entries of one requested resource.
 struct View<'a> {
     asked: &'a Asked<'a>,
     request: &'a DescribeConfigsRequest,
@@ -145,17 +146,17 @@ struct View<'a> {
 }
 
 impl View<'_> {
-    /// No keys, or none at all, stand for all.
+    /// Whether the request includes this key. A null or empty key list selects all keys.
     fn wants(&self, name: &str) -> bool {
         let keys = self.resource.configuration_keys.as_deref().unwrap_or_default();
         keys.is_empty() || keys.iter().any(|key| key == name)
     }
 
     fn of_table(&self, scope: Scope, describe: impl Fn(&ConfigKey) -> Value) -> Vec<DescribeConfigsResourceResult> {
-        // An internal key is shown only where somebody has set it.
+        // An internal key is listed only if it has been set.
         let is_shown = |key: &&ConfigKey| {
             let resource = || ConfigResource {
-                kind: ResourceType::from_code(self.resource.resource_type).expect("of a known type"),
+                kind: ResourceType::from_code(self.resource.resource_type).expect("the resource type was validated"),
                 name: self.resource.resource_name.clone(),
             };
             self.wants(key.name) && (!key.internal || self.asked.image.config(&resource(), key.name).is_some())
@@ -175,7 +176,7 @@ impl View<'_> {
         names.iter().map(|name| self.broker_entry(name, layers.describe(name))).collect()
     }
 
-    /// The default of all brokers has only what was set on it.
+    /// Describes the cluster-wide default, which lists only explicitly set keys.
     fn all_brokers(&self) -> Vec<DescribeConfigsResourceResult> {
         let set = self.asked.image.all_configs(&ConfigResource::cluster()).iter().filter(|(name, _)| self.wants(name));
         let entry = |(name, value): (&String, &String)| {
@@ -233,7 +234,8 @@ impl View<'_> {
     }
 }
 
-/// Resources of those kinds: of topics and brokers all there are, of the others those on which something is set.
+/// Lists the resources of the requested types: all topics and unfenced brokers, and other resources only if they have
+/// configs set.
 pub fn list(image: &MetadataImage, version: i16, request: &ListConfigResourcesRequest) -> ListConfigResourcesResponse {
     const KINDS: [i8; 5] = [32, 16, LOGGER, 4, 2];
     let served: &[i8] = if version == 0 { &[16] } else { &KINDS };

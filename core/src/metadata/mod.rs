@@ -1,7 +1,8 @@
-//! The cluster's metadata: the records that are its history, and the image that is their sum.
+//! Cluster metadata: the records of the metadata log, and the image that results from replaying them.
 //!
-//! A controller writes records, everybody replays them, and the image at an offset is a pure function of the log below
-//! it (KIP-631). Controller and broker share this module, so that they cannot disagree about what a record means.
+//! The active controller writes records and every node replays them. The image at an offset is a pure function of the
+//! log up to that offset (KIP-631). Controllers and brokers share this module, so they interpret every record
+//! identically.
 
 pub mod record;
 
