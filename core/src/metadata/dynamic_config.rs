@@ -1,5 +1,5 @@
-//! Whether a broker may get another configuration while it runs (Kafka: `DynamicBrokerConfig.validate`), and rules between
-//! keys that hold for a node's file as well (Kafka: `KafkaConfig.validateValues`).
+//! Validation of dynamic broker config changes (Kafka: `DynamicBrokerConfig.validate`), and the constraints between
+//! keys that also apply to a node's properties file (Kafka: `KafkaConfig.validateValues`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,16 +12,16 @@ use crate::{
     wire::error::ErrorCode,
 };
 
-/// Keys that all listeners of a broker share may stand behind a listener's name for all brokers, too.
+/// The keys that can be set with a listener prefix at cluster level as well as per broker.
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Whether the keys that would be set on one broker, or as the default of all, may be.
+/// Validates proposed dynamic configs for one broker, or for the cluster-wide default.
 ///
 /// # Errors
-/// Kafka's sentence about what is wrong.
+/// Kafka's message for the first violation.
 pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: bool) -> Result<(), String> {
-    // Providers are looked up, not set (Kafka: `resolveVariableConfigs`).
+    // Config providers are resolved rather than set (Kafka: `resolveVariableConfigs`).
     let names = || proposed.keys().map(String::as_str).filter(|name| !name.starts_with("config.providers"));
     let updates = |name: &str| table::broker_key(name).map(|key| key.update);
     refuse_some(
@@ -65,7 +65,8 @@ pub(super) fn require(holds: bool, why: impl Into<String>) -> Result<(), String>
     if holds { Ok(()) } else { Err(format!("requirement failed: {}", why.into())) }
 }
 
-/// The first that is set, in its unit (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and its like).
+/// Returns the first of `names` that is set, converted to milliseconds (Kafka: `AbstractKafkaConfig.logRollTimeMillis`
+/// and similar methods).
 fn time_ms(layers: &Layers<'_>, names: &[(&str, i64)]) -> Option<i64> {
     names.iter().find_map(|(name, unit_ms)| layers.number(name).map(|number| number.saturating_mul(*unit_ms)))
 }
@@ -78,10 +79,10 @@ fn retention_ms(layers: &Layers<'_>) -> i64 {
     if retention < 0 { -1 } else { retention }
 }
 
-/// Rules between the values of one configuration.
+/// Checks the constraints between the keys of one configuration.
 ///
 /// # Errors
-/// Kafka's sentence about the first that does not hold.
+/// Kafka's message for the first violation.
 pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     check_groups(layers)?;
     let number = |name: &str| layers.number(name).unwrap_or_default();
@@ -131,7 +132,8 @@ pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     require(idle < 0 || delay < idle, why)
 }
 
-/// How many addresses have a limit of their own (Kafka: `KafkaConfig.maxConnectionsPerIpOverrides`).
+/// Validates the per-address connection limits and returns their number (Kafka:
+/// `KafkaConfig.maxConnectionsPerIpOverrides`).
 fn connection_overrides(text: &str) -> Result<usize, String> {
     let mut addresses = BTreeSet::new();
     for (address, number) in dynamic_listeners::pairs("max.connections.per.ip.overrides", text)? {
@@ -146,7 +148,8 @@ fn connection_overrides(text: &str) -> Result<usize, String> {
     Ok(addresses.len())
 }
 
-/// Bounds of groups and the values between them (Kafka: `GroupCoordinatorConfig`, `ShareGroupConfig`).
+/// Checks that group settings are within their minimum and maximum (Kafka: `GroupCoordinatorConfig`,
+/// `ShareGroupConfig`).
 fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
     let number = |name: &str| layers.number(name).unwrap_or_default();
     let at_least = |a: String, b: String| {
@@ -160,7 +163,7 @@ fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
             let (min, max) = (format!("group.{kind}.min.{what}"), format!("group.{kind}.max.{what}"));
             let value = format!("group.{kind}.{what}");
             at_least(max.clone(), min.clone())?;
-            // Bounds apply to what was asked; what is in force is cut to them.
+            // Check the requested value, because the effective value is already clamped to the bounds.
             let raw = |name: &String| layers.broker.get(name).or_else(|| layers.cluster.get(name)).cloned();
             let asked = raw(&value).and_then(|text| value::integer(value::trim(&text)));
             let asked = asked.unwrap_or_else(|| number(&value));
@@ -187,7 +190,7 @@ fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
     at_least("group.share.max.share.sessions".into(), "group.share.max.size".into())
 }
 
-/// What a running broker cannot change as it likes (Kafka: `BrokerReconfigurable.validateReconfiguration`).
+/// Checks the restrictions on reconfiguring a running broker (Kafka: `BrokerReconfigurable.validateReconfiguration`).
 fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), String> {
     let changed = |name: &str| old.value(name) != new.value(name);
     let reporters = new.value("metric.reporters").unwrap_or_default();
@@ -233,12 +236,13 @@ fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// No connection at all is no limit that a listener takes (Kafka: `ConnectionQuotas.ListenerConnectionQuota`).
+/// Rejects a listener connection limit of zero (Kafka: `ConnectionQuotas.ListenerConnectionQuota`).
 fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
     if number == Some(0) { Err(format!("Invalid {name} 0")) } else { Ok(()) }
 }
 
-/// At least half and at most twice as many (Kafka: `DynamicThreadPool.validateReconfiguration`).
+/// Checks that a new thread count is between half and double the current one (Kafka:
+/// `DynamicThreadPool.validateReconfiguration`).
 fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new.and_then(|new| value::integer(value::trim(&new)))) else { return Ok(()) };
     let refuse = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
@@ -294,10 +298,10 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// A list's value before items are added or taken away: what is set, or Kafka's default.
+/// Returns the list that APPEND or SUBTRACT starts from: the value that is set, or Kafka's default.
 ///
 /// # Errors
-/// The key is unknown or holds no list. One that has no default fails in Kafka without a word.
+/// The key is unknown or is not a list. As in Kafka, an unset key with no default fails without a message.
 pub fn list_before<'a>(set: &'a BTreeMap<String, String>, name: &str, what: &str) -> Result<Option<&'a str>, Refusal> {
     let refuse = |why: String| Err((ErrorCode::InvalidConfig, Some(why)));
     let Some(key) = table::key(Scope::Broker, name) else { return refuse(format!("Unknown config name: {name}")) };

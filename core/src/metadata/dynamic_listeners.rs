@@ -1,4 +1,4 @@
-//! Listeners that a running broker would get (Kafka: `AbstractKafkaConfig.effectiveListenerSecurityProtocolMap`,
+//! Validation of dynamic listener changes (Kafka: `AbstractKafkaConfig.effectiveListenerSecurityProtocolMap`,
 //! `SocketServerConfigs.listenerListToEndPoints`, `DynamicListenerConfig`). The lab validates them as Kafka does, and
 //! then rejects any change, because a running node neither opens nor closes listeners.
 
@@ -14,14 +14,14 @@ const LISTENERS: &str = "listeners";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const SECURE: [&str; 3] = ["SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
-/// Whether listeners, names and protocols fit together.
+/// Checks that listeners, listener names and security protocols are consistent.
 ///
 /// # Errors
-/// Kafka's sentence about what is wrong.
+/// Kafka's message for the first violation.
 pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     let set = |name: &str| layers.broker.contains_key(name) || layers.cluster.contains_key(name);
     if !set(LISTENERS) && !set(PROTOCOL_MAP) {
-        // Those of the node's file were read at its start.
+        // The static listeners were validated at startup.
         return Ok(());
     }
     let names: Vec<String> = protocols(layers)?.into_keys().collect();
@@ -48,8 +48,8 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// What would be set behind the names of the broker's own listeners: key and value. Such a name counts in small letters
-/// only (Kafka: `ListenerName.configPrefix`).
+/// Returns the keys and values that would be set with the prefix of one of the broker's listeners. The listener name in
+/// the prefix must be lowercase (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -92,7 +92,7 @@ pub(super) fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), St
     Ok(())
 }
 
-/// Each listener with its security protocol.
+/// Returns the security protocol of each listener.
 fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
     let text = layers.value(LISTENERS).unwrap_or_default();
     let listeners = items(&text);
@@ -124,7 +124,7 @@ fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
     Ok(found)
 }
 
-/// Name and port of `NAME://HOST:PORT`.
+/// Parses the name and port from `NAME://HOST:PORT`.
 fn parsed(listener: &str) -> Option<(String, i64)> {
     let (name, address) = listener.rsplit_once("://")?;
     let (host, port) = address.rsplit_once(':')?;
@@ -157,7 +157,7 @@ fn protocol_map(layers: &Layers<'_>, listeners: &[&str]) -> Result<BTreeMap<Stri
             };
             secure |= SECURE.contains(&name.to_ascii_uppercase().as_str());
         }
-        // Without any security the controllers' listeners need no entry.
+        // If no listener is secured, controller listeners default to PLAINTEXT.
         let controllers = layers.value("controller.listener.names").unwrap_or_default();
         let names = items(&controllers).into_iter().filter(|_| !secure).map(str::to_ascii_uppercase);
         map.extend(names.filter(|name| !SECURE.contains(&name.as_str())).map(|name| (name, "PLAINTEXT".to_owned())));
@@ -165,11 +165,12 @@ fn protocol_map(layers: &Layers<'_>, listeners: &[&str]) -> Result<BTreeMap<Stri
     Ok(map)
 }
 
-/// `KEY:VALUE,KEY:VALUE` (Kafka: `AbstractKafkaConfig.getMap`, whose errors are those of Java's texts).
+/// Parses `KEY:VALUE,KEY:VALUE` (Kafka: `AbstractKafkaConfig.getMap`). Errors match the message of Java's string index
+/// exception.
 pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &'a str)>, String> {
     let mut pairs = Vec::new();
     let items = items(text);
-    // Empty items at the end do not count.
+    // Ignore trailing empty items.
     let end = items.iter().rposition(|item| !item.is_empty()).map_or(0, |last| last + 1);
     for item in &items[..end] {
         let Some((key, value)) = item.rsplit_once(':') else {

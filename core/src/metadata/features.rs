@@ -1,15 +1,16 @@
-//! Feature levels (KIP-584): what nodes of this project can do.
+//! Feature levels (KIP-584) that Kafka Lab's nodes support.
 
 use super::configs;
 
 /// Kafka 4.3's metadata version (`MetadataVersion.IBP_4_3_IV0`).
 pub const METADATA_VERSION_LEVEL: i16 = 30;
 
-/// Kafka 4.3's transactions: an epoch for each (KIP-890; `TransactionVersion.TV_2`).
+/// Kafka 4.3's transaction version, which bumps the producer epoch for each transaction (KIP-890;
+/// `TransactionVersion.TV_2`).
 pub const TRANSACTION_VERSION_LEVEL: i16 = 2;
 
-/// Name, lowest and highest level, of everything that nodes of the lab support. Only what works is here: groups,
-/// shares and streams follow when they are built.
+/// The name and the minimum and maximum level of each supported feature. The group, share and streams features are not
+/// implemented, so they are not listed.
 pub const SUPPORTED: &[(&str, i16, i16)] = &[
     (configs::METADATA_VERSION, METADATA_VERSION_LEVEL, METADATA_VERSION_LEVEL),
     (configs::ELR_VERSION, 0, 1),
@@ -17,7 +18,7 @@ pub const SUPPORTED: &[(&str, i16, i16)] = &[
     (configs::TRANSACTION_VERSION, 0, TRANSACTION_VERSION_LEVEL),
 ];
 
-/// All features that Kafka 4.3 knows by name: each may be set to level 0, which is off (`Feature.PRODUCTION_FEATURE_NAMES`).
+/// All feature names in Kafka 4.3. Each can be set to level 0, which disables it (`Feature.PRODUCTION_FEATURE_NAMES`).
 pub const KAFKA_FEATURES: &[&str] = &[
     configs::METADATA_VERSION,
     configs::ELR_VERSION,

@@ -1,4 +1,4 @@
-//! The cluster as the log up to an offset has it. Cloning is cheap: maps are shared until one side changes.
+//! The metadata image: cluster state as of a metadata log offset. Cloning is cheap, because the maps are copy-on-write.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,14 +22,14 @@ use crate::{
     wire::metadata_records::{ConfigRecord, FeatureLevelRecord, ProducerIdsRecord, TopicRecord},
 };
 
-/// What a configuration belongs to; the numbers are Kafka's (`ConfigResource.Type`).
+/// The type of a config resource. The discriminants are Kafka's (`ConfigResource.Type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(i8)]
 pub enum ResourceType {
     Topic = 2,
-    /// With an empty name: the default of all brokers.
+    /// A broker or, with an empty name, the cluster-wide default.
     Broker = 4,
-    /// A subscription of clients' metrics (KIP-714).
+    /// A client metrics subscription (KIP-714).
     ClientMetrics = 16,
     Group = 32,
 }
@@ -45,7 +45,7 @@ impl ResourceType {
         }
     }
 
-    /// Where its keys stand in the table.
+    /// Returns the scope of this type's keys in the config table.
     pub const fn scope(self) -> Scope {
         match self {
             Self::Topic => Scope::Topic,
@@ -55,7 +55,7 @@ impl ResourceType {
         }
     }
 
-    /// Of whom one of that name is part: whoever reads or changes its configuration must be allowed that
+    /// Returns the ACL resource that authorizes describing or altering the configs of the resource `name`
     /// (`ConfigHelper`, `ControllerApis`).
     pub const fn authorized_as(self, name: &str) -> Resource<'_> {
         match self {
@@ -89,7 +89,7 @@ impl ConfigResource {
         Self { kind: ResourceType::ClientMetrics, name: name.into() }
     }
 
-    /// The defaults of all brokers.
+    /// Returns the resource for the cluster-wide broker defaults.
     pub fn cluster() -> Self {
         Self { kind: ResourceType::Broker, name: String::new() }
     }
@@ -114,7 +114,7 @@ pub struct TopicImage {
     pub partitions: BTreeMap<i32, PartitionRegistration>,
 }
 
-/// A record that contradicts what came before it: the log is damaged, or there is a bug.
+/// A record that is inconsistent with the image, which indicates a corrupt log or a bug.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("metadata record {offset}: {what}")]
 pub struct ReplayError {
@@ -122,33 +122,34 @@ pub struct ReplayError {
     pub what: String,
 }
 
-/// What a record altered.
+/// The change that a record made to the image.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// Nothing anybody needs to look at: no-op, transaction markers, controller registrations.
+    /// No change that needs handling, such as a no-op, a transaction marker or a controller registration.
     Nothing,
-    /// Registered, fenced, unfenced, shutting down; `before` is missing for a broker never seen.
+    /// A broker was registered, fenced or unfenced, or began a controlled shutdown. `before` is `None` for a new
+    /// broker.
     Broker {
         id: NodeId,
         before: Option<Arc<BrokerRegistration>>,
     },
     BrokerRemoved(Arc<BrokerRegistration>),
-    /// Its partitions follow in records of their own.
+    /// A topic was created. Its partitions follow in separate records.
     TopicCreated(Uuid),
     TopicDeleted(Arc<TopicImage>),
-    /// `before` is missing for a new partition.
+    /// A partition was created or changed. `before` is `None` for a new partition.
     Partition {
         topic_id: Uuid,
         partition: i32,
         before: Option<PartitionRegistration>,
     },
-    /// Nobody is eligible outside of the ISR any more, in these partitions: topic id and index.
+    /// The eligible leader replicas of these partitions (topic id and index) were cleared.
     ElrCleared(Vec<(Uuid, i32)>),
     Config {
         resource: ConfigResource,
         key: String,
     },
-    /// What is kept for the quotas of an entity.
+    /// A client quota of an entity was set or removed.
     Quota {
         entity: QuotaEntity,
         key: String,
@@ -159,13 +160,13 @@ pub enum Change {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct MetadataImage {
-    /// Of the last record applied; -1 before the first.
+    /// Offset of the last record applied, or -1 if there is none.
     pub(super) offset: i64,
     pub(super) brokers: Arc<BTreeMap<NodeId, Arc<BrokerRegistration>>>,
     pub(super) controllers: Arc<BTreeMap<NodeId, ControllerRegistration>>,
     pub(super) topics: Arc<BTreeMap<Uuid, Arc<TopicImage>>>,
     pub(super) topics_by_name: Arc<BTreeMap<String, Uuid>>,
-    /// Partitions whose replicas are being added or removed, so that listing them looks at no others.
+    /// Partitions with a reassignment in progress, so that listing them needs no full scan.
     pub(super) reassigning: Arc<BTreeSet<(Uuid, i32)>>,
     pub(super) configs: Arc<BTreeMap<ConfigResource, BTreeMap<String, String>>>,
     pub(super) quotas: Arc<Quotas>,
@@ -199,7 +200,7 @@ impl MetadataImage {
         self.offset
     }
 
-    /// Notes that the log was read up to `offset` although its record held nothing to apply (control records).
+    /// Advances the image to `offset` for a record that has nothing to apply, such as a control record.
     pub fn advance(&mut self, offset: i64) {
         self.offset = self.offset.max(offset);
     }
@@ -212,7 +213,7 @@ impl MetadataImage {
         self.brokers.get(&id).map(AsRef::as_ref)
     }
 
-    /// May lead partitions and join ISRs: registered, unfenced and not shutting down.
+    /// Whether the broker may lead partitions and join ISRs: it is registered, unfenced and not shutting down.
     pub fn is_active(&self, id: NodeId) -> bool {
         self.broker(id).is_some_and(BrokerRegistration::is_active)
     }
@@ -221,7 +222,7 @@ impl MetadataImage {
         self.controllers.values()
     }
 
-    /// By name, in order.
+    /// Returns the topics, sorted by name.
     pub fn topics(&self) -> impl Iterator<Item = &TopicImage> {
         self.topics_by_name.values().map(|id| self.topics[id].as_ref())
     }
@@ -255,18 +256,18 @@ impl MetadataImage {
         self.reassigning.iter().copied()
     }
 
-    /// What was set on the resource by `IncrementalAlterConfigs` or at creation; not its defaults.
+    /// Returns the configs set on the resource, by `IncrementalAlterConfigs` or at creation. Excludes defaults.
     pub fn configs(&self, resource: &ConfigResource) -> impl Iterator<Item = (&str, &str)> {
         self.configs.get(resource).into_iter().flatten().map(|(k, v)| (k.as_str(), v.as_str()))
     }
 
-    /// As a map; empty when nothing is set.
+    /// Returns the configs set on the resource as a map, which is empty if there are none.
     pub fn all_configs(&self, resource: &ConfigResource) -> &BTreeMap<String, String> {
         static NOTHING: BTreeMap<String, String> = BTreeMap::new();
         self.configs.get(resource).unwrap_or(&NOTHING)
     }
 
-    /// Resources of a kind on which something is set, by name.
+    /// Returns the sorted names of the resources of this type that have configs set.
     pub fn configured(&self, kind: ResourceType) -> impl Iterator<Item = &str> {
         let first = ConfigResource { kind, name: String::new() };
         self.configs.range(first..).map(|(r, _)| r).take_while(move |r| r.kind == kind).map(|r| r.name.as_str())
@@ -276,14 +277,15 @@ impl MetadataImage {
         self.configs.get(resource)?.get(key).map(String::as_str)
     }
 
-    /// The value of a topic's `key` as `node` has to use it: set on the topic, or on this broker, or on all brokers
-    /// (both under the broker's name for it), or in the broker's file, or Kafka's default. `None`: no such key.
+    /// Returns the effective value of a topic's `key` on `node`, or `None` if the key is unknown. In order of
+    /// precedence: the topic override, this broker's dynamic config, the cluster-wide default (both under the key's
+    /// broker synonym), the broker's properties file, and Kafka's default.
     pub fn topic_config(&self, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
         configs::topic_value(self, topic, key, node)
     }
 
-    /// `min.insync.replicas` of a topic (Kafka: `ReplicationControlManager.getTopicEffectiveMinIsr` also caps it at the
-    /// replication factor, and so does whoever asks here).
+    /// Returns a topic's `min.insync.replicas`. The caller must cap it at the replication factor, as Kafka's
+    /// `ReplicationControlManager.getTopicEffectiveMinIsr` does.
     pub fn min_insync_replicas(&self, topic: &str, node: &NodeConfig) -> i32 {
         let value = self.topic_config(topic, configs::MIN_INSYNC_REPLICAS, node);
         value.and_then(|v| v.parse().ok()).unwrap_or(node.min_insync_replicas)
@@ -302,7 +304,7 @@ impl MetadataImage {
         &self.quotas
     }
 
-    /// What is set for that entity under that key; not what it inherits.
+    /// Returns the quota set directly on `entity` for `key`, ignoring inherited defaults.
     pub fn quota(&self, entity: &QuotaEntity, key: &str) -> Option<f64> {
         self.quotas.get(entity)?.get(key).map(|&bits| f64::from_bits(bits))
     }
@@ -324,17 +326,18 @@ impl MetadataImage {
         self.features.get(name).copied().unwrap_or(0)
     }
 
-    /// Clients call it the epoch of the finalized features: the offset up to which they are known.
+    /// Returns the finalized features epoch reported to clients, which is the image's offset.
     pub fn features_epoch(&self) -> i64 {
         self.offset
     }
 
-    /// First of the next block of producer ids.
+    /// Returns the first id of the next producer id block.
     pub fn next_producer_id(&self) -> i64 {
         self.next_producer_id
     }
 
-    /// The records that make this image from nothing: what a snapshot holds (Kafka: `MetadataImage.write`).
+    /// Returns the records that rebuild this image from an empty one: the contents of a snapshot (Kafka:
+    /// `MetadataImage.write`).
     pub fn to_records(&self) -> Vec<MetadataRecord> {
         let mut records: Vec<MetadataRecord> = Vec::new();
         for (name, &feature_level) in self.features.iter() {

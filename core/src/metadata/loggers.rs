@@ -1,5 +1,5 @@
-//! Loggers of a node (Kafka: `LoggingController`, `RuntimeLoggerManager`). The lab has one, `root`: its level is kept and
-//! shown until the node stops, and changes nothing of what is written.
+//! A node's loggers (Kafka: `LoggingController`, `RuntimeLoggerManager`). The lab has only `root`. Its level is stored
+//! until the node stops and can be described, but does not affect logging.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use super::alter_configs::{APPEND, DELETE, KeyChange, Refusal, SET, SUBTRACT};
 use crate::{config::value, id::NodeId, trace::EventKind, wire::error::ErrorCode};
 
 pub const ROOT: &str = "root";
-const WITHOUT_EFFECT: &str = "what the lab writes down does not depend on it, so it has no effect";
+const WITHOUT_EFFECT: &str = "the lab's logging ignores this level, so it has no effect";
 /// Kafka: `LogLevelConfig`, sorted.
 const LEVELS: [&str; 6] = ["DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"];
 
@@ -28,15 +28,15 @@ impl Loggers {
         self.levels.iter().map(|(name, level)| (*name, level.as_str()))
     }
 
-    /// What was changed since it was last asked for, to be told to people.
+    /// Takes the events for the level changes since the last call.
     pub fn take_news(&mut self) -> Vec<EventKind> {
         std::mem::take(&mut self.news)
     }
 
-    /// Takes all of the changes or none.
+    /// Applies all of the changes or none.
     ///
     /// # Errors
-    /// The first that is not allowed.
+    /// The error for the first invalid change.
     pub fn change(
         &mut self,
         node: NodeId,

@@ -1,5 +1,5 @@
-//! Client quotas as the metadata log has them (KIP-546): who they are set for, what of, and who is looked for
-//! (Kafka: `ClientQuotaEntity`, `ClientQuotasImage.describe`). They are kept and shown; nothing is held back by them yet.
+//! Client quotas in the metadata log (KIP-546): entities, values and describe filters (Kafka: `ClientQuotaEntity`,
+//! `ClientQuotasImage.describe`). Quotas are stored and described, but not enforced yet.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -9,7 +9,7 @@ use crate::wire::{
     metadata_records::{ClientQuotaRecord, EntityData},
 };
 
-/// In the order in which Kafka's maps give them.
+/// A quota entity type. Variants are in the iteration order of Kafka's maps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EntityType {
     ClientId,
@@ -36,18 +36,18 @@ impl EntityType {
     }
 }
 
-/// A user, a client id, both, or an address; without a name: the default of all that have none of their own.
+/// A user, a client id, both, or an IP address. A name of `None` is the default for entities without their own quota.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QuotaEntity(pub BTreeMap<EntityType, Option<String>>);
 
 impl QuotaEntity {
-    /// `None`: a type that Kafka does not have.
+    /// Returns the record's entity, or `None` if it has an unknown entity type.
     pub fn from_record(record: &ClientQuotaRecord) -> Option<Self> {
         let part = |e: &EntityData| Some((EntityType::from_name(&e.entity_type)?, e.entity_name.clone()));
         record.entity.iter().map(part).collect::<Option<_>>().map(Self)
     }
 
-    /// `value`: `None` takes the key away.
+    /// Builds a record that sets `key` to `value`, or removes it if `value` is `None`.
     pub fn to_record(&self, key: &str, value: Option<f64>) -> ClientQuotaRecord {
         let entity = self
             .0
@@ -76,12 +76,12 @@ impl fmt::Display for QuotaEntity {
     }
 }
 
-/// What is set: values by key, as the bits of a float, since what is no number must equal itself, too.
+/// Quota values by entity and key. Values are stored as `f64` bits, so that NaN equals itself.
 pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
-/// Whom a request asks for.
+/// The entity names that a filter component matches.
 enum Wanted {
-    /// By that name; `None` is the default.
+    /// Matches this name; `None` matches the default entity.
     Exactly(Option<String>),
     Any,
 }

@@ -18,10 +18,10 @@ use crate::wire::{
 
 const FRAME_VERSION: u32 = 1;
 
-/// Why the value of a metadata record could not be read.
+/// An error in decoding the value of a metadata record.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RecordError {
-    #[error("the record's frame ends early or its number is too long")]
+    #[error("the record's frame is truncated or malformed")]
     Frame,
     #[error("metadata frame version {0} is not known (only {FRAME_VERSION} is)")]
     FrameVersion(u32),
@@ -53,12 +53,12 @@ macro_rules! metadata_records {
                 match self { $(Self::$name(_) => $key,)* }
             }
 
-            /// Kafka's name of this record type without its ending, as in `PartitionChange`.
+            /// Returns Kafka's name for this record type without the `Record` suffix, such as `PartitionChange`.
             pub const fn name(&self) -> &'static str {
                 match self { $(Self::$name(_) => stringify!($name),)* }
             }
 
-            /// Two letters for the cell of a log strip.
+            /// Returns a two-letter label for the record's cell in the log view.
             pub const fn mark(&self) -> &'static str {
                 match self { $(Self::$name(_) => $text,)* }
             }
@@ -111,8 +111,8 @@ metadata_records! {
 }
 
 impl MetadataRecord {
-    /// The version Kafka 4.3.1 writes at metadata version 4.3: the newest where the metadata version decides, and the
-    /// oldest that carries the fields in use where the caller does (both seen in its log).
+    /// Returns the record version that Kafka 4.3.1 writes at metadata version 4.3, as observed in its log: the latest
+    /// if the metadata version determines it, otherwise the oldest that has the fields in use.
     pub fn version(&self) -> i16 {
         match self {
             Self::RegisterBroker(_) => 4,
@@ -130,7 +130,7 @@ impl MetadataRecord {
         }
     }
 
-    /// The value of the record in the log.
+    /// Encodes the record as a log record value.
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::new();
         writer.uvarint(FRAME_VERSION);
@@ -141,7 +141,7 @@ impl MetadataRecord {
         writer.into_bytes()
     }
 
-    /// Reads what [`Self::encode`] or Kafka wrote. Bytes behind the message are refused, as Kafka does.
+    /// Decodes a value written by [`Self::encode`] or by Kafka. Like Kafka, rejects trailing bytes.
     pub fn decode(value: &Bytes) -> Result<Self, RecordError> {
         let mut reader = Reader::new(value);
         let mut number = || reader.uvarint().map_err(|_| RecordError::Frame);

@@ -1,4 +1,4 @@
-//! What the image knows of one broker, one controller and one partition, and how change records alter it.
+//! Broker, controller and partition registrations in the metadata image, and how change records update them.
 
 use crate::{
     id::{Endpoint, NodeId, Uuid},
@@ -8,26 +8,27 @@ use crate::{
     },
 };
 
-/// Nobody leads (Kafka: `LeaderConstants.NO_LEADER`).
+/// The leader id of a partition that has no leader (Kafka: `LeaderConstants.NO_LEADER`).
 pub const NO_LEADER: i32 = -1;
-/// In a change record: the leader stays, and so does its epoch (Kafka: `LeaderConstants.NO_LEADER_CHANGE`).
+/// In a change record, leaves the leader and the leader epoch unchanged (Kafka: `LeaderConstants.NO_LEADER_CHANGE`).
 pub const NO_LEADER_CHANGE: i32 = -2;
 /// The leader has all committed records (Kafka: `LeaderRecoveryState.RECOVERED`).
 pub const RECOVERED: i8 = 0;
-/// Elected uncleanly; the leader has yet to settle what is in its log (Kafka: `LeaderRecoveryState.RECOVERING`, KIP-704).
+/// The leader was elected uncleanly and has not yet recovered its log (Kafka: `LeaderRecoveryState.RECOVERING`,
+/// KIP-704).
 pub const RECOVERING: i8 = 1;
 const NO_RECOVERY_CHANGE: i8 = -1;
 
-/// An address by the listener's name.
+/// An endpoint and the name of its listener.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamedEndpoint {
     pub name: String,
     pub endpoint: Endpoint,
-    /// Kafka's number of the protocol: 0 is PLAINTEXT.
+    /// Kafka's security protocol id; 0 is PLAINTEXT.
     pub security_protocol: i16,
 }
 
-/// Versions of a feature that a node can work with.
+/// The range of levels of a feature that a node supports.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SupportedFeature {
     pub name: String,
@@ -38,20 +39,20 @@ pub struct SupportedFeature {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerRegistration {
     pub id: NodeId,
-    /// Offset of the record that registered it.
+    /// The broker epoch: the offset of its registration record.
     pub epoch: i64,
     pub incarnation_id: Uuid,
     pub endpoints: Vec<NamedEndpoint>,
     pub features: Vec<SupportedFeature>,
     pub rack: Option<String>,
-    /// A fenced broker leads nothing, is in no ISR, and clients do not see it.
+    /// A fenced broker cannot lead or be in an ISR, and is hidden from clients.
     pub fenced: bool,
     pub in_controlled_shutdown: bool,
     pub log_dirs: Vec<Uuid>,
 }
 
 impl BrokerRegistration {
-    /// May lead partitions and join ISRs (Kafka: `ClusterControlManager.isActive`).
+    /// Whether the broker may lead partitions and join ISRs (Kafka: `ClusterControlManager.isActive`).
     pub fn is_active(&self) -> bool {
         !self.fenced && !self.in_controlled_shutdown
     }
@@ -62,7 +63,8 @@ impl BrokerRegistration {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }
 
-    /// The address for clients of that listener. They are never sent to another one (KIP-103; `BrokerRegistration.node`).
+    /// Returns the address for clients of `listener`. Clients are never directed to a different listener (KIP-103;
+    /// `BrokerRegistration.node`).
     pub(crate) fn client_endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.endpoints.iter().find(|e| e.name == listener).map(|e| &e.endpoint)
     }
@@ -131,8 +133,9 @@ impl BrokerRegistration {
         }
     }
 
-    /// Signs of `fenced`: 1 fences, -1 unfences, 0 leaves it. Controlled shutdown can only begin; it ends with a new
-    /// registration (Kafka: `BrokerRegistrationFencingChange`, `BrokerRegistrationInControlledShutdownChange`).
+    /// Applies a change record. In `fenced`, 1 fences, -1 unfences and 0 means no change. A record can only start a
+    /// controlled shutdown; a new registration ends it (Kafka: `BrokerRegistrationFencingChange`,
+    /// `BrokerRegistrationInControlledShutdownChange`).
     pub(super) fn change(&mut self, change: &BrokerRegistrationChangeRecord) {
         match change.fenced {
             1 => self.fenced = true,
@@ -211,7 +214,7 @@ impl ControllerRegistration {
     }
 }
 
-/// One partition as the controller last decided (Kafka: `PartitionRegistration`).
+/// The controller's current state of one partition (Kafka: `PartitionRegistration`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionRegistration {
     /// In assignment order: the first is the preferred leader.
@@ -221,16 +224,16 @@ pub struct PartitionRegistration {
     pub isr: Vec<NodeId>,
     /// Eligible leader replicas: left the ISR when it fell below the minimum, and have all committed records (KIP-966).
     pub elr: Vec<NodeId>,
-    /// With an empty ISR: who led last.
+    /// The last known leader, if the ISR is empty.
     pub last_known_elr: Vec<NodeId>,
     pub removing_replicas: Vec<NodeId>,
     pub adding_replicas: Vec<NodeId>,
-    /// [`NO_LEADER`]: nobody.
+    /// The leader's id, or [`NO_LEADER`].
     pub leader: i32,
     pub leader_recovery_state: i8,
-    /// Grows with each change of the leader.
+    /// Incremented on every leader change.
     pub leader_epoch: i32,
-    /// Grows with each change of anything.
+    /// Incremented on every change to the partition.
     pub partition_epoch: i32,
 }
 
@@ -239,12 +242,12 @@ impl PartitionRegistration {
         (self.leader >= 0).then_some(NodeId(self.leader))
     }
 
-    /// The first replica of the assignment leads.
+    /// Whether the preferred leader, the first assigned replica, is the leader.
     pub fn has_preferred_leader(&self) -> bool {
         self.replicas.first().map(|r| r.0) == Some(self.leader)
     }
 
-    /// Replicas are being added or removed (KIP-455).
+    /// Whether replicas are being added or removed (KIP-455).
     pub fn is_reassigning(&self) -> bool {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
     }
@@ -265,7 +268,7 @@ impl PartitionRegistration {
         }
     }
 
-    /// The record that makes this partition anew.
+    /// Returns the record that recreates this partition.
     pub fn to_record(&self, topic_id: Uuid, partition_id: i32) -> PartitionRecord {
         let some = |list: &[NodeId]| (!list.is_empty()).then(|| numbers(list));
         PartitionRecord {
@@ -285,8 +288,8 @@ impl PartitionRegistration {
         }
     }
 
-    /// Naming a leader, even the same one, begins a new leader epoch; any change begins a new partition epoch
-    /// (Kafka: `PartitionRegistration.merge`).
+    /// Applies a change record. Setting a leader, even the same one, bumps the leader epoch; any change bumps the
+    /// partition epoch (Kafka: `PartitionRegistration.merge`).
     pub fn change(&mut self, change: &PartitionChangeRecord) {
         let set = |to: &mut Vec<NodeId>, from: &Option<Vec<i32>>| {
             if let Some(from) = from {

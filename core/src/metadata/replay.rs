@@ -1,4 +1,4 @@
-//! What each record of the metadata log does to the image.
+//! Applies metadata records to the image.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -18,7 +18,7 @@ use crate::{
 };
 
 impl MetadataImage {
-    /// Adds one record of the log.
+    /// Applies the record at `offset` and returns the resulting change.
     pub fn apply(&mut self, record: &MetadataRecord, offset: i64) -> Result<Change, ReplayError> {
         let fail = |what: String| ReplayError { offset, what };
         let change = match record {
@@ -80,7 +80,7 @@ impl MetadataImage {
         let brokers = Arc::make_mut(&mut self.brokers);
         let broker = brokers.get_mut(&id).ok_or_else(|| fail(format!("broker {id} is unknown")))?;
         if broker.epoch != r.broker_epoch {
-            return Err(fail(format!("broker {id} has epoch {}, the record says {}", broker.epoch, r.broker_epoch)));
+            return Err(fail(format!("broker {id} has epoch {}, but the record has epoch {}", broker.epoch, r.broker_epoch)));
         }
         let before = Arc::clone(broker);
         Arc::make_mut(broker).change(r);
@@ -89,7 +89,7 @@ impl MetadataImage {
 
     fn add_topic(&mut self, r: &TopicRecord, offset: i64) -> Result<Change, ReplayError> {
         if self.topics_by_name.contains_key(&r.name) || self.topics.contains_key(&r.topic_id) {
-            return Err(ReplayError { offset, what: format!("topic {} ({}) exists already", r.name, r.topic_id) });
+            return Err(ReplayError { offset, what: format!("topic {} ({}) already exists", r.name, r.topic_id) });
         }
         Arc::make_mut(&mut self.topics_by_name).insert(r.name.clone(), r.topic_id);
         let topic = TopicImage { id: r.topic_id, name: r.name.clone(), partitions: BTreeMap::new() };
@@ -97,7 +97,7 @@ impl MetadataImage {
         Ok(Change::TopicCreated(r.topic_id))
     }
 
-    /// A topic takes its configuration with it (Kafka: `ConfigurationControlManager.deleteTopicConfigs`).
+    /// Removes a topic and its configs (Kafka: `ConfigurationControlManager.deleteTopicConfigs`).
     fn remove_topic(&mut self, r: &RemoveTopicRecord, offset: i64) -> Result<Change, ReplayError> {
         let removed = Arc::make_mut(&mut self.topics).remove(&r.topic_id);
         let topic = removed.ok_or_else(|| ReplayError { offset, what: format!("no topic {}", r.topic_id) })?;
@@ -146,7 +146,8 @@ impl MetadataImage {
         }
     }
 
-    /// Without a name: in every topic (Kafka: `ReplicationControlManager.replay(ClearElrRecord)`).
+    /// Clears the ELR of the topic `name`, or of every topic if `name` is empty (Kafka:
+    /// `ReplicationControlManager.replay(ClearElrRecord)`).
     fn clear_elr(&mut self, name: &str) -> Change {
         let is_eligible = |p: &PartitionRegistration| !p.elr.is_empty() || !p.last_known_elr.is_empty();
         let mut cleared = Vec::new();
@@ -165,7 +166,7 @@ impl MetadataImage {
         Change::ElrCleared(cleared)
     }
 
-    /// A missing value takes the key away.
+    /// Sets a config key, or removes it if the record has no value.
     fn change_config(&mut self, r: &ConfigRecord, offset: i64) -> Result<Change, ReplayError> {
         let kind = ResourceType::from_code(r.resource_type)
             .ok_or_else(|| ReplayError { offset, what: format!("resource type {} is unknown", r.resource_type) })?;
@@ -188,7 +189,7 @@ impl MetadataImage {
     }
 
     fn change_quota(&mut self, r: &ClientQuotaRecord, offset: i64) -> Result<Change, ReplayError> {
-        let unknown = || ReplayError { offset, what: format!("a quota for {:?}, which has unknown types", r.entity) };
+        let unknown = || ReplayError { offset, what: format!("quota entity {:?} has an unknown entity type", r.entity) };
         let entity = QuotaEntity::from_record(r).ok_or_else(unknown)?;
         let quotas = Arc::make_mut(&mut self.quotas);
         if !r.remove {
@@ -256,7 +257,7 @@ mod tests {
         image
     }
 
-    /// What a snapshot holds makes the same image again, after it went through the bytes of its records.
+    /// Encoding, decoding and replaying a snapshot's records reproduces the image.
     #[test]
     fn quotas_and_credentials_survive_a_snapshot() {
         let user = |name: Option<&str>| QuotaEntity([(EntityType::User, name.map(String::from))].into());

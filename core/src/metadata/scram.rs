@@ -1,5 +1,5 @@
-//! SCRAM credentials as the metadata log has them (KIP-554, KIP-900; Kafka: `ScramImage`). They are kept and shown, and
-//! nobody logs in with them while there is no SASL.
+//! SCRAM credentials in the metadata log (KIP-554, KIP-900; Kafka: `ScramImage`). They are stored and described, but
+//! not used for authentication, because SASL is not implemented.
 
 use std::collections::BTreeMap;
 
@@ -44,10 +44,11 @@ impl ScramCredential {
     }
 }
 
-/// By user and mechanism (1: SCRAM-SHA-256, 2: SCRAM-SHA-512).
+/// Credentials by user and mechanism (1: SCRAM-SHA-256, 2: SCRAM-SHA-512).
 pub type ScramCredentials = BTreeMap<String, BTreeMap<i8, ScramCredential>>;
 
-/// That error for whoever was asked about, and for all (Kafka: `DescribeUserScramCredentialsRequest.getErrorResponse`).
+/// Builds a response with `error` at the top level and for each requested user (Kafka:
+/// `DescribeUserScramCredentialsRequest.getErrorResponse`).
 pub fn refuse_all(
     request: &DescribeUserScramCredentialsRequest,
     error: ErrorCode,
@@ -58,7 +59,7 @@ pub fn refuse_all(
     DescribeUserScramCredentialsResponse { error_code, error_message: None, results, ..Default::default() }
 }
 
-/// Those users, or all when none is named (Kafka: `ScramImage.describe`).
+/// Describes the credentials of `users`, or of all users if it is empty (Kafka: `ScramImage.describe`).
 pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<DescribeUserScramCredentialsResult> {
     if users.is_empty() {
         return credentials.keys().map(|user| describe_user(credentials, user)).collect();
@@ -69,7 +70,7 @@ pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<Describ
     }
     let mut results = Vec::with_capacity(times.len());
     for user in users {
-        // Once each, in the order of their first mention.
+        // One result per user, in order of first occurrence.
         match times.remove(user.as_str()) {
             None => {}
             Some(1) => results.push(describe_user(credentials, user)),

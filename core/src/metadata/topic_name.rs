@@ -1,8 +1,8 @@
-//! Which topic names Kafka allows (`org.apache.kafka.common.internals.Topic`).
+//! Topic name validation (`org.apache.kafka.common.internals.Topic`).
 
 const MAX_LENGTH: usize = 249;
 
-/// Why Kafka refuses the name, in its words; `None`: it does not.
+/// Returns Kafka's error message for an invalid topic name, or `None` if the name is valid.
 pub fn invalid(name: &str) -> Option<String> {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     if name.is_empty() {
@@ -18,7 +18,7 @@ pub fn invalid(name: &str) -> Option<String> {
     }
 }
 
-/// Metrics write `.` as `_`, so names that differ only there would share them.
+/// Whether two names collide in metric names, where `.` is written as `_`.
 pub fn collide(a: &str, b: &str) -> bool {
     let unified = |name: &str| name.replace('.', "_");
     a != b && a.contains(['.', '_']) && unified(a) == unified(b)

@@ -1,7 +1,8 @@
-//! How long to wait before something is tried again.
+//! Exponential backoff for retries.
 
-/// Doubles with each failure, from `initial_ms` to `max_ms`, with 20 % jitter either way; constant where it cannot grow
-/// (Kafka: `ExponentialBackoff`, which also caps the value with its jitter at `max_ms`). `failures` begins at 1.
+/// Returns a delay that doubles with each failure from `initial_ms` to `max_ms`, with ±20% jitter. It is constant if
+/// `max_ms` does not exceed `initial_ms`. `failures` starts at 1. Kafka's `ExponentialBackoff` also caps the jittered
+/// value at `max_ms`.
 pub fn backoff_ms(initial_ms: u64, max_ms: u64, failures: u32, rng: &mut fastrand::Rng) -> u64 {
     if max_ms <= initial_ms {
         return initial_ms;

@@ -1,17 +1,17 @@
-//! One node, as far as talking to it goes (Kafka: `NodeConnectionState`, `InFlightRequests`).
+//! The state of the connection to one node (Kafka: `NodeConnectionState`, `InFlightRequests`).
 
 use std::collections::VecDeque;
 
 use super::api_versions::NodeApiVersions;
 use crate::{id::ConnId, seam::Time};
 
-/// A node that was spoken to, or tried.
+/// A node that the client has connected to or tried to connect to.
 #[derive(Clone, Debug)]
 pub(super) struct Node<T> {
     pub(super) connection: Option<Connection<T>>,
-    /// In a row; it ends with a connection that can be used.
+    /// Consecutive failed attempts. Reset when a connection becomes ready.
     pub(super) failed_attempts: u32,
-    /// No connection is opened before.
+    /// The earliest time for the next connection attempt.
     pub(super) retry_at: Time,
 }
 
@@ -26,18 +26,19 @@ pub(super) struct Connection<T> {
     pub(super) conn: ConnId,
     pub(super) state: ConnectionState,
     pub(super) opened_at: Time,
-    /// Given up then, if it is still being opened.
+    /// The time at which the attempt times out if it is still connecting.
     pub(super) setup_deadline: Time,
-    /// The oldest first: answers come in order.
+    /// In-flight requests, oldest first. Responses arrive in the same order.
     pub(super) in_flight: VecDeque<InFlight<T>>,
 }
 
-/// By the names of Kafka's `ConnectionState`.
+/// The state of a connection, named as in Kafka's `ConnectionState`.
 #[derive(Clone, Debug)]
 pub(super) enum ConnectionState {
     Connecting,
     CheckingApiVersions,
-    /// `None`: versions are not asked for, and the node is taken to speak all that this program speaks.
+    /// Ready for requests. `None` if versions are not negotiated, and the node is assumed to support all of this
+    /// build's versions.
     Ready(Option<NodeApiVersions>),
 }
 
@@ -45,9 +46,9 @@ pub(super) enum ConnectionState {
 pub(super) struct InFlight<T> {
     pub(super) correlation_id: i32,
     pub(super) version: i16,
-    /// Its answer is waited for until then.
+    /// The time at which the request times out.
     pub(super) deadline: Time,
-    /// Whose it is. `None`: the question for versions.
+    /// The caller's tag for the request, or `None` for the internal ApiVersions request.
     pub(super) tag: Option<T>,
 }
 
@@ -56,7 +57,7 @@ impl<T> Connection<T> {
         matches!(self.state, ConnectionState::Ready(_))
     }
 
-    /// When its silence is taken for an error.
+    /// Returns the time at which the connection attempt or an in-flight request times out.
     pub(super) fn deadline(&self) -> Time {
         match self.state {
             ConnectionState::Connecting => self.setup_deadline,

@@ -1,6 +1,6 @@
-//! Connections. Those that a machine opens are a [`NetworkClient`]'s, as in Kafka: opened and backed off from, with versions
-//! agreed on, and with requests in flight, each of which is somebody's. Who uses it keeps which request to send next and what
-//! the answer means. Those that others opened are [`Connections`]: who is there, and one request at a time.
+//! Connection management. As in Kafka, [`NetworkClient`] handles outbound connections: connecting, reconnect backoff,
+//! API version negotiation and in-flight requests. Its caller decides which request to send next and interprets the
+//! responses. [`Connections`] handles inbound connections: it tracks each peer and admits one request at a time.
 
 mod api_versions;
 mod backoff;
