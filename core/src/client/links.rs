@@ -1,5 +1,5 @@
-//! The brokers that a client knows, and its connections to them: first to any of the bootstrap list, then to those that the
-//! cluster names (Kafka: `NetworkClient` with its `MetadataUpdater`).
+//! A client's known brokers and its connections to them: first the bootstrap servers, then the brokers listed in the
+//! metadata (Kafka: `NetworkClient` with its `MetadataUpdater`).
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use crate::{
     wire::api::Request,
 };
 
-/// A broker as the client names it: its id, or a negative number for an address it was told to start from.
+/// A broker ID, or a negative number for a bootstrap address.
 pub(crate) type Peer = i32;
 
-/// While a connection is younger than this, no other broker is tried beside it.
+/// The time to wait for a new connection before also trying another broker.
 const PATIENCE_MS: u64 = 1000;
 
 #[derive(Clone, Debug)]
@@ -35,7 +35,7 @@ impl<T> Links<T> {
         Self { network, bootstrap, brokers: BTreeMap::new(), request_error: None, unreachable: None }
     }
 
-    /// Learns where the brokers are. Connections to addresses of the bootstrap list have done their work.
+    /// Replaces the known brokers, and closes idle connections to bootstrap or outdated addresses.
     pub(crate) fn set_brokers(&mut self, ctx: &mut Ctx<'_>, brokers: BTreeMap<Peer, Endpoint>) {
         if brokers.is_empty() {
             return;
@@ -48,17 +48,17 @@ impl<T> Links<T> {
         self.brokers = brokers;
     }
 
-    /// Learns where one broker is, from a hint in an answer (KIP-951).
+    /// Records one broker's address from a hint in a response (KIP-951).
     pub(crate) fn add_broker(&mut self, peer: Peer, endpoint: Endpoint) {
         self.brokers.insert(peer, endpoint);
     }
 
-    /// Whether it knows where that broker is.
+    /// Whether the broker's address is known.
     pub(crate) fn knows(&self, peer: Peer) -> bool {
         self.brokers.contains_key(&peer)
     }
 
-    /// Whether requests can be sent to `peer` now. If not, it is being connected to, unless it must rest first.
+    /// Whether requests can be sent to `peer` now. If not, starts connecting, unless a reconnect backoff is in effect.
     pub(crate) fn ready(&mut self, ctx: &mut Ctx<'_>, peer: Peer) -> bool {
         let known = self.brokers.get(&peer).or_else(|| self.bootstrap.get(&peer));
         match known {
@@ -67,8 +67,8 @@ impl<T> Links<T> {
         }
     }
 
-    /// Some broker to ask what any broker knows: a ready one with the fewest requests in flight. `None`: one is being
-    /// connected to. When no known broker can be, the bootstrap list is tried again (KIP-899).
+    /// Returns the ready broker with the fewest requests in flight, or `None` while connecting. Falls back to the
+    /// bootstrap servers when no known broker can be connected to (KIP-899).
     pub(crate) fn any_ready(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         if let Some(node) = self.network.least_loaded() {
             return Some(node.0);
@@ -90,7 +90,8 @@ impl<T> Links<T> {
         self.network.in_flight(NodeId(peer)).count()
     }
 
-    /// The highest version of `R` that both sides speak, at most `limit`. `None`: none, or the peer is not ready.
+    /// Returns the highest version of `R` that both sides support, up to `limit`. `None` if there is none or the peer
+    /// is not ready.
     pub(crate) fn version<R: Request>(&self, peer: Peer, limit: i16) -> Option<i16> {
         self.network.version::<R>(NodeId(peer), limit)
     }
@@ -121,12 +122,12 @@ impl<T> Links<T> {
         endpoint.map_or_else(|| format!("broker {peer}"), Endpoint::to_string)
     }
 
-    /// Sends to a ready peer. The answer, or its loss, comes back with `tag`.
+    /// Sends a request to a ready peer. The response or failure event carries `tag`.
     pub(crate) fn send<R: Request>(&mut self, ctx: &mut Ctx<'_>, peer: Peer, version: i16, request: &R, tag: T) {
         self.network.send(&mut in_ms(ctx), NodeId(peer), version, request, tag);
     }
 
-    /// As [`Self::send`], for a request that is parked for long: its answer may take `timeout_ms`.
+    /// Like [`Self::send`], with a custom timeout for a request that the broker may hold for long.
     pub(crate) fn send_patiently<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -139,22 +140,22 @@ impl<T> Links<T> {
         self.network.send_patiently(&mut in_ms(ctx), NodeId(peer), version, request, tag, timeout_ms);
     }
 
-    /// Sends a request that is never answered (acks=0).
+    /// Sends a request that gets no response (`acks=0`).
     pub(crate) fn send_quietly<R: Request>(&mut self, ctx: &mut Ctx<'_>, peer: Peer, version: i16, request: &R) {
         self.network.send_quietly(ctx, NodeId(peer), version, request);
     }
 
-    /// Takes inputs about connections.
+    /// Handles connection events.
     pub(crate) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         self.network.handle(&mut in_ms(ctx), input);
     }
 
-    /// Gives up what took too long.
+    /// Times out overdue requests and connection attempts.
     pub(crate) fn expire(&mut self, ctx: &mut Ctx<'_>) {
         self.network.expire(&mut in_ms(ctx));
     }
 
-    /// What happened since the last call, in order.
+    /// Takes the network events since the last call, in order.
     pub(crate) fn take_events(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetworkEvent<T>> {
         let events = self.network.take_events();
         for event in &events {
@@ -175,14 +176,14 @@ impl<T> Links<T> {
         events
     }
 
-    /// When [`Self::expire`] has work, or a peer that rests may be tried again.
+    /// The next time at which [`Self::expire`] has work or a reconnect backoff ends.
     pub(crate) fn deadline_ms(&self, now_ms: u64) -> Option<u64> {
         let retry_at = self.network.next_retry_at(Time::from_ms(now_ms));
         self.network.deadline().into_iter().chain(retry_at).min().map(Time::as_ms)
     }
 }
 
-/// Clients count in whole milliseconds, as Kafka's do.
+/// Rounds the clock down to whole milliseconds, as Kafka's clients do.
 fn in_ms<'a>(ctx: &'a mut Ctx<'_>) -> Ctx<'a> {
     let mono = Time::from_ms(ctx.ms());
     Ctx { now: Now { mono, ..ctx.now }, disk: &mut *ctx.disk, out: &mut *ctx.out }

@@ -1,4 +1,4 @@
-//! What a client knows of the cluster: topics, their ids, and who leads each partition (`Metadata`, `ConsumerMetadata`).
+//! The client's metadata cache: topics, topic IDs and partition leaders (`Metadata`, `ConsumerMetadata`).
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ pub(super) struct MetadataSettings {
 pub(super) struct Metadata {
     settings: MetadataSettings,
     topics: BTreeMap<String, Topic>,
-    /// Somebody found it wanting.
+    /// Whether a refresh was requested.
     stale: bool,
     asked: bool,
     updated_ms: Option<u64>,
@@ -37,18 +37,18 @@ pub(super) struct Metadata {
     not_before_ms: u64,
 }
 
-/// A topic the client is interested in; without partitions until the cluster says it has them.
+/// A topic that the client uses. It has no partitions until its metadata arrives.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Topic {
     pub(super) id: Uuid,
     pub(super) partitions: Vec<Leader>,
-    /// Why it is not known: an error code.
+    /// The topic's error code from the last Metadata response.
     pub(super) error: i16,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Leader {
-    /// -1: nobody.
+    /// The leader's broker ID, or -1 if there is no leader.
     pub(super) id: Peer,
     pub(super) epoch: i32,
 }
@@ -59,7 +59,7 @@ impl Metadata {
         Self { settings, topics, stale: true, asked: false, updated_ms: None, failures: 0, not_before_ms: 0 }
     }
 
-    /// Takes an interest in a topic from now on.
+    /// Adds a topic to those whose metadata is fetched.
     pub(super) fn want(&mut self, topic: &str) {
         if !self.topics.contains_key(topic) {
             self.topics.insert(topic.into(), Topic::default());
@@ -72,7 +72,7 @@ impl Metadata {
         self.topics.get(name).filter(|t| !t.partitions.is_empty())
     }
 
-    /// Why a wanted topic has no partitions; 0 while nobody has answered.
+    /// Returns the topic's error code, or 0 if there is none or no response has arrived.
     pub(super) fn topic_error(&self, name: &str) -> i16 {
         self.topics.get(name).map_or(0, |t| t.error)
     }
@@ -85,7 +85,7 @@ impl Metadata {
         self.topics.get(topic)?.partitions.get(usize::try_from(partition).ok()?).copied().filter(|l| l.id >= 0)
     }
 
-    /// The brokers that lead some of these, as far as it knows.
+    /// Returns the known leaders of these partitions, without duplicates.
     pub(super) fn leaders<'a>(&self, partitions: impl Iterator<Item = (&'a str, i32)>) -> Vec<NodeId> {
         let mut leaders = Vec::new();
         for leader in partitions.filter_map(|(topic, partition)| self.leader(topic, partition)) {
@@ -96,12 +96,12 @@ impl Metadata {
         leaders
     }
 
-    /// Something did not fit: ask again soon.
+    /// Marks the metadata as stale, so that it is refreshed soon.
     pub(super) fn expire(&mut self) {
         self.stale = true;
     }
 
-    /// Asks some broker if it is time to. `tag` marks the request.
+    /// Sends a Metadata request, marked with `tag`, if a refresh is due.
     pub(super) fn refresh<T: Clone>(&mut self, ctx: &mut Ctx<'_>, links: &mut Links<T>, tag: T) {
         let now = ctx.ms();
         let old = self.updated_ms.is_some_and(|at| now >= at + self.settings.max_age_ms);
@@ -120,7 +120,7 @@ impl Metadata {
         links.send(ctx, peer, version, &request, tag);
     }
 
-    /// The request was lost.
+    /// Schedules a retry after a failed Metadata request.
     pub(super) fn lost(&mut self, ctx: &Ctx<'_>, rng: &mut fastrand::Rng) {
         (self.asked, self.stale) = (false, true);
         self.back_off(ctx.ms(), rng);
@@ -132,7 +132,8 @@ impl Metadata {
         self.not_before_ms = now_ms + backoff_ms(base, max, self.failures, rng);
     }
 
-    /// Reads an answer. Leaders of an older epoch than is known are not believed: the broker that said so is behind.
+    /// Applies a Metadata response. Leaders with an older epoch than the cached one are ignored, because the responding
+    /// broker is behind.
     pub(super) fn answer<T: Clone>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -149,17 +150,17 @@ impl Metadata {
         let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
         let brokers = response.brokers.iter().map(|b| (b.node_id, endpoint(&b.host, b.port))).collect();
         links.set_brokers(ctx, brokers);
-        // A broker that is behind may leave out the leader that a newer answer named: it cannot be reached by that.
+        // A lagging broker may omit the address of a leader that a newer response named.
         let unknown = |l: &Leader| l.id >= 0 && !links.knows(l.id);
         let incomplete =
             self.take_topics(ctx, &response) || self.topics.values().flat_map(|t| &t.partitions).any(unknown);
         if incomplete {
-            // A topic or a leader is missing: it may come to be, so ask again, less and less often.
+            // A missing topic or leader may appear later, so retry with exponential backoff.
             self.stale = true;
             self.back_off(ctx.ms(), rng);
         } else {
             self.failures = 0;
-            // Also without need nobody asks more often than this.
+            // Rate-limit refreshes even after a success.
             self.not_before_ms = ctx.ms() + self.settings.retry_backoff_ms;
         }
     }
@@ -175,7 +176,7 @@ impl Metadata {
                 continue;
             }
             if topic.id != found.topic_id {
-                // Another topic of the same name: what was known of the old one means nothing.
+                // The topic was recreated, so discard the cached state.
                 *topic = Topic { id: found.topic_id, ..Topic::default() };
             }
             let count = found.partitions.iter().map(|p| p.partition_index + 1).max().unwrap_or(0).max(0) as usize;
@@ -204,7 +205,8 @@ impl Metadata {
         incomplete
     }
 
-    /// Somebody else knows this epoch: whoever led in an older one leads no longer (`Metadata.updateLastSeenEpochIfNewer`).
+    /// Records a leader epoch seen elsewhere, and invalidates a cached leader with an older one
+    /// (`Metadata.updateLastSeenEpochIfNewer`).
     pub(super) fn seen(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(topic) = self.topics.get_mut(&partition.topic) else { return };
         if let Some(known) = topic.partitions.get_mut(partition.partition as usize)
@@ -215,7 +217,7 @@ impl Metadata {
         }
     }
 
-    /// A leader learned from a hint in an answer (KIP-951). True if it is news.
+    /// Applies a leader hint from a response (KIP-951). Returns whether it is newer than the cached leader.
     pub(super) fn hint(&mut self, ctx: &mut Ctx<'_>, topic: &str, partition: i32, leader: Peer, epoch: i32) -> bool {
         let Some(known) = self.topics.get_mut(topic).and_then(|t| t.partitions.get_mut(partition as usize)) else {
             return false;

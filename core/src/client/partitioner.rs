@@ -1,6 +1,6 @@
-//! Which partition a record goes to: by its key, or, without one, where batches fill best (`BuiltInPartitioner`).
+//! Chooses a record's partition: by the hash of its key, or stickily if it has none (`BuiltInPartitioner`).
 
-/// Kafka's murmur2 (`Utils.murmur2`): the hash that decides where keys live, so it can never change.
+/// Kafka's murmur2 (`Utils.murmur2`). It maps keys to partitions, so it must never change.
 pub fn murmur2(data: &[u8]) -> i32 {
     const M: u32 = 0x5bd1_e995;
     const SEED: u32 = 0x9747_b28c;
@@ -22,13 +22,13 @@ pub fn murmur2(data: &[u8]) -> i32 {
     (hash ^ (hash >> 15)) as i32
 }
 
-/// The partition of a key among `partitions`, over all of them whether or not they have a leader.
+/// Maps a key to one of `partitions` partitions, whether or not it has a leader.
 pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions
 }
 
-/// Records without a key stay with one partition while its batches fill, then move on (KIP-794).
-/// Kafka also weighs partitions by the length of their queues; here all that have a leader are equal.
+/// The sticky partitioner: keyless records go to one partition until its batches fill (KIP-794). Kafka also weights
+/// partitions by queue length; here all partitions with a leader are equally likely.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sticky {
     partition: Option<usize>,
@@ -36,12 +36,12 @@ pub(super) struct Sticky {
 }
 
 impl Sticky {
-    /// Where the last record went, if the next goes there too.
+    /// The current sticky partition, or `None` if the next record chooses a new one.
     pub(super) fn partition(&self) -> Option<usize> {
         self.partition
     }
 
-    /// Chooses among `count` partitions; `has_leader` tells which can be written to now.
+    /// Chooses among `count` partitions, preferring those for which `has_leader` is true.
     pub(super) fn choose(
         &mut self,
         count: usize,
@@ -59,8 +59,8 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// The batches there have grown. After `batch.size` bytes it is time to move on, but not from a batch that is half empty;
-    /// after twice as many from any (`BuiltInPartitioner.updatePartitionInfo`).
+    /// Counts bytes appended to the sticky partition. Switches partition after `batch.size` bytes if all batches are
+    /// full, and after twice that in any case (`BuiltInPartitioner.updatePartitionInfo`).
     pub(super) fn grew(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {
@@ -101,7 +101,7 @@ mod tests {
         assert_eq!(murmur2(&all), -1_948_347_274);
     }
 
-    /// As `updatePartitionInfo` decides.
+    /// The expected switch points are those of `updatePartitionInfo`.
     #[test]
     fn sticks_until_full_batches_are_worth_it_and_avoids_partitions_without_leader() {
         let mut rng = fastrand::Rng::with_seed(1);

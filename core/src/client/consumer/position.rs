@@ -1,4 +1,4 @@
-//! Where a consumer stands in one partition: what it was given, what was fetched and waits, where the next fetch begins.
+//! A consumer's state for one partition: its position, its buffered records and its next fetch offset.
 
 use std::collections::VecDeque;
 
@@ -10,33 +10,33 @@ const EARLIEST: i64 = -2;
 
 #[derive(Clone, Debug)]
 pub(super) struct Position {
-    /// Where the next fetch begins. `None`: to be asked for.
+    /// The offset of the next fetch. `None` if it must be looked up.
     pub(super) fetch_offset: Option<i64>,
-    /// Asked for with this timestamp, in the terms of ListOffsets. `None`: nobody says where to begin.
+    /// The ListOffsets timestamp for that lookup. `None` if there is no reset policy.
     pub(super) reset_to: Option<i64>,
-    /// Where the fetch under way begins.
+    /// The offset of the fetch in flight.
     pub(super) asked: Option<i64>,
-    /// Fetched, and not given to the application yet.
+    /// Records fetched but not yet returned to the application.
     pub(super) records: VecDeque<FetchedRecord>,
     /// For the latest fetched records: each offset at which the timestamp type changes, and whether it is LogAppendTime.
     timestamp_types: Vec<(i64, bool)>,
-    /// The application wants none of it for now (`KafkaConsumer.pause`).
+    /// Whether the application paused the partition (`KafkaConsumer.pause`).
     pub(super) paused: bool,
-    /// Epoch of the last batch that was fetched.
+    /// The leader epoch of the last fetched batch.
     pub(super) last_epoch: i32,
-    /// Epoch of the last record that the application was given, or that its group has committed; -1 when nobody knows.
+    /// The leader epoch of the last record returned to the application, or of the committed offset. -1 if unknown.
     pub(super) given_epoch: i32,
-    /// The high watermark in the last answer; -1 before.
+    /// The high watermark from the last fetch response, or -1 before the first.
     pub(super) high_watermark: i64,
     pub(super) busy: bool,
-    /// What is at `fetch_offset` cannot be read, and why: nothing is fetched until the application seeks past it.
+    /// The error in the record at `fetch_offset`, if it is corrupt. Fetching stops until the application seeks past it.
     pub(super) unreadable: Option<BatchError>,
     pub(super) failures: u32,
     pub(super) not_before_ms: u64,
 }
 
 impl Position {
-    /// At the committed offset, or where a consumer begins that has none. `now_ms`: Unix milliseconds.
+    /// Starts at the committed offset, or according to `reset` if there is none. `now_ms` is in Unix milliseconds.
     pub(super) fn start(reset: OffsetReset, committed: Option<OffsetAndEpoch>, now_ms: i64) -> Self {
         let offset = if let OffsetReset::Offset(offset) = reset { Some(offset) } else { None };
         Self {
@@ -56,7 +56,7 @@ impl Position {
         }
     }
 
-    /// The next record that the application will be given (`KafkaConsumer.position`).
+    /// The offset of the next record to return to the application (`KafkaConsumer.position`).
     pub(super) fn position(&self) -> Option<i64> {
         let waiting = self.records.front().filter(|_| !bug!(CommitOfUnread));
         waiting.map(|record| record.offset).or(self.fetch_offset)
@@ -75,12 +75,12 @@ impl Position {
         self.timestamp_types.iter().rfind(|(from, _)| *from <= offset).is_some_and(|(_, is)| *is)
     }
 
-    /// What its group is to remember.
+    /// The position and leader epoch to commit.
     pub(super) fn reached(&self) -> Option<OffsetAndEpoch> {
         self.position().map(|offset| OffsetAndEpoch { offset, leader_epoch: self.given_epoch })
     }
 
-    /// Goes elsewhere. What was fetched is dropped, and what is being fetched will be.
+    /// Moves the position. Buffered records are dropped, as is the response to any fetch in flight.
     pub(super) fn seek(&mut self, to: OffsetReset, now_ms: i64) {
         let Self { fetch_offset, reset_to, .. } = Self::start(to, None, now_ms);
         (self.fetch_offset, self.reset_to) = (fetch_offset, reset_to);
@@ -89,7 +89,8 @@ impl Position {
         self.records.clear();
     }
 
-    /// The log does not have the offset. What began at an offset or a time goes on at the beginning.
+    /// Handles OFFSET_OUT_OF_RANGE by resetting the position. A reset policy of an explicit offset or timestamp falls
+    /// back to the earliest offset.
     pub(super) fn out_of_range(&mut self, reset: OffsetReset, now_ms: i64) {
         self.fetch_offset = None;
         (self.last_epoch, self.given_epoch) = (-1, -1);
@@ -99,12 +100,12 @@ impl Position {
         };
     }
 
-    /// No record is as new as the timestamp: begin at the end (`seekToEnd`).
+    /// Resets to the log end, for when no record is as recent as the requested timestamp (`seekToEnd`).
     pub(super) fn begin_at_end(&mut self) {
         self.reset_to = Some(LATEST);
     }
 
-    /// It has no position, and `auto.offset.reset` is none.
+    /// Whether the partition has no position and `auto.offset.reset` is `none`.
     pub(super) fn is_lost(&self) -> bool {
         self.fetch_offset.is_none() && self.reset_to.is_none()
     }

@@ -1,4 +1,4 @@
-//! What a consumer does with a batch that the broker has stored and nobody can read.
+//! Tests how a consumer handles a corrupt batch that the broker accepted.
 
 use bytes::{Bytes, BytesMut};
 
@@ -15,8 +15,8 @@ use crate::{
     },
 };
 
-/// Three records, the second with a length that is not true. A broker skips records of compressed batches without looking
-/// at their lengths, Kafka's too; a consumer needs them.
+/// Builds a batch of three records, the second with an invalid length. The broker, like Kafka's, does not check record
+/// lengths in compressed batches, but a consumer relies on them.
 fn poisoned() -> Bytes {
     let mut builder = BatchBuilder::new();
     (0..3).for_each(|i| builder.push(i, None, Some(b"value"), &[]));

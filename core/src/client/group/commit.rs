@@ -1,5 +1,4 @@
-//! Offset commits: how far the application has come, by itself every so often, when it says so, and before partitions are
-//! given up (`ConsumerCoordinator`).
+//! Offset commits: periodic, manual, and before partitions are revoked (`ConsumerCoordinator`).
 
 use std::collections::BTreeMap;
 
@@ -17,18 +16,18 @@ use crate::{
     },
 };
 
-/// An offset commit that the application asked for.
+/// An offset commit that the application requested.
 #[derive(Clone, Debug)]
 pub(super) struct ByHand {
     offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// It waits for the answer until then.
+    /// The deadline of a `commitSync`, or `None` for `commitAsync`.
     sync_until_ms: Option<u64>,
     sent: bool,
 }
 
 impl Membership {
-    /// `commitSync` or `commitAsync`. Only the first is tried again, and waited for, until `default.api.timeout.ms` have
-    /// passed (`ConsumerCoordinator.commitOffsetsSync`).
+    /// Starts a `commitSync` or `commitAsync`. Only `commitSync` blocks and is retried, for up to
+    /// `default.api.timeout.ms` (`ConsumerCoordinator.commitOffsetsSync`).
     pub(in crate::client) fn commit_by_hand(
         &mut self,
         ctx: &Ctx<'_>,
@@ -43,12 +42,12 @@ impl Membership {
         self.gives_up_commit_ms().is_some()
     }
 
-    /// When the `commitSync` that is waited for ends without success.
+    /// The time at which the pending `commitSync` times out.
     pub(super) fn gives_up_commit_ms(&self) -> Option<u64> {
         self.by_hand.as_ref()?.sync_until_ms
     }
 
-    /// Whether what was sent arrives after all stays open (`TimeoutException`).
+    /// Times out an overdue `commitSync` (`TimeoutException`). A request that was already sent may still succeed.
     pub(super) fn give_up_commit(&mut self, ctx: &Ctx<'_>) {
         if self.gives_up_commit_ms().is_some_and(|until_ms| until_ms <= ctx.ms()) {
             self.by_hand = None;
@@ -56,8 +55,8 @@ impl Membership {
         }
     }
 
-    /// Sends what the application wants committed, unless the group has gone on: then its offsets are not its own to
-    /// commit (`CommitFailedException`, `RebalanceInProgressException`).
+    /// Sends the pending manual commit. It fails if the group is rebalancing or the member was removed, because the
+    /// partitions may have a new owner (`CommitFailedException`, `RebalanceInProgressException`).
     pub(super) fn send_by_hand(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         if self.committing || self.not_before_ms > ctx.ms() {
             return;
@@ -75,12 +74,12 @@ impl Membership {
         }
     }
 
-    /// `enable.auto.commit`, while there is a generation to do it in.
+    /// Whether `enable.auto.commit` is on and the member is in a stable generation.
     pub(super) fn commits_by_itself(&self) -> bool {
         self.config.enable_auto_commit && self.stage == Stage::Stable
     }
 
-    /// Every `auto.commit.interval.ms` (`maybeAutoCommitOffsetsAsync`).
+    /// Commits the positions every `auto.commit.interval.ms` (`maybeAutoCommitOffsetsAsync`).
     pub(super) fn maybe_auto_commit(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -93,7 +92,7 @@ impl Membership {
         }
     }
 
-    /// In its listener, `onPartitionsRevoked`.
+    /// Whether the application commits in its `onPartitionsRevoked` listener.
     pub(super) fn commits_on_revoke(&self) -> bool {
         !self.config.enable_auto_commit && self.config.application.as_ref().is_some_and(|a| a.commits.on_revoke())
     }
@@ -102,7 +101,8 @@ impl Membership {
         self.config.enable_auto_commit || self.commits_on_revoke()
     }
 
-    /// Commits what was read of the partitions it owns. `false`: there is nothing new to commit.
+    /// Commits the positions of the owned partitions. Returns `false` if nothing was sent, for example because no
+    /// position changed.
     pub(super) fn commit(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -150,7 +150,8 @@ impl Membership {
         true
     }
 
-    /// As who it was given what it reads: when the group has gone on without it, the coordinator refuses them (KIP-447).
+    /// Returns the offsets with the member ID and generation of the assignment, so that the coordinator can fence a
+    /// member that has been removed (KIP-447).
     pub(in crate::client) fn offsets_for_transaction(
         &self,
         mut offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
@@ -201,7 +202,7 @@ impl Membership {
     }
 }
 
-/// `commitSync` sends it again.
+/// Whether `commitSync` retries after this error.
 fn is_retriable(error: ErrorCode) -> bool {
     matches!(
         error,

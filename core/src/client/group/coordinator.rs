@@ -1,4 +1,4 @@
-//! Who coordinates the group: asked of any broker, and asked again when it has moved or cannot be reached
+//! Coordinator discovery: queries any broker, and again when the coordinator moves or is unreachable
 //! (`AbstractCoordinator.lookupCoordinator`).
 
 use bytes::Bytes;
@@ -17,7 +17,7 @@ use crate::{
 };
 
 impl Membership {
-    /// The coordinator, if it is known; otherwise somebody is asked.
+    /// Returns the coordinator if it is known, and otherwise sends FindCoordinator.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         if self.coordinator.is_some() || self.finding || self.not_before_ms > ctx.ms() {
             return self.coordinator;

@@ -1,5 +1,5 @@
-//! Heartbeats, and what their answers mean: the group rebalances, or went on without this member. They are sent however
-//! long the application works, and so say nothing of it; that is what `max.poll.interval.ms` is for (KIP-62).
+//! Group heartbeats. Their responses signal a rebalance or the member's removal. They continue while the application is
+//! busy, so `max.poll.interval.ms` is what detects a stuck application (KIP-62).
 
 use bytes::Bytes;
 
@@ -35,14 +35,14 @@ impl Membership {
                 self.failures = 0;
                 self.last_error = None;
             }
-            // An answer to an older generation says nothing about this one.
+            // An error for an earlier generation does not apply to this one.
             _ if self.stage != Stage::Stable => {}
             ErrorCode::RebalanceInProgress => self.rejoin = true,
             error => self.refused(ctx, error),
         }
     }
 
-    /// What an error means for the membership, whichever request got it.
+    /// Updates the membership after an error from any group request.
     pub(super) fn refused(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
         self.last_error = Some(error.name().into());
         match error {
@@ -51,7 +51,7 @@ impl Membership {
                 self.try_later(ctx, error);
             }
             ErrorCode::RebalanceInProgress => self.rejoin = true,
-            // The group goes on without this member: others may read its partitions already.
+            // The member was removed from the group, and others may already own its partitions.
             ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration => {
                 if error == ErrorCode::UnknownMemberId {
                     self.member_id.clear();
@@ -59,7 +59,7 @@ impl Membership {
                 self.lose_all();
                 self.try_later(ctx, error);
             }
-            // Somebody else came with its instance id, or it may not be here at all.
+            // Another member took over the instance ID, or this one can never join.
             ErrorCode::FencedInstanceId
             | ErrorCode::InconsistentGroupProtocol
             | ErrorCode::InvalidGroupId
@@ -73,8 +73,9 @@ impl Membership {
         }
     }
 
-    /// An application that has not polled for `max.poll.interval.ms` is taken for hung: its partitions go to others until
-    /// it polls again. Heartbeats alone would keep them for it (KIP-62, `AbstractCoordinator.HeartbeatThread`).
+    /// Leaves the group if the application has not polled for `max.poll.interval.ms`, and rejoins at the next poll.
+    /// Otherwise heartbeats would let a stuck application keep its partitions (KIP-62,
+    /// `AbstractCoordinator.HeartbeatThread`).
     pub(super) fn leave_unless_polled(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer, since_ms: u64) {
         let is_member = matches!(self.stage, Stage::Syncing | Stage::Stable);
         if is_member && ctx.ms() >= since_ms + self.config.max_poll_interval_ms {

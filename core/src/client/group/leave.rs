@@ -1,4 +1,4 @@
-//! Giving partitions up: a few of them, all of them, and the membership too.
+//! Revoking partitions and leaving the group.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::{
 };
 
 impl Membership {
-    /// The group goes on without this member. The application hears of it when it polls.
+    /// Resets the membership after removal from the group. The application is notified at its next poll.
     pub(super) fn lose_all(&mut self) {
         self.stage = Stage::Unjoined;
         self.rejoin = true;
@@ -46,12 +46,12 @@ impl Membership {
         self.changes.push(Change::Revoked(partitions));
     }
 
-    /// Commits what it read and leaves, now that the application is done.
+    /// Starts the final offset commit and leaves the group. Called once the application has finished.
     pub(in crate::client) fn leave(&mut self) {
         if self.leaving == Leaving::No {
             self.leaving = Leaving::Asked;
             self.prepared = false;
-            // Nobody to tell.
+            // Not a member, so no LeaveGroup request is needed.
             if self.stage == Stage::Unjoined && (self.owned.is_empty() || self.lost) {
                 self.leaving = Leaving::Done;
             }
@@ -78,7 +78,8 @@ impl Membership {
         self.leaving = if sent { Leaving::Sent } else { Leaving::Done };
     }
 
-    /// Static members do not leave: they mean to come back (KIP-345).
+    /// Sends LeaveGroup and returns whether it did. Static members do not leave, because they expect to return
+    /// (KIP-345).
     pub(super) fn send_leave(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer, reason: &str) -> bool {
         let version = self.links.negotiate::<LeaveGroupRequest>(coordinator, i16::MAX);
         let (Some(version), false, None) = (version, self.member_id.is_empty(), &self.config.group_instance_id) else {
@@ -95,7 +96,7 @@ impl Membership {
         true
     }
 
-    /// Whatever it was, or nothing: nobody waits for this member any more.
+    /// Completes the leave, whether the LeaveGroup request succeeded, failed or was lost.
     pub(super) fn goodbye_answered(&mut self) {
         if self.leaving == Leaving::Sent {
             self.leaving = Leaving::Done;

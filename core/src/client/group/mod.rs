@@ -1,11 +1,11 @@
-//! A consumer's place in its group: it finds the coordinator, joins, is given partitions, says that it lives, and commits
-//! how far it has read (`ConsumerCoordinator`, `AbstractCoordinator` of the Java client).
+//! A consumer's group membership: finds the coordinator, joins, receives an assignment, sends heartbeats and commits
+//! offsets (`ConsumerCoordinator`, `AbstractCoordinator` of the Java client).
 //!
-//! It has connections of its own, as in the Java client, so that a parked fetch never delays a heartbeat. What it decides
-//! comes out as [`Change`]s; the consumer reads what it is told to and nothing else.
+//! As in the Java client, it has its own connections, so that a delayed fetch never holds up a heartbeat. It reports
+//! assignment changes as [`Change`]s, and the consumer reads only those partitions.
 //!
-//! Heartbeats go out by themselves. All else waits until the application is in `poll()`: it joins, gives up what it
-//! reads and takes what it is given only there, so that nothing is taken away from under its hands.
+//! Heartbeats are sent in the background. Joining, revoking and taking an assignment happen only inside `poll()`, so
+//! that no partition is revoked while the application is processing its records.
 
 mod commit;
 mod coordinator;
@@ -35,32 +35,32 @@ use crate::{
     wire::{error::ErrorCode, heartbeat::HeartbeatRequest},
 };
 
-/// What the consumer has to do.
+/// A change to the consumer's assignment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Change {
-    /// Read this partition from its committed offset, or from where `auto.offset.reset` says.
+    /// Read this partition from its committed offset, or else according to `auto.offset.reset`.
     Assigned(TopicPartition, Option<OffsetAndEpoch>),
-    /// Stop reading these.
+    /// Stop reading these partitions.
     Revoked(Vec<TopicPartition>),
 }
 
-/// Where the application is.
+/// Whether the application is inside `poll()`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Poll {
     Inside,
-    /// It works on what it was given, since it last polled.
+    /// The application has been processing records since its last poll.
     Outside {
         since_ms: u64,
     },
 }
 
-/// What the checkers see of a member's offset commits, of which one is under way at a time.
+/// A member's offset commit counters, for the invariant checkers. At most one commit is in flight.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// Number of the last one that was accepted.
+    /// The ordinal of the last accepted commit.
     pub accepted: u64,
-    /// In which the last one was sent.
+    /// The generation in which the last commit was sent.
     pub generation: i32,
 }
 
@@ -78,7 +78,7 @@ enum Tag {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
     Unjoined,
-    /// A join is on its way or parked: everybody is waited for.
+    /// A JoinGroup request is in flight, possibly waiting for the other members.
     Joining,
     Syncing,
     Stable,
@@ -108,31 +108,31 @@ pub(super) struct Membership {
     member_id: String,
     generation: i32,
     assignor: Option<Assignor>,
-    /// It is to join again as soon as it can.
+    /// Whether the member must rejoin as soon as possible.
     rejoin: bool,
-    /// What it read was committed for the rebalance that it is about to join.
+    /// Whether offsets were already committed for the upcoming rebalance.
     prepared: bool,
-    /// Came while the application worked.
+    /// A JoinGroup response that arrived while the application was outside `poll()`.
     join_answer: Option<(i16, Bytes)>,
-    /// Its assignment, not taken yet.
+    /// An assignment that was received but not yet applied.
     given: Option<BTreeSet<TopicPartition>>,
-    /// The group went on without it, and the application has not heard of it.
+    /// Whether the member lost its partitions, and the application has not been notified yet.
     lost: bool,
     owned: BTreeSet<TopicPartition>,
-    /// As whom and in which generation it was given what it owns. A generation that never got an assignment is in no log,
-    /// and its number may come again after a failover.
+    /// The member ID and generation in which `owned` was assigned. A generation without an assignment is never
+    /// persisted, so its number can be reused after a coordinator failover.
     owned_as: (String, i32),
-    /// What it had when it last gave everything up, and since which generation: sticky assignors give it back.
+    /// The partitions and generation before the last eager revocation, which sticky assignors try to restore.
     had: (Vec<TopicPartition>, i32),
-    /// Leaders: partitions of each topic when they last shared out.
+    /// Group leader only: the partition count of each topic at the last assignment.
     shared_out: Option<BTreeMap<String, i32>>,
 
-    /// Owned, and not known from where on.
+    /// Owned partitions whose committed offsets have not been fetched yet.
     unpositioned: BTreeSet<TopicPartition>,
     fetching_offsets: bool,
     committed: BTreeMap<TopicPartition, OffsetAndEpoch>,
     committing: bool,
-    /// Asked for by the application and not done.
+    /// A pending manual offset commit.
     by_hand: Option<ByHand>,
     commits: OffsetCommitCounts,
     next_commit_ms: u64,
@@ -142,7 +142,7 @@ pub(super) struct Membership {
     leaving: Leaving,
     changes: Vec<Change>,
     last_error: Option<String>,
-    /// An error after which it gives up.
+    /// Whether `last_error` is fatal.
     fatal: bool,
 }
 
@@ -202,8 +202,8 @@ impl Membership {
         self.generation
     }
 
-    /// What it may read, and as which member of which generation. A static member that was away comes back to what it had
-    /// under another id (KIP-345): it is known by its instance.
+    /// Returns the member ID, generation and owned partitions. A static member is identified by its instance ID,
+    /// because it returns to its assignment under a new member ID (KIP-345).
     pub(super) fn owned(&self) -> (&str, i32, impl Iterator<Item = &TopicPartition>) {
         let member = self.config.group_instance_id.as_ref().unwrap_or(&self.owned_as.0);
         (member, self.owned_as.1, self.owned.iter())
@@ -221,17 +221,17 @@ impl Membership {
         self.last_error.as_deref()
     }
 
-    /// It said goodbye, or need not.
+    /// Whether the member has left the group, or does not need to.
     pub(super) fn has_left(&self) -> bool {
         self.fatal || self.leaving == Leaving::Done
     }
 
-    /// Why the group will never have it again: `poll()` throws this.
+    /// The fatal group error, which `poll()` throws in Java.
     pub(super) fn thrown(&self) -> Option<&str> {
         self.last_error.as_deref().filter(|_| self.fatal)
     }
 
-    /// The error because of which it is retrying now. Waiting for other members to join is no error.
+    /// The error that the member is currently retrying. Waiting for other members to join is not an error.
     pub(super) fn retry_cause(&self) -> Option<&str> {
         self.last_error.as_deref().filter(|_| self.failures > 0 && self.stage != Stage::Joining)
     }
@@ -245,7 +245,7 @@ impl Membership {
         self.take_events(ctx);
     }
 
-    /// Does what can be done now. `positions`: how far the application was given each partition.
+    /// Advances the membership protocol. `positions` holds the application's position in each partition.
     pub(super) fn drive(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -278,7 +278,7 @@ impl Membership {
         self.send_by_hand(ctx, coordinator);
         match poll {
             Poll::Outside { since_ms } => self.leave_unless_polled(ctx, coordinator, since_ms),
-            // It waits for an offset commit before it gives up what it has.
+            // The new assignment is waiting for an offset commit before partitions are revoked.
             Poll::Inside if self.given.is_some() => {}
             Poll::Inside => {
                 self.ask_committed(ctx, coordinator);
@@ -291,7 +291,7 @@ impl Membership {
         }
     }
 
-    /// What `poll()` begins with: what has come since the last.
+    /// Handles, at the start of `poll()`, the group events that arrived since the last one.
     fn catch_up(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -313,7 +313,7 @@ impl Membership {
         if self.not_before_ms > now_ms {
             deadlines.push(self.not_before_ms);
         }
-        // While something is on its way there is nothing to wake for but its answer, or its loss.
+        // While a request is in flight, only its response or failure can make progress.
         if self.is_connected() {
             if self.stage == Stage::Stable && !self.heartbeat_sent {
                 deadlines.push(self.next_heartbeat_ms);
@@ -360,7 +360,7 @@ impl Membership {
                     self.coordinator = None;
                     self.try_later(ctx, ErrorCode::NetworkException);
                 }
-                // The coordinator that was named cannot be reached: by now another one may be.
+                // The coordinator is unreachable and may have moved, so look it up again.
                 NetworkEvent::Disconnected { .. } if self.coordinator.is_some() && !self.is_connected() => {
                     self.coordinator = None;
                     self.try_later(ctx, ErrorCode::CoordinatorNotAvailable);

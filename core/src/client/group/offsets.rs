@@ -1,4 +1,4 @@
-//! Where a member goes on in a partition that it was given: at the group's committed offset (OffsetFetch).
+//! Fetches the group's committed offsets for newly assigned partitions (OffsetFetch).
 
 use bytes::Bytes;
 
@@ -17,11 +17,11 @@ use crate::{
     },
 };
 
-/// Newer versions name topics by id.
+/// The last version that identifies topics by name rather than ID.
 pub(super) const BY_NAME: i16 = 9;
 
 impl Membership {
-    /// Where to begin in what was assigned.
+    /// Sends OffsetFetch for the assigned partitions that have no position yet.
     pub(super) fn ask_committed(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         let idle = !self.fetching_offsets && self.not_before_ms <= ctx.ms();
         if self.stage != Stage::Stable || self.unpositioned.is_empty() || !idle {

@@ -1,5 +1,5 @@
-//! From one generation to the next, as a member lives it: commit, give up (all, or later what moves), join, share out if
-//! it leads, sync, take what it was given (KIP-429 for the cooperative way).
+//! The member's side of a rebalance: commit, revoke, join, assign (if it is the leader), sync, and apply the
+//! assignment. A cooperative member revokes later, and only the partitions that move (KIP-429).
 
 use std::collections::BTreeMap;
 
@@ -21,17 +21,18 @@ use crate::{
     },
 };
 
-/// A join may be parked for as long as the slowest member takes, and a little longer.
+/// Added to the JoinGroup timeout, because the coordinator may hold the request for the whole rebalance timeout.
 const JOIN_GRACE_MS: u64 = 5000;
 
 impl Membership {
-    /// All assignors must be, or the group rebalances eagerly (`ConsumerCoordinator`).
+    /// Whether all configured assignors are cooperative. Otherwise the member rebalances eagerly
+    /// (`ConsumerCoordinator`).
     fn is_cooperative(&self) -> bool {
         self.config.partition_assignment_strategy.iter().all(|a| a.is_cooperative())
     }
 
-    /// It is to join again and commits first. What it has will be taken away, so nothing of it is handed out any more
-    /// (KAFKA-14196, `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`: eager members only).
+    /// Whether an eager member is about to rejoin. Its partitions are pending revocation, so no more of their records
+    /// are returned (KAFKA-14196, `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`).
     pub(in crate::client) fn is_giving_up(&self) -> bool {
         self.rejoin && self.stage == Stage::Stable && self.coordinator.is_some() && !self.is_cooperative()
     }
@@ -63,7 +64,7 @@ impl Membership {
             self.had.clone()
         };
         let protocol = |assignor: &Assignor| {
-            // An eager member owns nothing while it joins; only the sticky assignor hears what it had.
+            // An eager member owns nothing while it joins. Only the sticky assignor receives its previous assignment.
             let eager = !self.is_cooperative() && *assignor != Assignor::Sticky;
             let owned: &[TopicPartition] = if eager { &[] } else { &had };
             let subscription = assignor.subscription(&self.config.topics, owned, generation);
@@ -100,7 +101,7 @@ impl Membership {
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => self.enter(ctx, response, metadata),
             ErrorCode::MemberIdRequired => self.member_id = response.member_id,
-            // Its owned partitions are of no generation that counts any more.
+            // The member's generation is no longer valid, so its partitions are lost.
             ErrorCode::UnknownMemberId => {
                 self.member_id.clear();
                 self.lose_all();
@@ -137,8 +138,8 @@ impl Membership {
         self.links.send_patiently(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// The leader decides who reads what. A static member that comes back as the leader decides nothing, but watches from
-    /// now on for more partitions than it finds (KIP-814, `ConsumerCoordinator.onLeaderElected`).
+    /// Computes the assignment as the group leader. A static leader that rejoins skips the assignment, but still
+    /// monitors the partition counts (KIP-814, `ConsumerCoordinator.onLeaderElected`).
     fn share_out(
         &mut self,
         assignor: Assignor,
@@ -146,7 +147,7 @@ impl Membership {
         metadata: &Metadata,
     ) -> Vec<SyncGroupRequestAssignment> {
         let member = |m: &crate::wire::join_group::JoinGroupResponseMember| {
-            // A subscription that cannot be read is one to nothing.
+            // Treat a malformed subscription as empty.
             let subscription: ConsumerProtocolSubscription = consumer_protocol::decode(&m.metadata).unwrap_or_default();
             assignor.member(&m.member_id, m.group_instance_id.as_deref(), &subscription)
         };
@@ -166,7 +167,7 @@ impl Membership {
             .collect()
     }
 
-    /// A leader that sees more partitions than it shared out lets the group rebalance.
+    /// On the group leader, triggers a rebalance if the partition counts have changed since the last assignment.
     pub(super) fn share_out_again(&mut self, metadata: &Metadata) {
         let Some(shared_out) = &self.shared_out else { return };
         let now = counts(shared_out.keys().chain(&self.config.topics), metadata);
@@ -192,7 +193,7 @@ impl Membership {
     }
 
     fn take(&mut self, ctx: &mut Ctx<'_>, assignment: &Bytes) {
-        // No assignment at all is one of nothing.
+        // Treat a missing assignment as empty.
         let message: ConsumerProtocolAssignment = consumer_protocol::decode(assignment).unwrap_or_default();
         self.given = Some(assign::flat(&message.assigned_partitions).into_iter().collect());
         self.stage = Stage::Stable;
@@ -201,8 +202,8 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// In `poll()` the application hears what it reads from now on. Before it gives anything up it may commit how far it
-    /// came, in the new generation (`ConsumerCoordinator.onJoinComplete`).
+    /// Applies the received assignment, inside `poll()`. Before revoking partitions, the application may commit offsets
+    /// in the new generation (`ConsumerCoordinator.onJoinComplete`).
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();
@@ -215,7 +216,7 @@ impl Membership {
         if self.committing {
             return;
         }
-        let given = self.given.take().expect("looked at above");
+        let given = self.given.take().expect("checked above");
         self.prepared = false;
         let added: Vec<TopicPartition> = given.difference(&self.owned).cloned().collect();
         let (group, generation) = (&self.group_id, self.generation);
@@ -230,7 +231,7 @@ impl Membership {
         self.owned_as = (self.member_id.clone(), self.generation);
         self.unpositioned.extend(added);
         if !revoked.is_empty() {
-            // Cooperative: now that it is given up, the next rebalance gives it to somebody.
+            // Cooperative protocol: rejoin, so that the next rebalance assigns the revoked partitions.
             self.give_up(ctx, revoked, false);
             self.rejoin = true;
         }

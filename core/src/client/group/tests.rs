@@ -1,4 +1,4 @@
-//! Members of a group in a simulated cluster: who reads what when members come, go and die.
+//! Tests group assignment in a simulated cluster as members join, leave and crash.
 
 use crate::{
     id::NodeId,
@@ -22,7 +22,7 @@ fn group(world: &World) -> GroupView {
     groups.into_iter().next().unwrap()
 }
 
-/// How many partitions each member has, by its client's name; all together they must be the six of the topic.
+/// Returns each member's partition count by client ID, and asserts that all six partitions are assigned.
 fn shares(group: &GroupView) -> Vec<(&str, usize)> {
     assert_eq!(group.state, GroupState::Stable, "{group:#?}");
     let mut all: Vec<i32> = group.members.iter().flat_map(|m| m.partitions.iter().map(|p| p.name.partition)).collect();
@@ -41,11 +41,11 @@ fn partitions_follow_the_members() {
     world.act(&Action::AddConsumer { consumer: None }).unwrap();
     world.run_until(Time::from_ms(30_000));
     assert_eq!(shares(&group(&world)), [("A", 2), ("B", 2), ("C", 2)]);
-    // Who leaves is missed at once.
+    // A member that leaves triggers a rebalance immediately.
     world.act(&Action::RemoveConsumer { consumer: A }).unwrap();
     world.run_until(Time::from_ms(36_000));
     assert_eq!(shares(&group(&world)), [("B", 3), ("C", 3)]);
-    // Who dies is missed when its session ends.
+    // A crashed member is removed only when its session expires.
     world.act(&Action::Kill { node: C }).unwrap();
     world.run_until(Time::from_ms(70_000));
     assert_eq!(shares(&group(&world)), [("B", 3), ("C", 3)]);

@@ -1,4 +1,4 @@
-//! Answers: a batch is stored, sent again, or given up, and reported once.
+//! Produce response handling: each batch is acknowledged, retried or failed, and reported once.
 
 use bytes::Bytes;
 
@@ -71,7 +71,7 @@ impl Producer {
         let error = ErrorCode::from_code(p.error_code);
         match error {
             ErrorCode::None => self.stored(ctx, topic, partition, serial, p.base_offset),
-            // Stored before, and so long ago that the broker has forgotten where.
+            // The batch was appended earlier, but the broker no longer caches its offset.
             ErrorCode::DuplicateSequenceNumber => self.stored(ctx, topic, partition, serial, -1),
             _ => {
                 let (leader, epoch) = (p.current_leader.leader_id, p.current_leader.leader_epoch);
@@ -91,7 +91,7 @@ impl Producer {
 
     pub(super) fn stored(&mut self, ctx: &mut Ctx<'_>, topic: &str, partition: i32, serial: u64, base_offset: i64) {
         let Some(queue) = self.queue(topic, partition) else { return };
-        // A batch that was given up meanwhile has been reported.
+        // A batch that expired in the meantime was already reported.
         let Some(batch) = queue.take_in_flight(serial) else { return };
         let records = batch.records();
         if let Some((id, epoch, sequence)) = batch.numbered
@@ -114,7 +114,8 @@ impl Producer {
         self.report(partition, batch, Ok(base_offset));
     }
 
-    /// An attempt failed: send the batch again or give it up. `moved`: a new leader is known, no need to wait.
+    /// Retries or fails a batch after a failed attempt. If `moved`, a new leader is known and the retry needs no
+    /// backoff.
     #[expect(clippy::too_many_arguments)]
     pub(super) fn failed(
         &mut self,
@@ -134,8 +135,8 @@ impl Producer {
         let Some(mut batch) = queue.take_in_flight(serial) else { return };
         let out_of_order = error == ErrorCode::OutOfOrderSequenceNumber || error == ErrorCode::UnknownProducerId;
         if idempotent && out_of_order {
-            // The broker does not have what should precede this batch. If nothing is on its way that could fill the
-            // gap, the numbers begin anew: this batch is certainly not stored.
+            // The broker is missing an earlier sequence. If no pending batch can fill the gap, restart the sequence,
+            // which is safe because this batch was not appended.
             queue.renumber |= queue.unresolved || queue.is_next(batch.sequence());
         } else if !error.is_retriable() || batch.attempts > self.config.retries {
             queue.renumber |= batch.numbered.is_some();
@@ -178,7 +179,7 @@ impl Producer {
         self.report(partition, batch, Err(error as i16));
     }
 
-    /// Reports records that never got into a batch.
+    /// Fails records that were never added to a batch.
     pub(super) fn give_up(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -187,7 +188,8 @@ impl Producer {
         cause: Option<EventId>,
         error: ErrorCode,
     ) {
-        // What waits while a transaction ends is no part of it, and its coordinator may have committed it already.
+        // Records buffered while a transaction is ending are not part of it, and the coordinator may already have
+        // committed it.
         if !self.is_ending() || bug!(CommitTakenBack) {
             self.must_abort();
         }
@@ -211,7 +213,7 @@ impl Producer {
     }
 }
 
-/// Errors after which Kafka's clients ask for metadata (`InvalidMetadataException`).
+/// Whether Kafka's clients refresh their metadata after this error (`InvalidMetadataException`).
 pub(in crate::client) fn is_stale_metadata(error: ErrorCode) -> bool {
     matches!(
         error,

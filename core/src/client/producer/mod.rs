@@ -1,8 +1,8 @@
 //! The idempotent producer (`KafkaProducer`, `Sender`, `TransactionManager`).
 //!
-//! Records gather in batches by partition; what is due goes to the leaders, at most five requests in flight on a
-//! connection; what fails and may succeed later is sent again, in order, under the same sequence, so that the broker
-//! stores it once (KIP-98). When numbers cannot be continued, the producer raises its own epoch (KIP-360).
+//! Records accumulate in per-partition batches. Ready batches go to the leaders, with at most five requests in flight
+//! per connection. After a retriable error a batch is resent in order with the same sequence number, so that the broker
+//! appends it only once (KIP-98). If the sequence cannot continue, the producer bumps its own epoch (KIP-360).
 
 mod record;
 
@@ -74,18 +74,19 @@ pub struct Producer {
     links: Links<Tag>,
     metadata: Metadata,
     topics: BTreeMap<String, Topic>,
-    /// Producer id and epoch, once a broker gave them.
+    /// The producer ID and epoch, once a broker has assigned them.
     identity: Option<(i64, i16)>,
     asked_identity: bool,
     identity_failures: u32,
     identity_not_before_ms: u64,
     transactions: Transactions,
-    /// Producer id and epoch of the last transaction that a coordinator said has ended, and whether it was committed.
+    /// The producer ID and epoch of the last transaction that the coordinator reported as ended, and whether it was
+    /// committed.
     last_verdict: Option<((i64, i16), bool)>,
-    /// It wants its id before it has something to write.
+    /// Whether to request a producer ID before there is anything to send.
     inits: bool,
     transaction_coordinator: Coordinator,
-    /// Offsets that its transaction is to have, until the group's coordinator has accepted them.
+    /// Offsets to commit in the transaction, until the group coordinator accepts them.
     offsets: Option<GroupOffsets>,
     group_coordinator: Coordinator,
     generators: Vec<Generator>,
@@ -150,8 +151,8 @@ impl Producer {
         producer
     }
 
-    /// Buffers one record and returns its handle: 0, 1, 2, ... in the order of the calls. What is due is sent at the
-    /// next input or deadline: a driver asks [`Machine::deadline`] again after this.
+    /// Buffers one record and returns its handle: 0, 1, 2, ... in call order. Ready batches are sent at the next input
+    /// or deadline, so a driver must check [`Machine::deadline`] again afterwards.
     pub fn send(&mut self, ctx: &mut Ctx<'_>, record: Record) -> Result<u64, SendError> {
         if self.is_fenced() {
             return Err(SendError::Fenced);
@@ -181,7 +182,7 @@ impl Producer {
         Ok(handle)
     }
 
-    /// Batches that were acknowledged or gave up since the last call, in the order it happened.
+    /// Takes the delivery reports of batches that were acknowledged or failed since the last call, in order.
     pub fn take_deliveries(&mut self) -> Vec<Delivery> {
         std::mem::take(&mut self.deliveries)
     }
@@ -191,7 +192,7 @@ impl Producer {
         self.config.acks == Acks::All
     }
 
-    /// Records that it was given so far.
+    /// The number of records accepted so far.
     pub fn records(&self) -> u64 {
         self.next_handle
     }
@@ -201,17 +202,17 @@ impl Producer {
         self.buffered_bytes
     }
 
-    /// Records buffered or in flight.
+    /// The number of records buffered or in flight.
     pub fn waiting(&self) -> u64 {
         self.next_handle - self.acked - self.failed
     }
 
-    /// Records that were given up.
+    /// The number of records that failed permanently.
     pub fn given_up(&self) -> u64 {
         self.failed
     }
 
-    /// The topic cannot be used, and why; `None` while it can or nobody knows.
+    /// The topic's metadata error, or `None` if there is none or its metadata has not arrived.
     pub fn topic_error(&self, topic: &str) -> Option<ErrorCode> {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
@@ -226,7 +227,7 @@ impl Producer {
         self.links.request_error().map(str::to_owned).or_else(of_topic)
     }
 
-    /// What last kept records from being stored: the cause behind a REQUEST_TIMED_OUT of `delivery.timeout.ms`.
+    /// The last error that delayed delivery, which explains a REQUEST_TIMED_OUT after `delivery.timeout.ms`.
     pub fn retry_cause(&self) -> Option<String> {
         let leaderless = || {
             let mut topics = self.topics.keys().filter_map(|name| self.metadata.topic(name));
@@ -238,7 +239,7 @@ impl Producer {
         (!causes.is_empty()).then(|| causes.join("; "))
     }
 
-    /// Without acks=all idempotence is off, as in Kafka when it was not asked for.
+    /// Idempotence requires `acks=all`. Otherwise it is disabled, as in Kafka when it was not set explicitly.
     fn idempotent(&self) -> bool {
         self.config.enable_idempotence && self.config.acks == Acks::All
     }
@@ -264,7 +265,7 @@ impl Producer {
         }
     }
 
-    /// Everything that may be done now, and when there will be more to do.
+    /// Does all pending work and computes the next wake-up time.
     fn move_on(&mut self, ctx: &mut Ctx<'_>) {
         self.links.expire(ctx);
         self.link_events(ctx);
@@ -335,7 +336,7 @@ impl Producer {
 
     fn next_wake(&self, now_ms: u64) -> Option<u64> {
         let mut at = u64::MAX;
-        // What is due already waits for a connection or an answer, which come as inputs.
+        // Overdue work is waiting for a connection or a response, which arrive as inputs.
         let mut consider = |deadline: u64| {
             if deadline > now_ms {
                 at = at.min(deadline);
