@@ -23,7 +23,7 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// How far back a consumer's list looks for an earlier delivery of the same record.
+/// Number of earlier records that a consumer's list searches for a duplicate delivery.
 const REPEATS_WITHIN: usize = 200;
 
 /// One partition and its wires.
@@ -31,9 +31,9 @@ struct Lane {
     name: TopicPartition,
     card: Rect,
     axis: Axis,
-    /// Where its wire leaves the partitioner.
+    /// The point at which its wire leaves the partitioner.
     port: Point,
-    /// Where that wire turns towards the partition, in a wide scene.
+    /// The point at which that wire turns towards the partition, in a wide scene.
     turn: Point,
 }
 
@@ -182,7 +182,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
     }
 }
 
-/// How the partition of the newest record was chosen.
+/// Renders how the partition of the newest record was chosen.
 fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, partitions: usize) -> Html {
     let title = widgets::title("split", "Partitioner", Html::default());
     let Some((key, name)) = last else { return html! { <>{ title }<small>{ "No record yet" }</small></> } };
@@ -211,7 +211,7 @@ fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, parti
     html! { <>{ title }<small>{ first }</small><code>{ value }</code><small>{ second }</small><b class="sc-big">{ name.partition }</b></> }
 }
 
-/// Where each recent key went.
+/// Draws the partition of each recent key.
 fn key_map(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect) {
     let mut keys: Vec<(&str, &TopicPartition)> = Vec::new();
     for (key, partition) in placements(cx).filter_map(|(key, partition)| Some((key?, partition))) {

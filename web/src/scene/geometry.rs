@@ -33,7 +33,7 @@ impl Rect {
         (self.x + self.w / 2.0, self.y + self.h / 2.0)
     }
 
-    /// This rectangle, given relative to `outer`, in the coordinates that `outer` is given in.
+    /// Converts this rectangle from coordinates relative to `outer` to those of `outer`'s parent.
     pub(super) fn within(self, outer: Self) -> Self {
         Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
     }
@@ -50,13 +50,14 @@ impl Rect {
         Self { y: self.y + index as f64 * (h + gap), h, ..self }
     }
 
-    /// The position is a translation, so that a change can be animated without layout.
+    /// Returns the CSS style. The position is a translation, so that a change can be animated without layout.
     pub(super) fn style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("translate:{x}px {y}px;width:{w}px;height:{h}px")
     }
 
-    /// Unlike a translation, this lets the buttons of a card stand above its neighbours, wires and marks.
+    /// Returns the CSS style without a translation, so that a card's buttons can stack above its neighbours, wires and
+    /// marks.
     pub(super) fn unstacked_style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("left:{x}px;top:{y}px;width:{w}px;height:{h}px")
@@ -137,7 +138,7 @@ impl Wire {
         (self.clone(), Self(Vec::new()))
     }
 
-    /// The point at this share of the length.
+    /// Returns the point at this fraction of the length.
     pub(super) fn at(&self, share: f64) -> Point {
         self.split(self.length() * share).0.0.last().copied().unwrap_or_default()
     }
@@ -184,7 +185,7 @@ pub(super) struct Axis {
     pub slots: i64,
     /// The slot of `first`, relative to the log's card.
     pub origin: Rect,
-    /// From one slot to the next.
+    /// The displacement from one slot to the next.
     pub step: Point,
 }
 

@@ -1,4 +1,5 @@
-//! The log scene: one whole log in its segments, with what retention and compaction have removed, and what consumers make of it.
+//! The log scene: a whole log in its segments, the records that retention and compaction removed, and the tables that
+//! consumers build from it.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
 const GAP: f64 = 5.0;
-/// Records of a consumer that its table is built from.
+/// Number of a consumer's latest records that its table is built from.
 const TABLE_RECORDS: usize = 500;
 
 /// A segment, or the part of it that fits on one line.
@@ -35,11 +36,11 @@ struct Piece {
     is_active: bool,
 }
 
-/// Where segments and records stand.
+/// The positions of segments and records.
 #[derive(Default)]
 struct Shelf {
     pieces: Vec<Piece>,
-    /// By offset, including the next free one.
+    /// Record slots by offset, including the next free one.
     slots: BTreeMap<i64, Rect>,
     bottom: f64,
 }

@@ -1,4 +1,5 @@
-//! The cluster in words, for screen readers and scripts: every partition, and the nodes that a scene does not draw.
+//! A text version of the cluster for screen readers and scripts: every partition, and the nodes that a scene does not
+//! draw.
 
 use lab_core::{id::NodeId, view::NodeView};
 use yew::prelude::*;

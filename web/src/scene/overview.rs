@@ -17,7 +17,7 @@ use crate::model::{self, health::runs};
 
 /// The height of the wide layout.
 pub(super) const HEIGHT: f64 = 362.0;
-/// Records listed in the producer and in the consumer.
+/// Number of records listed in the producer and in the consumer.
 const LISTED: usize = 3;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
@@ -32,7 +32,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
             rect(0.0, 372.0, cx.width, 48.0),
         )
     } else {
-        // The preferred leader stands in the middle, in line with the clients.
+        // The preferred leader goes in the middle, in line with the clients.
         nodes.swap(0, 1.min(partition.replicas.len() - 1));
         let (side, width) = (if cx.width < 900.0 { 124.0 } else { 150.0 }, (cx.width - 340.0).min(560.0));
         let client = |x| rect(x, 68.0, side, 226.0);
@@ -54,7 +54,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     height
 }
 
-/// The producer lists what it sent last: hollow until it is acknowledged, faded afterwards.
+/// Draws the producer with its latest records: hollow until acknowledged, faded afterwards.
 fn draw_producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rect) {
     let name = &replicas.partition.name;
     let producers: Vec<&ProducerView> = cx.view.writers().collect();

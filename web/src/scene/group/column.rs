@@ -23,7 +23,7 @@ pub(super) struct GroupBox<'a> {
     /// Absent while the group has no coordinator.
     pub view: Option<&'a GroupView>,
     pub members: Vec<Member<'a>>,
-    /// What its Add button does, if it has one.
+    /// The action of its Add button, if it has one.
     pub add: Option<Action>,
     pub area: Rect,
 }
@@ -52,7 +52,7 @@ pub(super) fn groups(cx: &Cx<'_>) -> Vec<Group> {
         let mut shares = group.members.iter().flat_map(|member| &member.shares).chain(&group.unread).peekable();
         shares.peek().is_none() || shares.any(|share| share.partition.topic == cx.subject.partition.topic)
     });
-    // By their first consumer, so that a group keeps its place when it starts.
+    // Sort by first consumer, so that a group keeps its place when it starts.
     groups.sort_by_key(|group| cx.view.consumers().position(|it| it.group_id.as_ref() == Some(&group.id)));
     groups.truncate(MAX_GROUPS);
     groups
@@ -102,7 +102,7 @@ pub(super) fn arrange(cx: &Cx<'_>, boxes: &mut [GroupBox<'_>], area: Rect) -> Re
     Rect { h: area.h.max(y - gap - area.y), ..area }
 }
 
-/// The broker that coordinates the group, if the step highlights it.
+/// Draws the broker that coordinates the group, if the step highlights it.
 pub(super) fn coordinator(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, column: Rect) {
     if cx.highlight("coordinator").is_none() {
         return;

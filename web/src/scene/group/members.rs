@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-/// A consumer of the group that runs, or that the coordinator still counts as a member.
+/// A consumer of the group that is running, or that the coordinator still counts as a member.
 pub(super) struct Member<'a> {
     pub consumer: &'a ConsumerView,
     /// The partitions that it reads, or that are still assigned to it.
@@ -48,13 +48,13 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>
 }
 
 impl Member<'_> {
-    /// The line of each partition within the card, where there is room for them.
+    /// Returns the first partition line within the card, or `None` if the lines do not fit.
     fn lines(&self, cx: &Cx<'_>) -> Option<Rect> {
         let height = ((self.card.h - HEADER - STATUS - 4.0) / self.partitions.len().max(1) as f64).min(42.0);
         (height >= 24.0 && !cx.is_narrow()).then(|| rect(14.0, HEADER + 4.0, self.card.w - 28.0, height))
     }
 
-    /// Where the wire of a partition ends.
+    /// Returns the point at which a partition's wire ends.
     pub(super) fn socket(&self, cx: &Cx<'_>, partition: &TopicPartition) -> Option<Point> {
         let index = self.partitions.iter().position(|name| *name == partition)? as f64;
         let spread = self.card.h * (index + 1.0) / (self.partitions.len() + 1) as f64;
@@ -62,7 +62,7 @@ impl Member<'_> {
         Some((self.card.x - 2.0, self.card.y + y))
     }
 
-    /// What it is doing, with an icon and a class.
+    /// Returns the member's status as an icon, a label and a CSS class.
     fn status(&self, cx: &Cx<'_>, group: Option<&GroupView>) -> (&'static str, String, &'static str) {
         let known = group
             .and_then(|group| group.members.iter().find(|member| Some(&member.id) == self.consumer.member_id.as_ref()));
@@ -124,7 +124,8 @@ impl Member<'_> {
     }
 }
 
-/// With `has_others`, the group is one of several, so its heading has its lag and its button names it.
+/// Draws a group's box. With `has_others`, the group is one of several, so its heading shows its lag and its button
+/// names it.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_others: bool) {
     let &GroupBox { summary, view: group, ref members, ref add, area } = group;
     let part = format!("group:{}", summary.id);
@@ -143,7 +144,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_o
             { controls::add_consumer(cx, add.clone(), label) }
         </div>
     });
-    // The top of the group's box stands for its coordinator.
+    // The top of the group's box represents its coordinator.
     let coordinator = (area.center().0, area.y - 4.0);
     for flight in cx.flying(Hop::Membership) {
         let frame = &flight.frame;

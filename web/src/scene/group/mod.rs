@@ -26,7 +26,7 @@ use crate::{icon::Glyph, model::health::runs, pace};
 
 const MAX_PARTITIONS: usize = 12;
 
-/// How far the group has come in one partition.
+/// The group's progress in one partition.
 struct Progress<'a> {
     log: &'a ReplicaView,
     group: String,
@@ -35,14 +35,14 @@ struct Progress<'a> {
     working_on: Option<i64>,
     /// Its owner's worker pool.
     pool: Option<PoolView>,
-    /// The next offset that its owner reads, if it has one that runs.
+    /// The next offset that its owner reads, if it has a running owner.
     position: Option<i64>,
-    /// For how long it has had no such owner, if that is known.
+    /// Time since it last had a running owner, if known.
     paused_ms: Option<u64>,
 }
 
 impl Progress<'_> {
-    /// Where reading continues.
+    /// Returns the offset at which reading continues.
     fn next(&self) -> i64 {
         self.position.filter(|position| *position >= 0).or(self.committed).unwrap_or(self.log.log_start_offset)
     }
@@ -160,7 +160,7 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     let y = cx.pick((card.h - side) / 2.0, card.h - side - 5.0);
     let cells = rect(left, y, card.w - left - cx.pick(104.0, 40.0), side);
     let mut axis = Axis::across(cells, side, 3.0, (log.log_start_offset, log.high_watermark));
-    // Where the group reads stays in view, however far behind it is.
+    // Keep the group's position in view, however large the lag.
     axis.first =
         axis.first.min(next - 2).max(log.log_start_offset).max(log.tail.first().map_or(0, |record| record.offset));
     let beyond = log.high_watermark - axis.offsets().end;
@@ -219,7 +219,7 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-/// `is_focus` says that the partitions' cards show this group's progress.
+/// Draws the wire from a partition to its owner. `is_focus` means that the partition cards show this group's progress.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);

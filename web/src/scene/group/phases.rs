@@ -13,15 +13,16 @@ use crate::model::health::count;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Phases {
-    /// The name and detail of each.
+    /// The name and detail of each phase.
     pub all: [(&'static str, String); 4],
-    /// The one in progress, or 4 when the group is stable.
+    /// Index of the phase in progress, or 4 when the group is stable.
     pub current: usize,
-    /// The first one that is not complete. Members of an eager group revoke one by one, while others have already rejoined.
+    /// Index of the first incomplete phase. Members of an eager group revoke one by one, while others have already
+    /// rejoined.
     pub first_open: usize,
 }
 
-/// What happened since a rebalance started.
+/// A summary of the latest rebalance round.
 #[derive(Default)]
 struct Round {
     revoked: usize,
@@ -96,7 +97,7 @@ impl Phases {
     }
 }
 
-/// For each partition that a member revoked, the periods in which no member read it. One that has not ended lasts until `now`.
+/// Returns, for each revoked partition, the periods in which no member read it. An ongoing period lasts until `now`.
 pub(crate) fn pauses(events: &[Event], now: Time) -> BTreeMap<&TopicPartition, Vec<(Time, Time)>> {
     let (mut pauses, mut since) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
     for event in events {

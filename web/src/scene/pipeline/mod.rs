@@ -209,7 +209,8 @@ fn application(cx: &Cx<'_>, canvas: &mut Canvas, view: &ApplicationView, card: R
     canvas.card(cx, card.named(name, state).of_node(consumer.id), content);
 }
 
-/// What the applications did outside Kafka: one charge for each record that they processed, whether or not it counted.
+/// Draws the applications' side effects outside Kafka: one charge for each processed record, whether or not it was
+/// committed.
 fn external(cx: &Cx<'_>, canvas: &mut Canvas, applications: &[&ApplicationView], card: Rect, from_y: f64) {
     let own = cx.events.iter().filter(|event| applications.iter().any(|it| it.consumer.id == event.node));
     let charges: Vec<(&TopicPartition, i64)> = own
