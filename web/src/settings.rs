@@ -1,4 +1,4 @@
-//! What the page remembers between visits: one object in local storage, read and written here only.
+//! Settings that persist between visits: one object in local storage, read and written only here.
 
 use serde::{Deserialize, Serialize};
 
@@ -43,9 +43,9 @@ impl Theme {
 #[serde(default)]
 pub struct Settings {
     pub theme: Theme,
-    /// Single-key shortcuts (WCAG 2.1.4 wants an off switch).
+    /// Whether single-key shortcuts are enabled. WCAG 2.1.4 requires a way to turn them off.
     pub shortcuts: bool,
-    /// No travelling messages, whatever the system says.
+    /// Whether to disable message animations, regardless of the system preference.
     pub less_motion: bool,
     pub tour_step: usize,
     /// Whether the user has closed the column that holds the tour.
@@ -75,7 +75,7 @@ impl Settings {
         }
     }
 
-    /// Writes theme and motion where the styles read them.
+    /// Sets the theme and motion attributes that the stylesheets read.
     pub fn apply(&self) {
         let Some(window) = web_sys::window() else { return };
         let matches = |query: &str| window.match_media(query).ok().flatten().is_some_and(|m| m.matches());
@@ -92,7 +92,7 @@ impl Settings {
     }
 }
 
-/// Messages jump instead of travelling.
+/// Whether motion is reduced, so that messages jump instead of travelling.
 pub fn less_motion() -> bool {
     let root = web_sys::window().and_then(|window| window.document()).and_then(|document| document.document_element());
     root.and_then(|root| root.get_attribute("data-motion")).as_deref() == Some("less")

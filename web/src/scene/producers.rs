@@ -1,11 +1,11 @@
-//! What scenes say about the outcome of producers' sends.
+//! Displays the outcome of producers' sends in scenes.
 
 use lab_core::view::ProducerView;
 use yew::prelude::*;
 
 use super::context::Cx;
 
-/// Producers that get a row of their own.
+/// Maximum number of producers that get their own row.
 const MAX_ROWS: usize = 3;
 
 /// The sends that have failed or are being retried, with the latest error.

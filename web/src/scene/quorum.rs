@@ -106,7 +106,7 @@ fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> 
     older.chain(tail).filter(|(_, (name, _))| !name.starts_with("NoOp")).collect()
 }
 
-/// A record type in a word or two.
+/// Shortens a record type's name.
 fn short(name: &str) -> &str {
     match name {
         "BrokerRegistrationChange" => "BrokerChange",

@@ -1,4 +1,5 @@
-//! A record as a chip. Its colour and letter say the key, its outline says the state, and its size decides how much text it has.
+//! A record drawn as a chip. Its colour and letter show the key, its outline shows the state, and its size determines
+//! how much text it has.
 
 use lab_core::view::{InTransaction, RecordPreview, RecordView};
 use yew::prelude::*;
@@ -31,7 +32,7 @@ pub(super) struct Chip {
     pub key: Option<String>,
     pub value: String,
     pub look: Look,
-    /// Not the subject of this step.
+    /// Whether it is dimmed because it is not the subject of this step.
     pub is_faded: bool,
     pub is_lit: bool,
     /// A word on its upper edge, such as `aborted` or `duplicate`.
@@ -70,7 +71,7 @@ impl Chip {
         if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
     }
 
-    /// The chip in words.
+    /// Returns the chip's accessible description.
     fn words(&self) -> String {
         let key = self.key.as_ref().map_or_else(|| "no key".to_owned(), |key| format!("key {key}"));
         let state = match self.look {
@@ -100,7 +101,7 @@ impl Chip {
         )
     }
 
-    /// With `is_named`, screen readers get the chip's words from its button instead.
+    /// Renders the chip's content. With `is_named`, screen readers use its button's label instead.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =
@@ -128,7 +129,7 @@ impl Chip {
     }
 }
 
-/// How much of a record is written on its chip.
+/// The layout of a chip, which determines how much of the record it shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
     /// Letter and key above the value.

@@ -69,7 +69,7 @@ impl<'a> Replicas<'a> {
     }
 
     pub(super) fn draw(&self, cx: &Cx<'_>, canvas: &mut Canvas) {
-        // In the order of their IDs, so that a row keeps its element and glides when its place changes.
+        // Sort by id, so that a row keeps its element and animates when its position changes.
         let mut rows = self.rows.clone();
         rows.sort_by_key(|(node, _)| node.id);
         rows.into_iter().for_each(|(node, card)| self.draw_row(cx, canvas, node, card));

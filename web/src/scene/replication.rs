@@ -168,7 +168,7 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: 
     canvas.wire(&Wire::through(&[(x, isr_top), (x, card.bottom() + 2.0)]), Line::Idle);
 }
 
-/// The first broker of the partition that the controller no longer hears from, with the time until it is fenced.
+/// Returns the first broker of the partition whose heartbeats have stopped, with the time until it is fenced.
 pub(super) fn silent_broker(cx: &Cx<'_>, replicas: &Replicas<'_>) -> Option<(NodeId, u64)> {
     replicas.rows.iter().find_map(|(node, _)| Some((node.id, fenced_in_ms(cx.view, node.id)?)))
 }

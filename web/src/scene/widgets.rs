@@ -24,7 +24,7 @@ pub(super) fn title(glyph: &'static str, text: impl Into<AttrValue>, aside: Html
     html! { <div class="sc-title"><Glyph name={glyph} /><b>{ text.into() }</b>{ aside }</div> }
 }
 
-/// The class of a card whose process does not run.
+/// Returns the CSS class of a card whose process is not running.
 pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     match process {
         ProcessState::Down => Some("is-down"),
@@ -78,7 +78,7 @@ pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) ->
     if may_repeat && replica.tail.iter().any(is_original) { Chip { tag: Some("duplicate"), ..chip } } else { chip }
 }
 
-/// How many records a replica has just truncated.
+/// Returns the number of records that a replica has just truncated.
 pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Option<i64> {
     let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
     recent.find_map(|event| match &event.kind {
@@ -89,7 +89,7 @@ pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Opt
     })
 }
 
-/// The offsets of `offsets` that are on the axis, each written at its slot moved by `shift` and resized to `size`.
+/// Renders a label for each offset on the axis below `end`, at its slot moved by `shift` and resized to `size`.
 pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
     let label = |offset: i64| {
         let slot = axis.slot(offset);
@@ -175,7 +175,8 @@ pub(super) fn ack(flight: &Flight) -> Html {
     }
 }
 
-/// What a consumer has received, oldest first. With `has_origin`, each record says where it came from.
+/// Renders the records that a consumer has received, oldest first. With `has_origin`, each shows its partition and
+/// offset.
 pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: Shape, has_origin: bool) -> Html {
     received_from(cx, records, 0, shape, has_origin)
 }
@@ -202,7 +203,7 @@ pub(super) fn received_from(
     html! { <ol class="sc-list">{ for records.iter().enumerate().skip(first).filter_map(item) }</ol> }
 }
 
-/// What a consumer is doing, where that is not reading.
+/// Returns a consumer's state label, or `None` if it is running.
 pub(super) fn consumer_state(consumer: &ConsumerView) -> Option<&'static str> {
     match consumer.process {
         ProcessState::Down if has_run(consumer) => Some("Down"),

@@ -1,4 +1,5 @@
-//! A polite log for screen readers, filled from the events: at most one message in 1.5 s while playing, each step otherwise.
+//! An `aria-live="polite"` log of events for screen readers: at most one message per 1.5 s while playing, and one per
+//! step otherwise.
 
 use std::rc::Rc;
 

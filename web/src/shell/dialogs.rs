@@ -41,7 +41,7 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
                 before.borrow_mut().get_or_insert_with(|| active().unwrap_or_else(|| panel.clone()));
                 let _ = panel.focus();
             } else if let Some(before) = before.borrow_mut().take() {
-                // Closed: the focus goes back to where it came from.
+                // The dialog closed, so restore the previous focus.
                 let _ = before.focus();
             }
         });
@@ -80,7 +80,7 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
     }
 }
 
-/// Tab goes around in a dialog and does not leave it.
+/// Traps the Tab key's focus inside the dialog.
 fn keep_inside(event: &KeyboardEvent, panel: &NodeRef) {
     let stops = panel
         .cast::<HtmlElement>()
@@ -90,7 +90,7 @@ fn keep_inside(event: &KeyboardEvent, panel: &NodeRef) {
     let (first, last) = (stop(0), stop(stops.length() - 1));
     let at = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
     let to = match event.shift_key() {
-        // It has the focus itself when it has just been opened.
+        // The panel itself has the focus right after it opens.
         true if at == first || at == panel.cast::<HtmlElement>() => last,
         false if at == last => first,
         _ => return,

@@ -1,4 +1,5 @@
-//! A lesson or an interview that goes on in another tab. This one lets go of it, or it would write its older place over the newer.
+//! Detects that a lesson or interview has continued in another tab. This tab then suspends it, so that it does not
+//! overwrite newer progress.
 
 use gloo::events::EventListener;
 use yew::prelude::*;
@@ -8,7 +9,7 @@ use crate::memory;
 #[derive(Properties, PartialEq)]
 pub struct OneTabProps {
     pub address: AttrValue,
-    /// They begin anew, from what is kept, when somebody comes back to this tab.
+    /// Content that is remounted from stored progress when the user returns to this tab.
     pub children: Html,
 }
 

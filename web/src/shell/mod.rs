@@ -1,4 +1,4 @@
-//! Around the cluster: the top bar, the dialogs, and the voice for who does not see the page.
+//! The UI around the cluster: the top bar, the dialogs and screen reader announcements.
 
 mod announcer;
 mod dialogs;

@@ -1,4 +1,4 @@
-//! What the browser keeps of a learner, and its way out and in as a file.
+//! The learner's stored progress, and its export and import as a file.
 
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::HtmlInputElement;
@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::memory::{Memory, use_memory};
 
-/// No browser keeps more than this.
+/// Maximum size of an imported file. No browser stores more than this.
 const MOST_BYTES: f64 = 5e6;
 const NAME: &str = "kafka-lab-progress.json";
 
@@ -14,7 +14,7 @@ const NAME: &str = "kafka-lab-progress.json";
 pub fn Progress() -> Html {
     let memory = use_memory();
     let said = use_state(|| None::<String>);
-    // Nothing is sent anywhere: the address is the file.
+    // A data URL contains the file, so nothing is sent to a server.
     let address = format!("data:application/json;charset=utf-8,{}", js_sys::encode_uri_component(&memory.to_file()));
     let onchange = {
         let said = said.clone();
@@ -30,7 +30,7 @@ pub fn Progress() -> Html {
                     Ok(says) => format!("Added. Your progress is now: {says}."),
                     Err(why) => format!("{name} was not imported: {why}. Nothing has changed."),
                 }));
-                // The same file can be chosen again.
+                // Reset the input, so that the same file can be chosen again.
                 input.set_value("");
             });
         })

@@ -71,7 +71,7 @@ fn tool(label: &'static str, icon: Html, onclick: Callback<MouseEvent>) -> Html 
     html! { <button class="sb-tool" aria-label={label} title={label} {onclick}>{ icon }<span>{ label }</span></button> }
 }
 
-/// What is on screen, and the link to all lessons.
+/// Renders the name of the current section and the link to all lessons.
 fn lessons_nav(snapshot: &Snapshot) -> Html {
     let place = match () {
         () if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },

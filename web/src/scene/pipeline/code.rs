@@ -1,9 +1,9 @@
-//! The code panel: the Java equivalent of an application's loop, with the line that it is at.
+//! The code panel: the Java equivalent of an application's loop, with the current line highlighted.
 
 use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
-/// A line of code, and the phase that is spent on it.
+/// A line of code, and the phase in which it is the current line.
 type Line = (&'static str, Option<At>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]

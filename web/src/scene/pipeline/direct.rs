@@ -20,7 +20,7 @@ use crate::{
     },
 };
 
-/// The most producers, topics and consumers in a row.
+/// Maximum number of producers, topics or consumers in a row.
 const PER_ROW: usize = 3;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {

@@ -10,7 +10,7 @@ use crate::scene::{
     widgets,
 };
 
-/// Partitions drawn of each topic.
+/// Maximum number of partitions drawn per topic.
 const MAX_PARTITIONS: usize = 3;
 
 pub(super) struct Topic {
