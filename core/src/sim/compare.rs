@@ -1,4 +1,5 @@
-//! Two branches of history, held against each other: what differs at the end, and what happened in only one of them.
+//! Compares two branches of a timeline: the differences in their final states, and the events that occurred in only
+//! one.
 
 use std::collections::BTreeSet;
 
@@ -10,17 +11,18 @@ use crate::{
     view::{ClusterView, Headline, ProcessState, ReplicaView},
 };
 
-/// Events told of each side; the rest is counted.
+/// The maximum number of events listed per side; the rest are only counted.
 const MOST_EVENTS: usize = 40;
-/// The same thing happens a little earlier or later when something else is different.
+/// The time tolerance for matching events, since any change shifts later events slightly.
 const SAME_MS: u64 = 100;
 
-/// What [`compare`] found.
+/// The result of [`compare`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// Until then the two have one history.
+    /// The time at which the branches diverged.
     pub parted: Time,
-    /// The instant at which both are looked at: the later head. The other branch is played on to it by itself.
+    /// The time at which both are compared: the later head. The other branch is run forward to it with no further
+    /// actions.
     pub at: Time,
     pub outcomes: [Outcome; 2],
     pub differences: Vec<Difference>,
@@ -28,34 +30,34 @@ pub struct Comparison {
     pub right: Side,
 }
 
-/// What happened in one branch since they parted.
+/// The events unique to one branch since the two diverged.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Side {
-    /// How far this branch had to be played on to be compared, in simulated milliseconds.
+    /// The simulated milliseconds by which this branch was run forward for the comparison.
     pub played_on_ms: u64,
     /// The notable events, oldest first.
     pub events: Vec<Event>,
-    /// Each of them in words, with the names of this branch.
+    /// A description of each event, using this branch's node names.
     pub words: Vec<String>,
-    /// Notable events beyond those.
+    /// The number of further notable events that are not listed.
     pub more: usize,
 }
 
-/// One thing that is not the same.
+/// A value that differs between the two branches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// "orders-0"
+    /// The entity that differs, such as "orders-0".
     pub subject: String,
-    /// "leader"
+    /// The property that differs, such as "leader".
     pub what: &'static str,
     pub left: String,
     pub right: String,
 }
 
-/// Looks at two branches at the same instant. The timeline itself does not move.
+/// Compares two branches at the same instant, without moving the timeline.
 ///
 /// # Errors
-/// When there is no such branch.
+/// Fails if either branch does not exist.
 pub fn compare(timeline: &Timeline, left: usize, right: usize) -> Result<Comparison, String> {
     let heads = [left, right].map(|branch| timeline.branches().get(branch).map(|branch| branch.head));
     let [Some(left_head), Some(right_head)] = heads else {
@@ -86,7 +88,7 @@ pub fn compare(timeline: &Timeline, left: usize, right: usize) -> Result<Compari
     })
 }
 
-/// What happened in one run and not, within [`SAME_MS`], in the other.
+/// Returns the events that have no match in `others` within [`SAME_MS`].
 fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
     let mut met = vec![false; others.len()];
     let mut first = 0;
@@ -103,7 +105,7 @@ fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
     alone.cloned().collect()
 }
 
-/// What differs between two views, in the order in which people ask: partitions, then processes, then clients.
+/// Lists the differences between two views: partitions first, then processes, then clients.
 pub fn differences(left: &ClusterView, right: &ClusterView) -> Vec<Difference> {
     let mut found = Differences(Vec::new());
     found.partitions(left, right);
@@ -191,7 +193,7 @@ fn leader_of<'a>(view: &'a ClusterView, headline: &Headline) -> Option<&'a Repli
     view.replica(NodeId(headline.partition.leader), &headline.partition.name)
 }
 
-/// The first offset that both hold with different records. Only the newest records are known.
+/// Returns the first offset at which the replicas hold different records. Only the newest records are compared.
 fn first_other_record(left: &ReplicaView, right: &ReplicaView) -> Option<i64> {
     let same = |offset: i64, of: &ReplicaView| of.tail.iter().find(|r| r.offset == offset).cloned();
     left.tail.iter().find_map(|record| {
@@ -229,7 +231,8 @@ mod tests {
         assert_eq!((found.left.played_on_ms, found.right.played_on_ms), (0, 2000));
         assert_eq!(found.left.events[0].kind, EventKind::Killed);
         assert_eq!(found.right.events[0].kind, EventKind::StopAsked);
-        // Five seconds on, one cluster has a new leader; the other still waits for the session of the old one to end.
+        // Five seconds later, one cluster has a new leader; the other still waits for the old leader's broker session
+        // to expire.
         let led = found.differences.iter().find(|d| d.what == "leader" && d.left == "broker 1");
         assert_ne!(led.expect("it led one of the partitions").right, "broker 1");
         let acked = found.differences.iter().find(|d| d.what == "records acknowledged").expect("one waited");

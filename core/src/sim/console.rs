@@ -1,4 +1,4 @@
-//! The terminal of a world: what people type, and the tools that run for it.
+//! The simulated terminal: typed command lines and the tools that run them.
 
 use super::{World, network::NodeIndex, node::Node, process::Role};
 use crate::{
@@ -14,7 +14,7 @@ use crate::{
 };
 
 impl World {
-    /// What was typed last for a tool.
+    /// Returns the most recent tool command and its output.
     pub fn typed(&self) -> Option<Typed> {
         let (number, line) = self.lines.iter().enumerate().next_back()?;
         let node = self.nodes.iter().find(|node| node.role == Role::Tool(number))?;
@@ -25,7 +25,7 @@ impl World {
         Some(Typed { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
     }
 
-    /// To the tool that runs, or as a new command.
+    /// Sends a line to the running tool, or starts it as a new command.
     pub(super) fn type_line(&mut self, line: &str) -> Result<(), String> {
         let running = self.nodes.iter().rposition(|n| matches!(n.role, Role::Tool(_)) && n.process.is_some());
         if let Some(tool) = running {
@@ -40,7 +40,7 @@ impl World {
         {
             checks.election_asked_for();
         }
-        // Behind all others: indexes of nodes stay.
+        // Append the node, so that existing node indexes stay valid.
         let id = NodeId(NodeId::FIRST_CLIENT + self.lines.len() as i32);
         self.nodes.push(Node::new(id, Role::Tool(self.lines.len()), self.tracing));
         self.lines.push(line.into());
@@ -50,7 +50,7 @@ impl World {
         self.start_process(ix)
     }
 
-    /// What runs for a line.
+    /// Returns the program that runs a command line.
     pub(super) fn tool(&self, ix: NodeIndex, line: usize) -> Program {
         let id = self.nodes[ix].id;
         let (seed, bootstrap) = (child_seed(self.seed, id.0 as u64), self.scenario.bootstrap());

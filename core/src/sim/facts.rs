@@ -1,6 +1,6 @@
-//! What is known of a frame without opening it in the wire panel: a sentence, how many records it carries, and whether
-//! it is background. Background is what moved nothing and told nobody anything new: heartbeats, polls that came back
-//! empty, the quorum's idle `NoOp` records, version handshakes.
+//! Summarizes frames for display: a label, a record count and whether the frame is background traffic. Background
+//! frames carry no new data or state: heartbeats, empty fetches, the quorum's idle `NoOp` records and version
+//! handshakes.
 
 mod requests;
 mod responses;
@@ -26,14 +26,14 @@ use crate::{
     },
 };
 
-/// What a connection remembers to explain its frames.
+/// The per-connection state needed to describe frames.
 #[derive(Clone, Debug, Default)]
 pub struct ConnFacts {
-    /// Requests that were sent and not answered, oldest first.
+    /// In-flight requests, oldest first.
     pub pending: VecDeque<Pending>,
-    /// The last fetch came back with nothing new, so the next one asks nothing new either.
+    /// Whether the last fetch returned nothing new, which makes the next fetch request background traffic.
     idle: bool,
-    /// Highest high watermark told, by partition, and end of the records worth showing that were carried.
+    /// By partition, the last high watermark sent and the end offset of the displayable records sent.
     told: BTreeMap<(Uuid, i32), Told>,
 }
 
@@ -48,13 +48,13 @@ pub struct Pending {
     correlation_id: i32,
     pub api_key: i16,
     api_version: i16,
-    /// Produce with acks=0 is never answered.
+    /// Set for Produce with acks=0, which gets no response.
     unanswered: bool,
     pub arrives_at: Time,
 }
 
 impl ConnFacts {
-    /// The oldest request that is owed an answer.
+    /// The oldest request that is waiting for a response.
     pub fn waiting(&self) -> Option<&Pending> {
         self.pending.iter().find(|request| !request.unanswered)
     }
@@ -63,7 +63,7 @@ impl ConnFacts {
 /// Names of topics by id, learned from the frames themselves.
 pub type TopicNames = BTreeMap<Uuid, String>;
 
-/// Where a frame goes and when.
+/// The route and arrival time of a frame.
 pub struct Sent {
     pub from: NodeId,
     pub to: NodeId,
@@ -71,8 +71,8 @@ pub struct Sent {
     pub arrives_at: Time,
 }
 
-/// Follows the connection by one frame and, if somebody watches, says what it is. The error is a broken promise: an
-/// answer to no question, or out of order.
+/// Tracks a frame on its connection and, if `watched`, describes it. An error is an invariant violation: an unsolicited
+/// or out-of-order response.
 pub fn describe(
     conn: &mut ConnFacts,
     names: &mut TopicNames,
@@ -130,7 +130,7 @@ pub fn describe(
     Ok(Some(facts))
 }
 
-/// Facts of a frame of which nothing else is known.
+/// Returns the facts for a frame that cannot be decoded.
 pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
     FrameFacts {
         from: sent.from,
@@ -196,7 +196,7 @@ fn count(records: &Records) -> Counted {
     counted
 }
 
-/// As [`count`]; the quorum's `NoOp` records (KIP-835) are not worth showing. Learns the names of topics on the way.
+/// Like [`count`], but the quorum's `NoOp` records (KIP-835) are not displayable. Also records topic names.
 fn count_metadata(names: &mut TopicNames, records: &Records) -> Counted {
     let mut counted = Counted { worth_showing: false, ..count(records) };
     for batch in batches(records) {

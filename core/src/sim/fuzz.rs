@@ -1,6 +1,6 @@
-//! Random faults, then healing, then the demand that everything converges. Faults are drawn swarm-style: each seed turns
-//! whole kinds of faults off, so that rare combinations get their turn (as TigerBeetle's VOPR does). A violation comes
-//! with the promise, the seed and a link that replays it.
+//! The fuzzer: injects random faults, heals them, and requires the cluster to converge. It uses swarm testing, as
+//! TigerBeetle's VOPR does: each seed disables whole kinds of faults, so that rare combinations occur. A violation is
+//! reported with the invariant, the seed and a link that replays it.
 
 mod any;
 mod built;
@@ -20,28 +20,28 @@ use crate::{
     view::{Action, ConsumerView, ProcessState},
 };
 
-/// Faults begin when the cluster is up and end here.
+/// The start of fault injection, once the cluster is up. It ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// After the healing nothing may stay wrong for so long: until then producers have given up (`delivery.timeout.ms`) what
-/// is for partitions that are gone. Sessions, elections and back-offs are over long before.
+/// The longest that the same problem may persist after healing. By then producers have expired their records for
+/// deleted partitions (`delivery.timeout.ms`); sessions, elections and backoffs end much earlier.
 const CONVERGENCE_MS: u64 = 130_000;
-/// Then everything must be well, however slowly a world moves.
+/// The overall deadline for convergence, however slow the world's progress.
 const SLOWEST_MS: u64 = 3_600_000;
 
-/// How long a cluster that has come to rest is watched.
+/// The time for which a quiescent cluster is observed.
 const QUIET_MS: u64 = 25_000;
 
-/// A partition that has had no leader for so long after the healing waits for a person.
+/// The time after which a partition that is still leaderless after healing needs an operator.
 const OPERATOR_MS: u64 = 60_000;
 
-/// What a seed led to.
+/// The result of running one seed.
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub seed: u64,
-    /// The world, as it was drawn or named.
+    /// The scenario, generated or named.
     pub scenario: String,
-    /// What was done to it before it was healed.
+    /// The actions applied before healing.
     pub actions: Vec<(Time, Action)>,
     pub faults: usize,
     pub sim_ms: u64,
@@ -51,22 +51,22 @@ pub struct Outcome {
     /// Committed records that unclean elections lost, as Kafka would.
     pub records_lost: u64,
     pub hash: u64,
-    /// Broken promises; empty when all is well.
+    /// Invariant violations; empty if the run passed.
     pub violations: Vec<String>,
     /// Replays the run: `/#s=LINK`.
     pub link: String,
 }
 
-/// Draws a world for each seed.
+/// The scenario name that generates a random world for each seed.
 pub const ANY: &str = "any";
 
-/// Clusters as people build them in the page. What is refused counts as a fault.
+/// The scenario name for clusters built as in the page's form. A rejected cluster counts as a fault.
 pub const BUILT: &str = "built";
 
-/// Each seed takes its turn: a drawn world, the sandbox, or one of [`GROUPS`].
+/// The scenario name that rotates by seed between a random world, the sandbox and one of [`GROUPS`].
 pub const ALL: &str = "all";
 
-/// Consumer groups as Kafka's console consumer makes them, and as people write applications.
+/// Consumer group scenarios, modelled on Kafka's console consumer and on typical applications.
 pub const GROUPS: [&str; 5] = [
     "groups",
     "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000",
@@ -75,7 +75,7 @@ pub const GROUPS: [&str; 5] = [
     "exactly-once",
 ];
 
-/// Whose turn it is in [`ALL`]; any other name is itself.
+/// Resolves [`ALL`] to the scenario for this seed. Other names are returned unchanged.
 fn turn(seed: u64, name: &str) -> &str {
     match seed % 3 {
         _ if name != ALL => name,
@@ -85,18 +85,19 @@ fn turn(seed: u64, name: &str) -> &str {
     }
 }
 
-/// The scenario in which a seed is run: `name` itself, or what `any` or `all` is for this seed. The error is about the name.
+/// Returns the scenario for a seed: `name` itself, or the one that `any` or `all` selects. Fails if the name is
+/// invalid.
 pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
     let name = turn(seed, name);
     if name == BUILT {
         return Ok(Scenario::cluster(name, 3, 3));
     }
     let drawn = (name == ANY).then(|| any::draw(seed));
-    // Traffic that cannot be stopped would never let the logs come to rest.
+    // Background traffic would keep the logs from ever becoming quiescent.
     Scenario::parse(&format!("{},quiet", drawn.as_deref().unwrap_or(name)))
 }
 
-/// Runs one seed in a named scenario. The error is about the name.
+/// Runs one seed in a named scenario. Fails if the name is invalid.
 pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     if scenario == BUILT {
         return Ok(built::run(seed));
@@ -129,7 +130,7 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     })
 }
 
-/// Where a seed comes by.
+/// Runs one seed and returns its coverage.
 pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.reach = Some(Box::default());
@@ -138,25 +139,25 @@ pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     Ok(fuzz.world.reach.take().map_or_else(Default::default, |reach| *reach))
 }
 
-/// The world of a seed as it is at `until`, with its events: to see what led to a violation, or to a panic.
+/// Returns a seed's world at `until`, with its events, for investigating a violation or a panic.
 pub fn world_at(seed: u64, scenario: &str, until: Time) -> Result<World, String> {
     let mut fuzz = Fuzz::new(seed, scenario, until)?;
     if fuzz.hurt().is_some() {
-        // What it finds is found again by `run`.
+        // `run` reports the same violations.
         let _ = fuzz.come_to_rest(|_| false);
     }
     Ok(fuzz.world)
 }
 
 struct Fuzz {
-    /// Time stands still here.
+    /// The time at which the run stops.
     until: Time,
     rng: fastrand::Rng,
     world: World,
     faults: usize,
-    /// Nodes whose disk was filled: what failed on them stays failed until they are started anew.
+    /// Nodes whose disk was filled. Their failed partitions stay offline until a restart.
     filled: Vec<NodeId>,
-    /// The world was drawn: everything may happen in it.
+    /// Whether the world was randomly generated, which enables every kind of fault.
     any: bool,
 }
 
@@ -171,19 +172,21 @@ impl Fuzz {
         Self { until: Time::MAX, rng, world, faults: 0, filled: Vec::new(), any: false }
     }
 
-    /// Heals everything and waits until it is well, unless somebody has seen enough before. The error says what is not.
+    /// Heals all faults and waits for convergence, or until `enough` returns true. The error describes what did not
+    /// converge.
     fn come_to_rest(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         self.heal();
         self.converge(&enough)?;
         if enough(&self.world) {
             return Ok(());
         }
-        // Clients give a request up after 30 s and more. What waits for this long in a cluster at rest was forgotten.
+        // Clients time out requests after 30 s or more. A request that waits this long in a quiescent cluster was
+        // dropped.
         let world = &mut self.world;
         world.run_for(QUIET_MS);
-        // But a group may have begun to wait for a dead member since.
+        // However, a group may since have started waiting for a dead member.
         world.check_at_rest(if rebalancing(&world.view()).is_some() { QUIET_MS } else { QUIET_MS - 15_000 });
-        // Members commit offsets for ever: look when nothing is on its way.
+        // Members keep committing offsets, so check at a moment when no commit is in flight.
         self.converge(&enough)?;
         if !enough(&self.world) {
             self.world.check_converged();
@@ -191,7 +194,7 @@ impl Fuzz {
         Ok(())
     }
 
-    /// `None`: time stands still.
+    /// Advances to `to`. Returns `None` if the run's time limit was reached.
     fn pass(&mut self, to: Time) -> Option<()> {
         self.world.run_until(to.min(self.until));
         (self.world.now() < self.until).then_some(())
@@ -224,7 +227,7 @@ impl Fuzz {
         self.act(Action::Load { producer: Some(producer), topic, records_per_second, size_bytes, keys });
     }
 
-    /// Undoes every fault, as an operator would: also starts anew what had a full disk.
+    /// Undoes every fault as an operator would, including restarting nodes whose disk was full.
     fn heal(&mut self) {
         for node in self.world.slow_disks() {
             self.act(Action::SlowDisk { node, ms: 0 });
@@ -244,7 +247,7 @@ impl Fuzz {
         for consumer in self.world.view().consumers().filter(|c| c.process == ProcessState::Paused) {
             self.act(Action::Resume { node: consumer.id });
         }
-        // Somebody has to read.
+        // Make sure that a consumer is running.
         if !self.world.scenario().spare.is_empty() {
             self.act(Action::AddConsumer { consumer: None });
         }
@@ -258,13 +261,13 @@ impl Fuzz {
             self.act(Action::TellConsumer { consumer: consumer.id, command });
         }
         for producer in self.producers() {
-            // One that is dead stays so: what it left open is the cluster's to end.
+            // A dead producer stays down, so that the cluster has to end its open transaction.
             self.act(Action::Resume { node: producer });
             self.load(producer, 0);
         }
     }
 
-    /// Waits until all is well. The error says what is not.
+    /// Waits for the cluster to converge. The error describes what did not.
     fn converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         let (mut since, mut before) = (self.world.now(), String::new());
         let limit = since.plus_ms(SLOWEST_MS);
@@ -273,11 +276,11 @@ impl Fuzz {
         loop {
             self.pass(self.world.now().plus_ms(250)).ok_or("stopped before the end")?;
             let (now, view) = (self.world.now(), self.world.view());
-            // A node that was still stopping when everything healed is down only now.
+            // A node that was still stopping during healing has only now exited.
             for node in view.nodes.iter().filter(|n| n.process == ProcessState::Down) {
                 self.act(Action::Start { node: node.id });
             }
-            // An application that ended with an error (`FencedInstanceIdException`) is started again, too.
+            // Also restart an application that exited with an error (`FencedInstanceIdException`).
             let ended = |c: &&ConsumerView| c.process == ProcessState::Down && reading.contains(&c.id);
             for consumer in view.consumers().filter(ended) {
                 self.act(Action::AddConsumer { consumer: Some(consumer.id) });
@@ -307,7 +310,7 @@ impl Fuzz {
     }
 }
 
-/// The text of a drawn world.
+/// Returns the text of a seed's random scenario.
 #[cfg(test)]
 pub(super) fn drawn(seed: u64) -> String {
     any::draw(seed)

@@ -1,5 +1,5 @@
-//! A member whose heartbeats are answered is not put out of its group for its silence (KIP-62: the session is renewed by
-//! each heartbeat, also while the group rebalances).
+//! Invariant: a member whose heartbeats succeed is not removed for a session timeout (KIP-62: each heartbeat renews the
+//! session, even during a rebalance).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,11 +16,12 @@ type Name = (String, String);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sessions {
-    /// When the last heartbeat of each member came that its coordinator answered well. A deposed one hears nothing more.
+    /// The arrival time of each member's last accepted heartbeat, by coordinator, since a deposed coordinator receives
+    /// no more.
     heard: BTreeMap<(NodeId, Name), Time>,
-    /// Members, or instances of static ones, that asked to leave.
+    /// The member ids, or static instance ids, that sent LeaveGroup.
     left: BTreeSet<Name>,
-    /// Each group as its coordinator was last seen to have it.
+    /// The last observed state of each group, by coordinator.
     seen: BTreeMap<(NodeId, String), Seen>,
 }
 
@@ -30,7 +31,7 @@ struct Seen {
     state: State,
     since: Time,
     generation: i32,
-    /// When the generation began.
+    /// The time at which the generation started.
     begun: Time,
     members: Vec<Member>,
 }
@@ -92,7 +93,7 @@ impl Sessions {
     }
 
     fn gone(&self, id: NodeId, before: &Seen, group: &ClassicGroup, now: Time, found: &mut Findings) {
-        // Who does not join, or does not ask for its share, in the time of a rebalance is put out for that.
+        // A member that does not send JoinGroup or SyncGroup within the rebalance timeout is legitimately removed.
         let patience_ms = before.members.iter().map(|m| m.rebalance_timeout_ms).max().unwrap_or(0);
         if before.state != State::Stable && now.ms_since(before.since) >= patience_ms {
             return;
@@ -100,7 +101,7 @@ impl Sessions {
         let is_over = now.ms_since(before.begun) >= patience_ms;
         for member in before.members.iter().filter(|m| group.members().all(|now| now.id != m.id)) {
             let named = |name: &String| self.left.contains(&(group.id.clone(), name.clone()));
-            // A static member that is back has another id (KIP-345).
+            // A static member that rejoins gets a new member id (KIP-345).
             let is_back = member.instance_id.is_some() && group.members().any(|m| m.instance_id == member.instance_id);
             if is_back || named(&member.id) || member.instance_id.as_ref().is_some_and(named) {
                 continue;
@@ -113,7 +114,7 @@ impl Sessions {
             if silent_ms < member.session_timeout_ms {
                 let (group, member, ms) = (&group.id, &member.id, member.session_timeout_ms);
                 let detail =
-                    format!("{id}: {member} is out of {group}, heard {silent_ms} ms ago, its session is {ms} ms");
+                    format!("{id}: {member} was removed from {group} {silent_ms} ms after a heartbeat; its session timeout is {ms} ms");
                 found.add("a member whose heartbeats are answered stays in its group", detail);
             }
         }

@@ -1,15 +1,15 @@
-//! A sorted map whose clones share what they have in common. Checkers remember something of every batch, and each keyframe and
-//! fork of a world takes that along.
+//! A sorted map whose clones share unchanged chunks. Checkers store data for every batch, and each keyframe and fork of
+//! a world clones it.
 
 use std::sync::Arc;
 
-/// Entries of a chunk at most. Whoever changes one that is shared copies so many.
+/// The maximum number of entries in a chunk, and so the most that a write to a shared chunk copies.
 const CHUNK: usize = 64;
 
-/// Made for keys that mostly grow.
+/// A copy-on-write sorted map, optimized for mostly increasing keys.
 #[derive(Clone, Debug)]
 pub(super) struct SharedMap<K, V> {
-    /// In order, and none is empty.
+    /// Sorted, non-empty chunks.
     chunks: Vec<Arc<Vec<(K, V)>>>,
 }
 
@@ -25,7 +25,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         self.chunks.get(chunk)?.get(at).filter(|entry| entry.0 == key).map(|entry| &entry.1)
     }
 
-    /// Returns what was there.
+    /// Inserts an entry and returns the previous value.
     pub(super) fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (chunk, at) = self.place(key);
         if self.chunks.is_empty() || at == CHUNK {
@@ -46,7 +46,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         None
     }
 
-    /// What was said first of this key: `value`, unless something was before.
+    /// Returns the existing value for `key`, or inserts and returns `value`.
     pub(super) fn first_said(&mut self, key: K, value: V) -> V {
         self.get(key).cloned().unwrap_or_else(|| {
             self.insert(key, value.clone());
@@ -77,7 +77,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         self.chunks.retain(|entries| !entries.is_empty());
     }
 
-    /// Forgets all but about so many of the last entries.
+    /// Evicts the oldest chunks, keeping roughly the last `entries` entries.
     pub(super) fn keep_last(&mut self, entries: usize) {
         self.chunks.drain(..self.chunks.len().saturating_sub(entries / CHUNK + 1));
     }
@@ -86,7 +86,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         self.chunks.iter().map(|entries| entries.len()).sum()
     }
 
-    /// Chunk and index of the first entry that is not before `key`, or the end of the last chunk.
+    /// Returns the chunk and index of the first entry at or after `key`, or the end of the last chunk.
     fn place(&self, key: K) -> (usize, usize) {
         let Some((last, others)) = self.chunks.split_last() else { return (0, 0) };
         if let Some(from_end) = last.iter().rev().take(2).position(|entry| entry.0 < key) {

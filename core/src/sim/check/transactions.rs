@@ -1,5 +1,6 @@
-//! Transactions are whole (KIP-98): each has one verdict in all of its partitions and for its producer, the last stable offset
-//! does not pass one that is open, and who reads only what is committed is given nothing of one that is open or was aborted.
+//! Transaction atomicity (KIP-98): a transaction has the same outcome in all of its partitions and for its producer,
+//! the last stable offset never passes an open transaction, and `read_committed` consumers see no records of open or
+//! aborted transactions.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,12 +16,13 @@ use crate::{
 /// Producer id and epoch of a transaction's records, and whether it was committed.
 pub(super) type Verdict = ((i64, i16), bool);
 
-/// How transactions ended: where the end brings a new epoch, each has its own (KIP-890).
+/// Transaction outcomes by producer id and epoch. An end that bumps the epoch gives each transaction its own key
+/// (KIP-890).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    /// What a partition or the producer says of it.
+    /// Checks the outcome reported by a partition or the producer against earlier reports.
     pub(super) fn compare(&mut self, who: &dyn Display, (of, committed): Verdict, found: &mut Findings) {
         if self.0.insert(of, committed).is_some_and(|before| before != committed) {
             let detail = format!("producer {}, epoch {}: for {who} committed is {committed}", of.0, of.1);
@@ -29,21 +31,21 @@ impl Verdicts {
     }
 }
 
-/// What the committed part of one partition says of transactions. Batches are named by their first offset.
+/// The transaction state derived from a partition's committed log. Batches are identified by base offset.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
-    /// By producer id, with the epoch of the last batch.
+    /// The open transactions by producer id: the epoch of the last batch, and the batches.
     open: BTreeMap<i64, (i16, Vec<i64>)>,
-    /// Of transactions that are open or were aborted.
+    /// The batches of open or aborted transactions.
     uncommitted: BTreeSet<i64>,
-    /// Of all transactions.
+    /// The batches of all transactions.
     batches: Vec<i64>,
     markers: BTreeSet<i64>,
-    /// Whose marker a leader had above its high watermark when it began, and whether that commits.
+    /// Batches whose marker was above a new leader's high watermark, and whether that marker commits.
     inherited: BTreeMap<i64, bool>,
-    /// Since they were last asked for.
+    /// The outcomes since the last drain.
     ended: Vec<Verdict>,
-    /// Records were lost, and with them perhaps markers: nothing is promised any more.
+    /// Whether records, and possibly markers, were lost. The invariants then no longer apply.
     has_lost: bool,
 }
 
@@ -72,8 +74,9 @@ impl Transactions {
         }
     }
 
-    /// What a new leader has reloaded behind the committed part. It may take the markers in it for replicated: a snapshot does
-    /// not hold `ProducerStateManager.unreplicatedTxns`, and 4.3.1 serves such a transaction after a restart. Its verdict stands.
+    /// Records the batches that a new leader reloaded beyond the committed log. It may treat their markers as
+    /// replicated: a snapshot does not store `ProducerStateManager.unreplicatedTxns`, and Kafka 4.3.1 serves such a
+    /// transaction after a restart. The outcome does not change.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
@@ -95,7 +98,7 @@ impl Transactions {
         std::mem::take(&mut self.ended)
     }
 
-    /// Whether a consumer may pass over that batch.
+    /// Whether a consumer may skip this batch.
     pub(super) fn is_left_out(&self, batch: i64, read_committed: bool) -> bool {
         self.markers.contains(&batch) || (read_committed && self.uncommitted.contains(&batch))
     }
@@ -104,11 +107,11 @@ impl Transactions {
         !self.has_lost && self.uncommitted.contains(&batch)
     }
 
-    /// Of a leader that knows all that is committed.
+    /// Checks the last stable offset of a leader whose high watermark covers the whole committed log.
     pub(super) fn stable(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
-        // Retention waits for no transaction (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and one of which nothing is left may
-        // be forgotten at the next start.
+        // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart
+        // may drop one whose records are all deleted.
         let start = partition.log.log_start_offset();
         let first = self.open.values().filter_map(|(_, batches)| batches.iter().find(|&&at| at >= start));
         let first = first.filter(|at| !self.inherited.contains_key(at)).min();
@@ -122,7 +125,7 @@ impl Transactions {
         let has_any = !self.markers.is_empty() || !self.uncommitted.is_empty();
         self.has_lost |= has_any;
         self.markers.split_off(&from);
-        // What was committed by a marker that is lost is open again.
+        // A transaction whose commit marker was lost is open again.
         self.uncommitted.extend(&self.batches);
     }
 }

@@ -1,4 +1,4 @@
-//! What requests say.
+//! Summaries of requests.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! What answers say.
+//! Summaries of responses.
 
 use bytes::Bytes;
 
@@ -106,7 +106,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
             let counted = if quorum { count_metadata(names, &p.records) } else { count(&p.records) };
             records += counted.records;
             let told = conn.told.entry((topic.topic_id, p.partition_index)).or_default();
-            // A high watermark is news when it passes records that were worth showing.
+            // A high watermark is notable only when it advances over displayable records.
             let passes = told.high_watermark < told.shown_end && p.high_watermark > told.high_watermark;
             told.high_watermark = p.high_watermark;
             if counted.worth_showing {
@@ -122,7 +122,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
                     ..Payload::default()
                 });
             }
-            // Looking for the quorum's leader is a poll like any other, until it is found.
+            // Polling for the quorum leader is background traffic until the leader is found.
             is_news &= !(quorum && p.error_code == ErrorCode::NotLeaderOrFollower as i16);
             news |= is_news;
             parts.extend(part);
@@ -167,7 +167,7 @@ fn list_offsets(response: &ListOffsetsResponse) -> Said {
     said(format!("answers ListOffsets: {}", parts.join(", ")))
 }
 
-/// Learns the names of topics on the way.
+/// Summarizes a Metadata response and records its topic names.
 fn metadata(names: &mut TopicNames, response: &MetadataResponse) -> Said {
     let mut parts = Vec::new();
     for topic in &response.topics {

@@ -1,9 +1,9 @@
-//! Worlds that are drawn: `any` is another scenario for each seed. It is drawn as text, so that people can read it, links
-//! can carry it, and whoever looks for the smallest world that still breaks a promise leaves options out.
+//! Generates the `any` scenario, which differs for each seed. It is generated as text, so that it is readable, fits in
+//! a link, and can be shrunk by dropping options.
 //!
-//! Everything may also be as Kafka has it: rare settings need each other's absence, too.
+//! Each setting may also keep Kafka's default, since some bugs need other settings to be absent.
 
-/// The scenario of a seed.
+/// Generates the scenario text for a seed.
 pub(super) fn draw(seed: u64) -> String {
     let mut draw = Draw { rng: fastrand::Rng::with_seed(seed ^ 0xA_11), text: "crowd,quiet".into() };
     draw.cluster();
@@ -28,7 +28,7 @@ struct Draw {
 }
 
 impl Draw {
-    /// Draws one of `values`, and now and then none: what it is by default.
+    /// Sets `key` to a random one of `values` with probability `percent`; otherwise it keeps its default.
     fn option(&mut self, percent: u8, key: &str, values: &[&str]) {
         let value = values[crate::random::index(&mut self.rng, values.len())];
         if self.rng.u8(..100) < percent {
@@ -42,7 +42,7 @@ impl Draw {
         self.option(50, "latency", &["0", "1", "20", "80"]);
         self.option(30, "jitter", &["0", "5", "50"]);
         self.option(50, "fsync", &["0", "20", "150"]);
-        // Records that say nothing, twice a second, would be a quarter of all frames.
+        // At two per second, `NoOp` records would make up a quarter of all frames.
         self.option(75, "metadata.max.idle.interval.ms", &["0", "5000"]);
         self.option(40, "replica.lag.time.max.ms", &["1500", "4000", "10000"]);
         self.option(20, "replica.fetch.max.bytes", &["1", "300", "5000"]);
@@ -80,18 +80,19 @@ impl Draw {
             return;
         }
         self.option(100, "cleanup.policy", &["compact", "compact", "\"compact,delete\""]);
-        // A segment for each batch, and all of them copied for each new one, would take minutes.
+        // One segment per batch, with all of them recopied for each new one, would take minutes.
         let stays = |said: &&str| !said.starts_with("segment.index.bytes=") && !said.starts_with("file.delete.delay");
         self.text = self.text.split(',').filter(stays).collect::<Vec<_>>().join(",");
         self.text.push_str(",segment.index.bytes=1000,file.delete.delay.ms=1000");
         self.option(100, "log.cleaner.min.cleanable.ratio", &["0.03", "0.1", "0.3"]);
         self.option(100, "log.cleaner.backoff.ms", &["500", "1000", "5000"]);
-        // The logs of coordinators are then cleaned, too.
+        // This makes the coordinators' logs get compacted too.
         self.option(70, "log.roll.ms", &["2000", "10000"]);
         self.option(30, "min.compaction.lag.ms", &["1000", "10000"]);
         self.option(20, "log.cleaner.dedupe.buffer.size", &["120", "1000"]);
         self.option(70, "deletes", &["2", "7"]);
-        // Markers go after that time too, and who was away for longer never learns how a transaction ended.
+        // Markers also expire after this time, and a replica that is down for longer never learns a transaction's
+        // outcome.
         self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
     }
 
@@ -125,13 +126,13 @@ impl Draw {
                 continue;
             }
             if transactions && self.rng.u8(..100) < 65 {
-                // Now and then two have the same, and one shuts the other out.
+                // Sometimes two producers share a transactional id, and one fences the other.
                 self.option(100, &format!("{name}.transactional.id"), &[name, name, "P1"]);
                 self.option(100, &format!("{name}.transaction"), &["100", "1000", "3000", "8000"]);
                 self.option(70, &format!("{name}.aborts"), &["2", "3", "5"]);
                 self.option(60, &format!("{name}.transaction.timeout.ms"), &["5000", "15000"]);
             } else if !is_first {
-                // The first is always promised something.
+                // The first producer always keeps its delivery guarantees.
                 self.option(40, &format!("{name}.acks"), &["0", "1"]);
                 self.option(30, &format!("{name}.enable.idempotence"), &["false"]);
             }
@@ -144,10 +145,10 @@ impl Draw {
     }
 
     fn consumers(&mut self, transactions: bool) {
-        // By default nobody would hear of new partitions before the end.
+        // With the default, clients would not discover new partitions before the run ends.
         self.option(100, "metadata.max.age.ms", &["5000", "30000"]);
         for name in ["A", "B", "C", "D", "E", "F"] {
-            // A reader is wanted, alone or in a group.
+            // At least one consumer is needed, standalone or in a group.
             let percent = match name {
                 "A" => 40,
                 "B" => 0,
@@ -179,7 +180,7 @@ impl Draw {
         self.option(50, "transaction.abort.timed.out.transaction.cleanup.interval.ms", &["1000", "3000"]);
     }
 
-    /// Nobody, one or two of a group make payments of the orders.
+    /// Adds up to two applications in one group that turn orders into payments.
     fn applications(&mut self) {
         let names = &["T1", "T2"][..usize::from(self.rng.u8(..4).saturating_sub(1))];
         if names.is_empty() {
@@ -190,7 +191,7 @@ impl Draw {
             self.text.push_str(&format!(",application {name} subscribe=orders into=payments group.id=paying"));
             self.option(40, &format!("{name}.aborts"), &["2", "5"]);
             self.option(60, &format!("{name}.processing"), &["1", "20", "200"]);
-            // With one record a transaction it would work for longer than anybody waits.
+            // With one record per transaction, it would not finish before the deadline.
             self.option(60, &format!("{name}.max.poll.records"), &["5", "10", "50"]);
             self.option(30, &format!("{name}.transaction.timeout.ms"), &["3000", "10000"]);
             self.option(60, &format!("{name}.session.timeout.ms"), &["6000", "10000"]);

@@ -1,5 +1,5 @@
-//! Clusters as people build them in the page: a start, and then whatever its form lets them choose. Each serves, or is
-//! refused before it runs with the sentence that says which choice to change.
+//! Fuzzes the page's cluster builder: a starting template, then random choices from its form. Each cluster must either
+//! serve, or be rejected before it runs with a message that names the choice to change.
 
 use super::Outcome;
 use crate::{
@@ -7,10 +7,10 @@ use crate::{
     sim::{Draft, World, starts, trial},
 };
 
-/// How long a cluster that serves is watched, with the accidents that it was given.
+/// The time for which a serving cluster is observed, including its scheduled faults.
 const WATCHED_MS: u64 = 20_000;
 
-/// What somebody chose.
+/// Generates a draft from random form choices.
 pub(super) fn draw(seed: u64) -> Draft {
     let mut rng = fastrand::Rng::with_seed(seed ^ 0xB_17);
     let all: Vec<&str> = starts().map(|(_, text)| text).collect();
@@ -36,7 +36,7 @@ pub(super) fn draw(seed: u64) -> Draft {
                 draft.choose(line, choice.key, Some(&values[index(&mut rng, values.len())]));
             }
         }
-        // Most people take back what the form says is wrong.
+        // Most users undo a choice that the form reports as invalid.
         if draft.wrong().is_some() && rng.u8(..20) > 0 {
             draft = before;
         }
@@ -89,7 +89,7 @@ pub(super) fn run(seed: u64) -> Outcome {
 mod tests {
     use super::*;
 
-    /// `BUILDS` says how many. A thousand are built by the release binary: `kafka-lab fuzz --scenario built`.
+    /// `BUILDS` sets the number of clusters. Use the release binary for a thousand: `kafka-lab fuzz --scenario built`.
     #[test]
     fn what_is_built_serves_or_says_what_to_change() {
         let builds = std::env::var("BUILDS").ok().and_then(|text| text.parse().ok()).unwrap_or(8);

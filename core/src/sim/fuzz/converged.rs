@@ -1,4 +1,4 @@
-//! What a cluster that is left in peace must come to.
+//! Liveness: the state that a cluster must reach once faults stop.
 
 use crate::{
     client::ConsumerConfig,
@@ -8,21 +8,21 @@ use crate::{
     view::{Action, ClusterView, ConsumerView, GroupState, PositionView, ProcessState},
 };
 
-/// What has happened to a world of which Kafka does not recover by itself.
+/// Events in a run from which Kafka does not recover by itself, and which relax the liveness check.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Scars {
-    /// An unclean election has lost records, and perhaps the end of a transaction with them. That one hangs until somebody aborts
-    /// it (KIP-664). Or the newer ones of a coordinator's log: then it sends an old marker again, which is refused, and its
-    /// producer waits for ever (`sim/marker-of-a-lost-past.txt`).
+    /// An unclean election lost records. If it lost a transaction's marker, the transaction hangs until it is aborted
+    /// manually (KIP-664). If it lost the tail of a coordinator's log, the coordinator resends an old marker, which is
+    /// rejected, and the producer waits forever (`sim/marker-of-a-lost-past.txt`).
     has_lost: bool,
-    /// A member may have committed an offset of the old topic for the new one. Whoever begins there waits for a leader of that
-    /// offset's epoch (`Metadata.updateLastSeenEpochIfNewer`).
+    /// A topic was deleted, so a member may have committed an old topic's offset for the new one. A consumer that
+    /// starts there waits for a leader of that offset's epoch (`Metadata.updateLastSeenEpochIfNewer`).
     has_deleted: bool,
-    /// A static member that leads its group and comes back assigns nothing (KIP-814), also not the partitions that are new since:
-    /// nobody reads them until the next rebalance. Nor those that a cooperative one was giving up when it ended
+    /// A static group leader that rejoins skips assignment (KIP-814), so new partitions stay unassigned until the next
+    /// rebalance. So do partitions that a cooperative static member was revoking when it exited
     /// (`sim/group-static-cooperative.txt`).
     may_miss_partitions: bool,
-    /// A change of `min.insync.replicas` forgets who was eligible, and who led last (`ClearElrRecord`).
+    /// A change of `min.insync.replicas` clears the ELR and the last known leader (`ClearElrRecord`).
     has_cleared_elr: bool,
 }
 
@@ -51,13 +51,13 @@ impl Scars {
         }
     }
 
-    /// Whether a partition gets no leader unless a person asks for an unclean election.
+    /// Whether a partition stays leaderless until an operator requests an unclean election.
     pub(super) fn need_election(self, view: &ClusterView) -> bool {
         self.has_cleared_elr && view.headline().iter().any(|h| h.partition.isr.is_empty() && h.partition.elr.is_empty())
     }
 }
 
-/// What is not yet as it should be in a cluster that is left in peace.
+/// Describes the first way in which the cluster has not converged, if any.
 pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
@@ -74,14 +74,14 @@ pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
         }
         let replica = |id: NodeId| view.replica(id, name);
         if p.isr.len() != p.replicas.len() {
-            // Whoever copies a record at a time comes on, too.
+            // Include the end offsets, so that a follower copying one record at a time still counts as progress.
             let ends: Vec<_> = p.replicas.iter().map(|&id| replica(id).map_or(-1, |r| r.log_end_offset)).collect();
             return Some(format!("{name} has ISR {:?} of {:?}, which end at {ends:?}", p.isr, p.replicas));
         }
         for &id in &p.replicas {
             let Some(r) = replica(id) else { return Some(format!("{name} is not on {id}")) };
             if r.is_leader != (id.0 == p.leader) || r.leader_epoch != p.leader_epoch {
-                return Some(format!("{id} has not heard of epoch {} of {name}", p.leader_epoch));
+                return Some(format!("{id} has not applied leader epoch {} of {name}", p.leader_epoch));
             }
             if r.log_end_offset != h.log_end_offset || r.high_watermark != h.log_end_offset {
                 let (hw, end) = (r.high_watermark, r.log_end_offset);
@@ -128,7 +128,7 @@ pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
     Some(format!("group {} is {}", group.id, group.state.name()))
 }
 
-/// What is not yet as it should be in a group that is left in peace: each partition is read by one of its members.
+/// Describes a partition that is not assigned to exactly one member of a live group, if any.
 fn ungrouped(view: &ClusterView, scars: Scars) -> Option<String> {
     let members = |group: &str| {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(group) && c.process == ProcessState::Alive;

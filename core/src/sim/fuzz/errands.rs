@@ -1,11 +1,11 @@
-//! What administrators have to do while everything else goes on: topics are made, grown, moved and deleted, and their
-//! settings are changed.
+//! Admin operations that run alongside other faults: creating, expanding, reassigning, deleting and reconfiguring
+//! topics.
 
 use super::Fuzz;
 use crate::{command::AdminCommand, id::TopicPartition, random, view::Action};
 
 const TOPIC: &str = "orders";
-/// Settings with a value that bites, and one that does not.
+/// Topic settings, each with a disruptive value and a harmless one.
 const SETTINGS: [(&str, &str, &str); 8] = [
     ("min.insync.replicas", "1", "1"),
     ("min.insync.replicas", "3", "1"),
@@ -18,7 +18,7 @@ const SETTINGS: [(&str, &str, &str); 8] = [
 ];
 
 impl Fuzz {
-    /// Does one errand and returns what has to be done about it later.
+    /// Runs a random admin operation and returns the actions that undo it.
     pub(super) fn errand(&mut self) -> Vec<Action> {
         let topic = TOPIC.to_owned();
         let partition = TopicPartition::new(TOPIC, self.rng.i32(0..4));
@@ -47,7 +47,7 @@ impl Fuzz {
     }
 
     pub(super) fn make_topic(&self) -> Action {
-        let spec = self.world.scenario().topics.first().expect("every scenario has one").clone();
+        let spec = self.world.scenario().topics.first().expect("every scenario has a topic").clone();
         let (partitions, replication_factor) = (spec.partitions, spec.replication_factor);
         Action::CreateTopic { topic: spec.name, partitions, replication_factor, configs: spec.configs }
     }
