@@ -1,16 +1,17 @@
-//! An append-only list whose clones share what is old: events and frames of a world that is forked all the time.
+//! An append-only list whose clones share their older chunks. It holds the events and frames of a world, which is
+//! forked often.
 
 use std::{collections::VecDeque, sync::Arc};
 
 const CHUNK: usize = 1024;
 
-/// Items are numbered from 0 for ever; the oldest chunks may be forgotten.
+/// A list whose items keep their index, counted from 0, even after the oldest chunks are evicted.
 #[derive(Clone, Debug)]
 pub struct History<T> {
     /// Full chunks of [`CHUNK`] items, shared between clones.
     chunks: VecDeque<Arc<Vec<T>>>,
     tail: Vec<T>,
-    /// Number of the first item still kept.
+    /// The index of the oldest retained item.
     first: usize,
     keep: usize,
 }
@@ -32,12 +33,12 @@ impl<T: Clone> History<T> {
         }
     }
 
-    /// From the next full chunk on it keeps at least the newest `keep` items.
+    /// Sets the minimum number of newest items to retain, effective from the next full chunk.
     pub fn keep(&mut self, keep: usize) {
         self.keep = keep;
     }
 
-    /// The same when it had `len` items, as far as they are kept.
+    /// Returns the history as it was with `len` items, limited to those still retained.
     pub fn until(&self, len: usize) -> Self {
         let kept = len.min(self.len()).saturating_sub(self.first);
         let whole = kept / CHUNK;
@@ -47,7 +48,7 @@ impl<T: Clone> History<T> {
         Self { chunks, tail: rest[..kept % CHUNK].to_vec(), first, keep: self.keep }
     }
 
-    /// Nothing of it but its numbers.
+    /// Returns a history with no items that continues this one's numbering.
     pub fn forgotten(&self) -> Self {
         Self { chunks: VecDeque::new(), tail: Vec::new(), first: self.len(), keep: self.keep }
     }
@@ -61,7 +62,7 @@ impl<T: Clone> History<T> {
         self.len() == 0
     }
 
-    /// Number of the oldest item still kept.
+    /// The index of the oldest retained item.
     pub fn first(&self) -> usize {
         self.first
     }
@@ -74,7 +75,7 @@ impl<T: Clone> History<T> {
         }
     }
 
-    /// Items from number `index` on that are still kept, oldest first.
+    /// Iterates over the retained items from `index` onwards, oldest first.
     pub fn since(&self, index: usize) -> impl DoubleEndedIterator<Item = &T> {
         (index.max(self.first)..self.len()).filter_map(|i| self.get(i))
     }

@@ -1,5 +1,6 @@
-//! Connections and links. TCP as Kafka sees it: ordered whole frames that arrive late or, after a reset, not at all.
-//! Never dropped, doubled or reordered within a live connection. What a cut link holds back: `world/connections.rs`.
+//! Simulated connections and links. This is TCP as Kafka sees it: whole frames that arrive in order, possibly late, or
+//! not at all after a reset. A live connection never drops, duplicates or reorders them. `world/connections.rs` holds
+//! back frames on a cut link.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,20 +14,20 @@ use crate::{
 
 /// Index of a node in the world's list.
 pub(super) type NodeIndex = usize;
-/// Names a connection in the world; never used twice.
+/// A connection's identifier in the world; never reused.
 pub(super) type ConnKey = u64;
 
-/// How long a sender waits for bytes to be acknowledged before it gives the connection up.
+/// The time a sender waits for an acknowledgement before it aborts the connection.
 pub(super) const TCP_TIMEOUT_MS: u64 = 60_000;
-/// After these delays a lost SYN is sent again; then the connect fails. Kafka's own setup timeout is 10 s.
+/// The retransmission delays for a lost SYN, after which the connect fails. Kafka's connection setup timeout is 10 s.
 pub(super) const SYN_RETRY_MS: [u64; 4] = [1000, 2000, 4000, 3000];
 
 #[derive(Clone, Debug)]
 pub(super) struct Conn {
-    /// 0 opened it, 1 accepted it.
+    /// End 0 opened the connection; end 1 accepted it.
     pub(super) ends: [End; 2],
     pub(super) listener: Listener,
-    /// `flows[i]` is what end `i` sends.
+    /// `flows[i]` carries the data sent by end `i`.
     pub(super) flows: [Flow; 2],
     pub(super) syn_tries: usize,
     pub(super) facts: ConnFacts,
@@ -40,14 +41,14 @@ pub(super) struct End {
     pub(super) muted: bool,
 }
 
-/// One direction of a connection: a queue in order of arrival, moved by at most one scheduled arrival at a time.
+/// One direction of a connection: a queue in arrival order, with at most one arrival scheduled at a time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flow {
     pub(super) queue: VecDeque<InFlight>,
     pub(super) last_arrival: Time,
-    /// An arrival is in the world's queue.
+    /// Whether an arrival is scheduled in the world's event queue.
     pub(super) scheduled: bool,
-    /// The link has been cut with something in the queue since then.
+    /// The time since which a cut link has been holding queued items.
     pub(super) held_since: Option<Time>,
 }
 
@@ -71,7 +72,7 @@ pub(super) enum Item {
     },
 }
 
-/// The way from one node to another.
+/// A directed link from one node to another.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Link {
     pub(super) cut: bool,
@@ -82,7 +83,7 @@ pub(super) struct Link {
 pub(super) struct Network {
     pub(super) conns: BTreeMap<ConnKey, Conn>,
     next_conn: ConnKey,
-    /// Those that are not as links should be.
+    /// Only the links that differ from the healthy default.
     links: BTreeMap<(NodeIndex, NodeIndex), Link>,
 }
 
@@ -103,7 +104,7 @@ impl Network {
         self.links.clear();
     }
 
-    /// A connection on its way: the opener knows its id, the acceptor has none yet.
+    /// Creates a pending connection. The initiator has its id; the acceptor's end is not open yet.
     pub(super) fn connect(&mut self, from: NodeIndex, id: ConnId, to: NodeIndex, listener: Listener) -> ConnKey {
         let key = self.next_conn;
         self.next_conn += 1;
@@ -114,14 +115,14 @@ impl Network {
         key
     }
 
-    /// Keys of the connections that touch `node`.
+    /// Returns the keys of the connections with an end at `node`.
     pub(super) fn of_node(&self, node: NodeIndex) -> Vec<ConnKey> {
         self.conns.iter().filter(|(_, c)| c.ends.iter().any(|e| e.node == node)).map(|(&k, _)| k).collect()
     }
 }
 
 impl Conn {
-    /// Frames of flow `side` go from this node to that.
+    /// Returns the sender and receiver of flow `side`.
     pub(super) fn path(&self, side: usize) -> (NodeIndex, NodeIndex) {
         (self.ends[side].node, self.ends[1 - side].node)
     }

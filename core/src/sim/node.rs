@@ -1,4 +1,4 @@
-//! A simulated node: its process, if one runs, and what outlives it: the disk and the numbering of its events.
+//! A simulated node: its process, if running, and the state that survives restarts (the disk and the event counters).
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,7 +18,7 @@ use crate::{
     wire::api::ApiKey,
 };
 
-/// What a client may say twice.
+/// The APIs whose requests may be replayed as a fault.
 pub(super) const REPEATED: [ApiKey; 13] = [
     ApiKey::Produce,
     ApiKey::Fetch,
@@ -34,49 +34,49 @@ pub(super) const REPEATED: [ApiKey; 13] = [
     ApiKey::TxnOffsetCommit,
     ApiKey::WriteTxnMarkers,
 ];
-/// Of each of these APIs.
+/// The number of requests kept for replay, per API.
 const KEPT_REQUESTS: usize = 16;
 
 #[derive(Clone)]
 pub(super) struct Node {
     pub(super) id: NodeId,
     pub(super) role: Role,
-    /// Where others reach it.
+    /// The address at which other nodes reach this one.
     pub(super) endpoint: Endpoint,
     pub(super) state: ProcessState,
     pub(super) process: Option<Process>,
-    /// The process accepts connections.
+    /// Whether the process accepts connections.
     pub(super) listening: bool,
-    /// Writes down what the process does, when the world is recorded.
+    /// Records the process's activity, if the world is being recorded.
     pub(super) recorder: Option<Box<Recorder>>,
     pub(super) disk: MemDisk,
     pub(super) out: Outbox,
-    /// Counts starts; answers to the syncs and jobs of an earlier process find nobody.
+    /// The number of starts. Sync and job completions from an earlier incarnation are dropped.
     pub(super) incarnation: u32,
     /// The earliest wake in the world's queue.
     pub(super) wake_at: Option<Time>,
-    /// Wakes at one instant, to notice a machine that asks for the past for ever.
+    /// The number of wakes at one instant, to detect a state machine whose deadline stays in the past.
     pub(super) idle_wakes: u32,
-    /// Each sync takes so much longer.
+    /// Extra latency added to each sync.
     pub(super) sync_extra_us: u64,
-    /// The last requests of some APIs that it was sent, for those who say everything twice.
+    /// The most recent requests received, by API key, for replay.
     pub(super) heard: BTreeMap<i16, VecDeque<Bytes>>,
-    /// What happened while it was paused.
+    /// Inputs that arrived while the node was paused.
     pub(super) parked: VecDeque<Input>,
     pub(super) conns: BTreeMap<ConnId, ConnKey>,
-    /// Numbers the events that the world records in this node's name.
+    /// The id counter for events that the world records on this node's behalf.
     world_events: u64,
-    /// What ended or paused it.
+    /// The event that stopped or paused the process.
     pub(super) ended_by: Option<EventId>,
     pub(super) last_view: LastView,
 }
 
-/// What the node last believed, kept when it dies or pauses.
+/// The node's last view, kept when it exits or pauses.
 #[derive(Clone, Default)]
 pub(super) struct LastView {
     pub(super) node: Option<Box<NodeView>>,
     pub(super) client: Option<ClientView>,
-    /// What a tool printed.
+    /// A tool's output.
     pub(super) said: String,
 }
 
@@ -110,7 +110,8 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Remembers a request that may be repeated: none that would have a client wait for ever for what another was told.
+    /// Keeps a request for replay, except for APIs whose replay would leave a client waiting forever for a response
+    /// sent elsewhere.
     pub(super) fn hears(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {
@@ -122,7 +123,7 @@ impl Node {
         }
     }
 
-    /// Whether inputs reach it now.
+    /// Whether the process is running and not paused.
     pub(super) fn runs(&self) -> bool {
         self.process.is_some() && self.state != ProcessState::Paused
     }

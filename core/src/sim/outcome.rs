@@ -1,4 +1,4 @@
-//! What came of a run, in the figures by which people compare runs.
+//! The metrics by which runs are compared.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,31 +9,31 @@ use crate::{
     trace::{Event, EventKind, leaders},
 };
 
-/// Sums over all partitions and clients that are not Kafka's own.
+/// A run's metrics, aggregated over all non-internal partitions and clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The longest time that a partition had nobody to serve it.
+    /// The longest time for which a partition had no serving leader.
     pub unserved_ms: u64,
-    /// The longest time in which no producer got an acknowledgement, from the first one on.
+    /// The longest time without any producer acknowledgement, measured from the first one.
     #[serde(default)]
     pub unacked_ms: u64,
-    /// Records that were acknowledged, and that the log does not have any more.
+    /// Acknowledged records that are no longer in the log.
     pub lost: u64,
-    /// Records whose producer gave up.
+    /// Records that the producer failed to deliver.
     pub failed: u64,
     pub retries: u64,
     pub acked: u64,
-    /// Records that consumers got, each time that they got them.
+    /// Records delivered to consumers, including redeliveries.
     pub read: u64,
 }
 
-/// A figure: its name, and whether less of it is better.
+/// A metric: its name and the function that reads it.
 pub struct Measure {
     pub name: &'static str,
     pub of: fn(&Outcome) -> u64,
 }
 
-/// What people look at first stands first.
+/// The metrics in display order, most important first.
 pub const MEASURES: [Measure; 7] = [
     Measure { name: "longest time without a leader, ms", of: |o| o.unserved_ms },
     Measure { name: "longest time in which no record was acknowledged, ms", of: |o| o.unacked_ms },
@@ -45,7 +45,7 @@ pub const MEASURES: [Measure; 7] = [
 ];
 
 impl Outcome {
-    /// Of all that the world remembers, up to its present.
+    /// Computes the metrics from the world's retained events, up to its current time.
     pub fn of(world: &World) -> Self {
         let view = world.view();
         let events: Vec<&Event> = world.events_since(0).collect();
@@ -72,12 +72,12 @@ impl Outcome {
     }
 }
 
-/// As goals of lessons count it.
+/// Counts lost records in the same way as lesson goals.
 fn lost(world: &World) -> u64 {
     let mut evidence = Evidence::default();
     let acked = |event: &&Event| matches!(event.kind, EventKind::BatchAcked { .. });
     evidence.observe(&world.view(), world.events_since(0).filter(acked));
-    let lost = Expr::parse("lost(acks=any)", &[]).expect("a word of goals").eval(&Scope::new(&evidence));
+    let lost = Expr::parse("lost(acks=any)", &[]).expect("a valid goal expression").eval(&Scope::new(&evidence));
     match lost {
         Ok(Value::Int(lost)) => u64::try_from(lost).unwrap_or(0),
         other => unreachable!("lost() is a number: {other:?}"),

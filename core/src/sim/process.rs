@@ -1,4 +1,4 @@
-//! What each simulated node runs, and how that is configured from a scenario.
+//! The program that each simulated node runs, and its configuration from a scenario.
 
 use super::{Scenario, scenario};
 use crate::{
@@ -9,17 +9,17 @@ use crate::{
     program::Program,
 };
 
-/// The admin that creates a scenario's topics. It is no part of what people see.
+/// The admin client that creates a scenario's topics. It is hidden from views.
 pub(super) const ADMIN: NodeId = NodeId(1000);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Controller,
     Broker,
-    /// Its kind, and its index in the scenario.
+    /// A client's kind and its index in the scenario.
     Client(NodeKind, usize),
     Admin,
-    /// For a line that somebody typed.
+    /// A tool, with the index of the command line that it runs.
     Tool(usize),
     #[cfg(test)]
     Toy,
@@ -37,13 +37,14 @@ impl Role {
         }
     }
 
-    /// Which listener others reach it by.
+    /// The listener on which other nodes reach this role.
     pub(super) fn listener(self) -> Listener {
         if self == Self::Controller { Listener::Controller } else { Listener::Broker }
     }
 }
 
-/// What `role` runs, where the scenario says so. `incarnation` counts the starts of this node and gives each its own seed.
+/// Returns the program that the scenario defines for `role`. `incarnation` counts the node's starts and gives each its
+/// own seed.
 pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> Program {
     let server = || Box::new(server_config(scenario, seed, id, role, incarnation));
     let seed = child_seed(seed, (u64::from(incarnation) << 32) | id.0 as u64);
@@ -55,14 +56,14 @@ pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, in
             let bootstrap = scenario.bootstrap();
             Program::Admin(Box::new(AdminConfig { id, seed, bootstrap, ..AdminConfig::default() }))
         }
-        Role::Tool(_) => unreachable!("a line says what its tool does"),
+        Role::Tool(_) => unreachable!("a tool's program comes from its command line"),
         #[cfg(test)]
         Role::Toy => Program::Toy(id),
     }
 }
 
-/// The configuration of a server. What identifies the node and its disk follows from the world's seed and stays; what
-/// identifies the process is new with each start.
+/// Returns a server's configuration. The identity of the node and its disk derives from the world's seed and is stable;
+/// the process's identity changes with each start.
 pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> NodeConfig {
     let node_seed = child_seed(seed, id.0 as u64);
     let process_seed = child_seed(node_seed, u64::from(incarnation));
@@ -75,12 +76,12 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
         ..scenario.node_config.clone()
     };
     for (_, key, value) in scenario.of_one_broker.iter().filter(|(broker, ..)| *broker == id) {
-        field(key).expect("the scenario was read").set(&mut config, value);
+        field(key).expect("the key was validated when the scenario was parsed").set(&mut config, value);
     }
     config
 }
 
-/// Where a server listens.
+/// Returns a server's listening address.
 pub(super) fn endpoint(id: NodeId, role: Role) -> Endpoint {
     match role {
         Role::Controller => scenario::controller_endpoint(id),

@@ -1,7 +1,7 @@
-//! Where runs came by: every kind of event, every error that an API answers, and every branch that a promise speaks of. A
-//! promise that is never put to the test is kept by everybody.
+//! Fuzzer coverage: every event kind, every error code that an API returns, and every coverage point of an invariant.
+//! An invariant that is never exercised holds trivially.
 //!
-//! `expected.txt` has a row for each; where no run comes by it says why.
+//! `expected.txt` has a row for each, with a reason if no run reaches it.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -20,28 +20,28 @@ use crate::{
     },
 };
 
-/// What can be reached, a row each: `NAME`, or `NAME | WHY NO RUN COMES BY`.
+/// The expected coverage points, one per row: `NAME`, or `NAME | WHY NO RUN REACHES IT`.
 const EXPECTED: &str = include_str!("reach/expected.txt");
 
 #[derive(Clone, Debug, Default)]
 pub struct Reach {
     times: BTreeMap<String, u64>,
     events: Vec<(Discriminant<EventKind>, &'static str, String, u64)>,
-    /// By server and connection.
+    /// Pending requests, by server and connection.
     asked: BTreeMap<(NodeId, ConnId), VecDeque<Asked>>,
 }
 
 /// Correlation id, API and version.
 type Asked = (i32, ApiKey, i16);
 
-/// A row of the table.
+/// A row of the coverage table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     pub name: String,
     pub times: u64,
-    /// Why no run is expected to come by.
+    /// The reason why no run is expected to reach this point.
     pub reason: Option<&'static str>,
-    /// It stands in the list.
+    /// Whether the point is listed in `expected.txt`.
     pub known: bool,
 }
 
@@ -59,7 +59,7 @@ impl Reach {
         }
     }
 
-    /// A branch of a promise.
+    /// Counts a coverage point of an invariant.
     pub(super) fn came_by(&mut self, what: &str) {
         *self.times.entry(format!("promise {what}")).or_default() += 1;
     }
@@ -87,7 +87,7 @@ impl Reach {
         self.asked.remove(&(id, conn));
     }
 
-    /// Adds what another run came by.
+    /// Merges the coverage of another run.
     pub fn add(&mut self, other: &Self) {
         let events = other.events.iter().map(|(.., name, times)| (name, times));
         for (name, times) in events.chain(&other.times) {
@@ -95,7 +95,7 @@ impl Reach {
         }
     }
 
-    /// Everything that was reached or is expected to be, in order.
+    /// Returns every point that was reached or is expected, sorted by name.
     pub fn table(&self) -> Vec<Row> {
         let rows = EXPECTED.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
         let expected: BTreeMap<&str, Option<&'static str>> =

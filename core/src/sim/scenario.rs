@@ -1,5 +1,5 @@
-//! What a world is made of: nodes, clients, topics, traffic, delays. It is text, the same in the folder `library`, at the
-//! start of a lesson and in a link. Each line, or what stands between two commas, says one thing:
+//! The definition of a world: nodes, clients, topics, traffic and delays. The same text format is used in the `library`
+//! directory, at the start of a lesson and in links. Statements are separated by newlines or commas:
 //!
 //! ```text
 //! sandbox
@@ -13,9 +13,9 @@
 //! P1.acks=0
 //! ```
 //!
-//! A first line that is a scenario's name stands for all that it says; without one, three brokers are empty. Later lines
-//! win. Spaces may surround `=`, and `#` after a space begins a comment. Numbers are milliseconds and bytes, as
-//! Kafka's are. `options.rs` and `parts.rs` have all that can be said.
+//! If the first statement is a scenario's name, that scenario is the base; otherwise the base is an empty three-broker
+//! cluster. Later statements override earlier ones. Spaces may surround `=`, and `#` after a space starts a comment.
+//! Numbers are milliseconds and bytes, as in Kafka. `options.rs` and `parts.rs` define all statements.
 
 mod draft;
 mod forbidden;
@@ -59,14 +59,14 @@ pub struct TopicSpec {
     pub configs: Vec<(String, String)>,
 }
 
-/// Records that the world produces by itself, slowly enough to watch: one every `every_ms`, by each producer in turn.
+/// Background records, slow enough to watch: one every `every_ms`, from each producer in turn.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Traffic {
     pub from: Time,
     pub every_ms: u64,
     pub producers: Vec<NodeId>,
     pub topic: String,
-    /// Drawn from the world's seed.
+    /// The keys to choose from at random, using the world's seed.
     pub keys: Vec<String>,
     /// Used in turn. Without any, the records are numbered.
     pub values: Vec<String>,
@@ -90,51 +90,51 @@ pub struct Load {
     pub keys: u32,
 }
 
-/// What happens to the cluster before anybody can do something about it.
+/// A fault scheduled by the scenario rather than by the user.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Accident {
     pub at: Time,
-    /// One of these happens: the world's seed says which. Each is done in its order.
+    /// Alternative action sequences. The world's seed picks one, whose actions run in order.
     pub one_of: Vec<Vec<Action>>,
 }
 
-/// All that a world starts from, besides its seed.
+/// The initial definition of a world, apart from its seed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scenario {
-    /// Text that [`Scenario::parse`] reads back, on one line.
+    /// The scenario as one line of text that [`Scenario::parse`] accepts.
     pub name: String,
     pub controllers: Vec<NodeId>,
     pub brokers: Vec<NodeId>,
     /// Identity, addresses, seeds and voters are filled in for each node.
     pub node_config: NodeConfig,
-    /// Settings of single brokers, by Kafka's names.
+    /// Per-broker overrides, by Kafka config name.
     pub of_one_broker: Vec<(NodeId, String, String)>,
     pub topics: Vec<TopicSpec>,
     pub clients: Vec<ClientConfig>,
-    /// Consumers that do not run before somebody adds them.
+    /// Consumers that do not run until an action adds them.
     pub spare: Vec<NodeId>,
     pub traffic: Vec<Traffic>,
     pub loads: Vec<Load>,
     pub accidents: Vec<Accident>,
-    /// One way, between any two nodes.
+    /// The one-way latency between any two nodes.
     pub latency_us: u64,
-    /// Up to this much more, drawn for each frame.
+    /// The maximum random extra latency per frame.
     pub jitter_us: u64,
-    /// From `Sync` to `Synced`.
+    /// The time from `Sync` to `Synced`.
     pub fsync_us: u64,
-    /// From `Job` to `JobDone`.
+    /// The time from `Job` to `JobDone`.
     pub job_us: u64,
-    /// When there is something to see: the cluster is up, its topics are made, traffic flows. A page opens here.
+    /// The time at which the page opens the run: the cluster is up, its topics exist and traffic is flowing.
     pub opens_at: Time,
 }
 
 impl Scenario {
-    /// Reads a text. The error says what may stand there, and in a text of several lines on which it was.
+    /// Parses a scenario. The error says what was expected and, for multi-line text, on which line.
     pub fn parse(text: &str) -> Result<Self, String> {
         Self::read(text).map_err(|mistake| if text.contains('\n') { mistake.to_string() } else { mistake.why })
     }
 
-    /// As [`Self::parse`], for who knows where the text stands.
+    /// Like [`Self::parse`], but returns the line number separately, for callers that embed the text in a larger file.
     pub fn read(text: &str) -> Result<Self, Mistake> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
@@ -153,7 +153,8 @@ impl Scenario {
             Self::cluster("", 3, 3)
         };
         let last: BTreeMap<_, _> = said.iter().enumerate().map(|(i, statement)| (statement.replaceable(), i)).collect();
-        // Totals count at the end, since a later statement may lower them. The error names the one that exceeded them.
+        // Totals are enforced at the end, since a later statement may lower them. The error names the statement that
+        // exceeded them.
         let mut excess = None;
         for (i, statement) in said.iter().enumerate() {
             let kind = statement.replaceable();
@@ -169,7 +170,8 @@ impl Scenario {
         excess.map_or(Ok(scenario), Err)
     }
 
-    /// A cluster without topics and clients: controllers 101.., brokers 1... Its settings are Kafka's own.
+    /// A cluster without topics or clients, with Kafka's default settings. Controller ids start at 101 and broker ids
+    /// at 1.
     pub fn cluster(name: &str, controllers: i32, brokers: i32) -> Self {
         let brokers: Vec<_> = (1..=brokers).map(NodeId).collect();
         let replication_factor = brokers.len().min(3) as i16;
@@ -222,14 +224,14 @@ impl Scenario {
         clients.filter_map(|c| if let ClientConfig::Application(config) = c { Some(&**config) } else { None })
     }
 
-    /// A producer with Kafka's defaults that knows every broker.
+    /// A producer with Kafka's defaults that bootstraps from every broker.
     pub fn producer(&self, id: i32, name: &str) -> ProducerConfig {
         let bootstrap = self.bootstrap();
         let id = NodeId(id);
         ProducerConfig { id, name: name.into(), bootstrap, allow_auto_topic_creation: false, ..Default::default() }
     }
 
-    /// A consumer of `orders` from its beginning.
+    /// A consumer that reads `orders` from the earliest offset.
     pub fn consumer(&self, id: i32, name: &str) -> ConsumerConfig {
         ConsumerConfig {
             id: NodeId(id),
@@ -238,19 +240,19 @@ impl Scenario {
             topics: vec!["orders".into()],
             auto_offset_reset: OffsetReset::Earliest,
             allow_auto_topic_creation: false,
-            // As in Java, nothing more is fetched while something waits for a poll.
+            // As in Java, fetch nothing more while records are waiting for a poll.
             max_buffered_records: 1,
             application: Some(PollingConfig::default()),
             ..Default::default()
         }
     }
 
-    /// An application that makes `payments` of `orders`.
+    /// An application that consumes `orders` and produces `payments`.
     pub fn application(&self, id: i32, name: &str) -> ApplicationConfig {
         ApplicationConfig::new(self.consumer(id, name), self.producer(id, name))
     }
 
-    /// The nodes' settings that are not Kafka's own.
+    /// The node settings that differ from Kafka's defaults.
     pub fn presets(&self) -> Vec<Preset> {
         let preset = |field: &Field| {
             let value = self.node_config.static_value(field.name)?;
@@ -259,8 +261,8 @@ impl Scenario {
         FIELDS.iter().filter_map(preset).collect()
     }
 
-    /// `broker.rack` of a broker. Controllers have no such setting: the first stands in the rack of the first broker, the second in
-    /// the next rack, and so on.
+    /// Returns a node's rack: `broker.rack` for a broker. Controllers have no such setting and are spread round-robin
+    /// over the brokers' racks, starting with the first broker's.
     pub fn rack(&self, node: NodeId) -> Option<String> {
         if let Some(at) = self.controllers.iter().position(|id| *id == node) {
             let mut racks: Vec<String> = Vec::new();
@@ -288,7 +290,7 @@ pub fn controller_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("controller-{id}"), port: 9093 }
 }
 
-/// Whether a first statement is a scenario's name, or what is to be one.
+/// Whether the first statement has the form of a scenario name, known or not.
 fn is_name(first: &str) -> bool {
     !first.contains(|c: char| c == '=' || c.is_whitespace()) && !["quiet", "static"].contains(&first)
 }

@@ -1,4 +1,4 @@
-//! What goes wrong: faults of machines, disks and links, drawn swarm-style, and members of groups that come and go.
+//! Fault injection: process, disk and network faults chosen by swarm testing, and churn among group members.
 
 use std::ops::Range;
 
@@ -16,14 +16,14 @@ enum Fault {
     Reset,
     PowerLoss,
     DiskFull,
-    // In drawn worlds:
+    // Only in randomly generated worlds:
     SlowDisk,
-    /// One broker hears late of everything.
+    /// One broker receives all metadata updates late.
     LateMetadata,
-    /// A request comes twice, the second time late.
+    /// A request is delivered a second time, later.
     Repeat,
     Errand,
-    /// A producer dies or sleeps, perhaps within a transaction.
+    /// A producer is killed or paused, possibly within a transaction.
     Producer,
 }
 
@@ -40,14 +40,16 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// So long before a fault, and after it, producers of a calm world are busy.
+/// The duration of the load burst before and after each fault in a low-traffic world.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
-    /// At least three faults, from a random choice of kinds, while every producer produces. `None`: time stands still.
+    /// Injects at least three faults, from a random subset of kinds, while every producer is running. Returns `None` if
+    /// the run's time limit was reached.
     pub(super) fn hurt(&mut self) -> Option<()> {
         self.pass(FAULTS_FROM)?;
-        // A run costs what its records cost, and faults hurt what is on its way: most drawn worlds are busy only around them.
+        // Records dominate the cost of a run, and faults affect only those in flight, so most generated worlds are busy
+        // only around faults.
         let is_calm = self.any && self.rng.u8(..10) > 0;
         self.load_all(if is_calm { 1..2 } else { 1..25 });
         if self.any {
@@ -62,7 +64,7 @@ impl Fuzz {
         }
         let wanted = self.rng.u64(3..12) as usize;
         let pause_ms = (FAULTS_TO.as_ms() - FAULTS_FROM.as_ms()) / wanted as u64;
-        // When the undoing of a fault is due.
+        // The actions that undo faults, with their due times.
         let mut undo: Vec<(Time, Action)> = Vec::new();
         while self.faults < 3 || self.world.now() < FAULTS_TO {
             let next = self.world.now().plus_ms(self.rng.u64(0..pause_ms * 2) + 1);
@@ -94,14 +96,15 @@ impl Fuzz {
         }
     }
 
-    /// At most instants nothing is on its way. After a drawn number of steps something is half done.
+    /// Advances a random number of events, so that the fault interrupts work in progress. At most instants nothing is
+    /// in flight.
     fn wait_for_traffic(&mut self) -> Option<()> {
         (0..self.rng.u8(..100)).try_for_each(|_| self.pass(self.world.next_at().unwrap_or(self.world.now())))
     }
 
-    /// Does one fault of these kinds, and returns what undoes it, and when.
+    /// Injects one fault of these kinds, and returns the actions that undo it with their due times.
     fn strike(&mut self, kinds: &[Fault]) -> Vec<(Time, Action)> {
-        // Members of a group come, go, die and sleep too.
+        // Group members also join, leave, crash and pause.
         let has_members = !self.world.scenario().spare.is_empty() || self.has_applications();
         if has_members && self.rng.u8(..3) == 0 {
             return self.member().map(|action| (self.world.now().plus_ms(60_000), action)).into_iter().collect();
@@ -116,7 +119,7 @@ impl Fuzz {
         undoing.into_iter().map(|action| (at, action)).collect()
     }
 
-    /// Does one fault and returns what undoes it: nothing, when it could not be done.
+    /// Injects one fault and returns the actions that undo it, or none if it could not be injected.
     fn one(&mut self, kind: Fault) -> Vec<Action> {
         let servers = self.servers();
         let node = servers[random::index(&mut self.rng, servers.len())];
@@ -168,7 +171,7 @@ impl Fuzz {
             .collect()
     }
 
-    /// Some requests that a node was sent come again, old ones and new ones.
+    /// Replays random requests that a node received, both old and recent.
     fn repeat(&mut self, node: NodeId) {
         for _ in 0..self.rng.u8(1..30) {
             let api_key = REPEATED[random::index(&mut self.rng, REPEATED.len())].code();
@@ -177,7 +180,7 @@ impl Fuzz {
         }
     }
 
-    /// Does something to a member of a group, and returns what undoes it.
+    /// Injects a fault into a group member and returns the action that undoes it.
     fn member(&mut self) -> Option<Action> {
         let scenario = self.world.scenario();
         let applications = scenario.applications().map(|application| application.consumer.id);

@@ -1,5 +1,5 @@
-//! From a seed that breaks a promise to the least that breaks it: fewer actions, and a world with fewer things in it. Whoever
-//! looks on decides how long it may take.
+//! Shrinks a failing run to the fewest actions and the smallest scenario that still violate the invariant. The caller
+//! decides how many steps to spend.
 
 use super::{Fuzz, Outcome};
 use crate::{
@@ -8,35 +8,35 @@ use crate::{
     view::Action,
 };
 
-/// The smallest run found so far that breaks the same promise.
+/// The smallest run found so far that violates the same invariant.
 #[derive(Clone, Debug)]
 pub struct Shrink {
-    /// How its violation begins, up to the colon.
+    /// The invariant's name: the violation message up to the colon.
     promise: String,
     seed: u64,
     best: Found,
-    /// How many actions are left out at once, and from which on.
+    /// The number of actions to drop at once, starting at index `at`.
     width: usize,
     at: usize,
-    /// The next part of the scenario's name to leave out.
+    /// The index of the next scenario option to drop.
     option: usize,
-    /// Something became smaller since the beginning of the round.
+    /// Whether the run has shrunk during this round.
     progress: bool,
 }
 
 #[derive(Clone, Debug)]
 struct Found {
     scenario: String,
-    /// What was done to it before it was healed.
+    /// The actions applied before healing.
     actions: Vec<(Time, Action)>,
-    /// When the promise was broken.
+    /// The time of the violation.
     at: Time,
-    /// All that was done until then.
+    /// All actions up to the violation.
     session: Session,
 }
 
 impl Shrink {
-    /// `None`: the run breaks nothing, or not again.
+    /// Returns `None` if the run has no violation, or it does not reproduce.
     pub fn new(outcome: &Outcome) -> Option<Self> {
         let promise = promise(outcome.violations.first()?).to_owned();
         let scenario = Scenario::parse(&outcome.scenario).ok()?.name;
@@ -45,7 +45,7 @@ impl Shrink {
         Some(Self { promise, seed: outcome.seed, best, width, at: 0, option: 1, progress: false })
     }
 
-    /// Tries to leave something out. `false`: nothing is left that could be.
+    /// Tries one reduction. Returns `false` when none is left to try.
     pub fn step(&mut self) -> bool {
         if self.at < self.best.actions.len() {
             let mut actions = self.best.actions.clone();
@@ -84,7 +84,7 @@ impl Shrink {
         is_smaller
     }
 
-    /// What was done to the world, in the words of links.
+    /// The remaining actions, in link syntax.
     pub fn actions(&self) -> impl Iterator<Item = (Time, String)> {
         self.best.actions.iter().map(|(at, action)| (*at, crate::sim::print_action(action)))
     }
@@ -93,12 +93,12 @@ impl Shrink {
         &self.best.scenario
     }
 
-    /// When the promise is broken.
+    /// The time of the violation.
     pub fn at(&self) -> Time {
         self.best.at
     }
 
-    /// Opens it a second before that.
+    /// A link that opens the run one second before the violation.
     pub fn link(&self) -> String {
         self.best.session.to_link()
     }
@@ -108,9 +108,9 @@ pub(super) fn promise(violation: &str) -> &str {
     violation.split(':').next().unwrap_or_default()
 }
 
-/// Runs these actions and all that follows from them, and looks for the promise.
+/// Runs these actions, heals the world, and returns the run if it violates the invariant.
 fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str) -> Option<Found> {
-    // With traffic that never ends no world comes to rest, whatever else is left out.
+    // With endless traffic no world becomes quiescent, whatever else is dropped.
     let scenario = Scenario::parse(scenario).ok().filter(|s| s.traffic.is_empty() && s.loads.is_empty())?;
     let mut fuzz = Fuzz::of(World::new(scenario, seed));
     fuzz.world.set_tracing(false);
@@ -121,7 +121,7 @@ fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str)
         if breaks(&fuzz.world) {
             break;
         }
-        // What can no longer be done need not be.
+        // Drop actions that are no longer applicable.
         if fuzz.act(action.clone()) {
             done.push((*at, action.clone()));
         }

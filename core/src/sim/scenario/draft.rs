@@ -1,15 +1,15 @@
-//! What somebody builds. The text of the scenario is the one truth: a form shows its lines, and what is chosen there is
-//! written into the text, which is read again. So the two cannot disagree.
+//! A scenario being edited in the cluster builder. The text is the single source of truth: the form shows its lines,
+//! and each choice is written to the text and parsed again, so the two cannot disagree.
 
 use super::{Line, Scenario, write};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
     text: String,
-    /// What the text said when it could last be read, and what was chosen since.
+    /// The lines of the last text that parsed, with the choices made since.
     lines: Vec<Line>,
     wrong: Option<String>,
-    /// The lines are those of a text before this one, which nobody can read.
+    /// Whether the current text fails to parse, so that `lines` reflects an earlier one.
     behind: bool,
 }
 
@@ -29,17 +29,17 @@ impl Draft {
         &self.lines
     }
 
-    /// Why this is no scenario, with the cure.
+    /// The reason why the scenario is invalid, with a suggested fix.
     pub fn wrong(&self) -> Option<&str> {
         self.wrong.as_deref()
     }
 
-    /// Whether the text was written by hand and the lines could not follow.
+    /// Whether the text was edited by hand and does not parse, so that the lines are out of date.
     pub fn is_behind(&self) -> bool {
         self.behind
     }
 
-    /// Somebody wrote it by hand.
+    /// Replaces the text, as after a manual edit.
     pub fn write(&mut self, text: String) {
         self.behind = false;
         match Scenario::read(&text) {
@@ -55,7 +55,7 @@ impl Draft {
         self.text = text;
     }
 
-    /// Gives a choice another value; `None`: the text says nothing of it any more.
+    /// Sets the value of a choice. `None` removes it from the text.
     pub fn choose(&mut self, line: usize, key: &str, value: Option<&str>) {
         let Some(choice) = self.lines.get_mut(line).and_then(|l| l.choices.iter_mut().find(|c| c.key == key)) else {
             return;
@@ -68,9 +68,9 @@ impl Draft {
         self.rewrite("");
     }
 
-    /// Another name; whoever means a topic by it goes on to do so.
+    /// Renames a line. Renaming a topic also updates the references to it.
     pub fn rename(&mut self, line: usize, name: &str) {
-        // A field that is empty for a moment renames nothing.
+        // Ignore a field that is temporarily empty during editing.
         let Some(renamed) = self.lines.get_mut(line).filter(|_| !name.trim().is_empty()) else { return };
         let (kind, before) = (renamed.kind, std::mem::replace(&mut renamed.name, name.trim().into()));
         for line in self.lines.iter_mut().filter(|_| kind == "topic") {
@@ -85,7 +85,8 @@ impl Draft {
         self.rewrite("");
     }
 
-    /// One more topic, producer, consumer, application, traffic, load or accident, such that it has something to do.
+    /// Adds a topic, producer, consumer, application, traffic, load or scheduled fault, with defaults that give it work
+    /// to do.
     pub fn add(&mut self, kind: &str) {
         let is_free = |name: &String| self.lines.iter().all(|line| line.name != *name);
         let topic = self.lines.iter().find(|line| line.kind == "topic").map_or("orders", |line| &line.name);
@@ -101,7 +102,7 @@ impl Draft {
             }
             "consumer" => {
                 let name = ('A'..='Z').map(String::from).find(is_free).unwrap_or_default();
-                // One more like the last: in a group they share the work.
+                // Copy the last consumer, so that members of a group share the work.
                 let last = self.lines.iter().rfind(|line| line.kind == "consumer").cloned();
                 if let Some(mut last) = last {
                     last.choices.retain(|choice| choice.key != "group.instance.id");
@@ -134,7 +135,7 @@ impl Draft {
         self.lines[0].get("opens").parse().unwrap_or_default()
     }
 
-    /// Of brokers that are no more nothing can be said, and they hold no copies.
+    /// Removes the lines of brokers that no longer exist, and caps replication factors at the broker count.
     fn fit(&mut self, brokers: u64) {
         self.lines.retain(|line| line.kind != "broker" || line.name.parse().is_ok_and(|id: u64| id <= brokers));
         for copies in self.lines.iter_mut().flat_map(|line| &mut line.choices).filter(|choice| choice.key == "rf") {
@@ -144,18 +145,19 @@ impl Draft {
         }
     }
 
-    /// The lines as they are now, and one more. Comments at the beginning stay.
+    /// Regenerates the text from the lines and appends `more`. Leading comments are kept.
     fn rewrite(&mut self, more: &str) {
         let title = self.text.lines().take_while(|line| line.starts_with('#'));
         let title: String = title.map(|line| format!("{line}\n")).collect();
         self.write(format!("{title}{}{more}", write(&self.lines)));
-        // What was chosen stands in the fields, where it can be chosen again.
+        // The form's fields hold the current choices even if they are invalid, so the user can correct them.
         self.behind = false;
     }
 }
 
 impl Scenario {
-    /// Somebody reads or writes a topic that is not there. Lessons may begin so; whoever builds a cluster has forgotten it.
+    /// Returns an error if a client uses an undeclared topic. Lessons may start that way, but in the builder it is an
+    /// oversight.
     fn without_topic(&self) -> Option<String> {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =

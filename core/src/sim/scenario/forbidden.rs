@@ -1,10 +1,11 @@
-//! What Kafka's clients refuse before they run: settings that do not go together. What brokers refuse they say themselves (`trial.rs`).
+//! Conflicting settings that Kafka's clients reject at startup. Brokers report their own rejections (`trial.rs`).
 
 use super::{Scenario, text};
 use crate::client::{Acks, ProducerConfig};
 
 impl Scenario {
-    /// Kafka's sentence, and whom it is about. `text` is what the scenario was read from: it says what was asked for in so many words.
+    /// Returns Kafka's error message, prefixed with the client's name. `text` is the scenario's source, which shows
+    /// which settings were explicit.
     pub(super) fn forbidden(&self, text: &str) -> Option<String> {
         self.producers_settings(text).or_else(|| self.heartbeats())
     }
@@ -12,7 +13,7 @@ impl Scenario {
     /// `ProducerConfig.postProcessAndValidateIdempotenceConfigs` and `KafkaProducer.configureDeliveryTimeout`
     fn producers_settings(&self, text: &str) -> Option<String> {
         let default = ProducerConfig::default().delivery_timeout_ms;
-        // By default it is on where it can be: only who asks for it is refused.
+        // By default idempotence is enabled only where possible, so only an explicit setting is rejected.
         let statements: Vec<_> = text::statements(text).iter().map(|statement| text::words(&statement.text)).collect();
         let asks = |name: &str| {
             let mut about = statements.iter().filter(|words| words.get(1).is_some_and(|word| word == name));
@@ -32,7 +33,7 @@ impl Scenario {
         })
     }
 
-    /// `Heartbeat`
+    /// Checks the heartbeat interval against the session timeout (`Heartbeat`).
     fn heartbeats(&self) -> Option<String> {
         let consumers = self.consumers().chain(self.applications().map(|application| &application.consumer));
         let mut members = consumers.filter(|c| c.group_id.is_some());

@@ -1,4 +1,4 @@
-//! The scenarios that have names, each a text in the folder beside this file. Its first line says what it is.
+//! The named scenarios, each a text file in the `library` directory. The first line of each is its description.
 
 /// Names and texts.
 const SCENARIOS: &[(&str, &str)] = &[
@@ -22,7 +22,7 @@ const SCENARIOS: &[(&str, &str)] = &[
     ("compaction", include_str!("library/compaction.txt")),
 ];
 
-/// What somebody who builds a cluster may begin with.
+/// The scenarios offered as templates in the cluster builder.
 const STARTS: &[&str] = &[
     "sandbox",
     "one-broker",
@@ -38,17 +38,17 @@ const STARTS: &[&str] = &[
     "compaction",
 ];
 
-/// Names and texts.
+/// Returns the name and text of each builder template.
 pub fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
     STARTS.iter().map(|name| (*name, text_of(name).expect("a start is a scenario")))
 }
 
-/// Names of the scenarios there are, with a sentence each.
+/// Returns each scenario's name and one-line description.
 pub fn scenarios() -> impl Iterator<Item = (&'static str, &'static str)> {
     SCENARIOS.iter().map(|(name, text)| (*name, text.lines().next().unwrap_or_default().trim_start_matches("# ")))
 }
 
-/// What the scenario of that name says. The error names those there are.
+/// Returns the text of a named scenario. The error lists the valid names.
 pub(super) fn text_of(name: &str) -> Result<&'static str, String> {
     let found = SCENARIOS.iter().find(|(known, _)| *known == name).map(|(_, text)| *text);
     let known = || SCENARIOS.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");

@@ -1,5 +1,5 @@
-//! A scenario written down: a line for each thing that it is made of, with all that can be chosen there. A form shows these
-//! lines, and what they say is the scenario's text again.
+//! Converts a scenario to lines, one per component, each with all of its settings. The form displays these lines, and
+//! they serialize back to the scenario's text.
 
 use std::{fmt::Write as _, sync::OnceLock};
 
@@ -17,44 +17,45 @@ use crate::{
     view::Action,
 };
 
-/// One thing: `topic orders partitions=3 rf=3`.
+/// One component of a scenario, such as `topic orders partitions=3 rf=3`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
-    /// `topic`, `producer`, `consumer`, `application`, `broker`, `traffic`, `load` or `accident`. Empty: what is said of the whole cluster.
+    /// `topic`, `producer`, `consumer`, `application`, `broker`, `traffic`, `load` or `accident`. Empty for the
+    /// cluster-wide settings.
     pub kind: &'static str,
     pub name: String,
     pub choices: Vec<Choice>,
 }
 
-/// One setting of it.
+/// One setting of a line.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Choice {
     pub key: &'static str,
     pub value: String,
-    /// What it is when nobody says anything.
+    /// The value if the text does not set it.
     pub default: String,
-    /// Whether the text says it.
+    /// Whether the text sets it explicitly.
     pub said: bool,
 }
 
 impl Choice {
-    /// Said only when it is something else than the default.
+    /// Creates a choice that is written only if it differs from the default.
     fn new(key: &'static str, value: impl ToString, default: impl ToString) -> Self {
         let (value, default) = (value.to_string(), default.to_string());
         Self { key, said: value != default, value, default }
     }
 
-    /// What people look for: it is said in any case.
+    /// Creates a choice that is always written, because readers look for it.
     fn always(key: &'static str, value: impl ToString) -> Self {
         Self { key, value: value.to_string(), default: String::new(), said: true }
     }
 
-    /// What it is for, in a sentence.
+    /// A one-sentence description of the setting.
     pub fn words(&self) -> &'static str {
         own_words(self.key).map_or_else(|| kafkas(self.key).map_or("", |key| key.documentation), |(_, words)| words)
     }
 
-    /// What may stand there, where that is one of few values.
+    /// The allowed values, if there are only a few.
     pub fn values(&self) -> Vec<&'static str> {
         match (own_words(self.key), kafkas(self.key)) {
             (Some((values, _)), _) => values.split(',').filter(|value| !value.is_empty()).collect(),
@@ -65,7 +66,7 @@ impl Choice {
     }
 }
 
-/// Keys of topics first: their values are those of brokers, in finer units.
+/// Looks up a Kafka config key. Topic keys come first: they take the same values as the broker's, in finer units.
 fn kafkas(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
@@ -77,7 +78,7 @@ pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
     known.unwrap_or(value)
 }
 
-/// Values and sentence of what is not in Kafka's table of keys.
+/// Returns the allowed values and description of a setting that is not in Kafka's config table.
 fn own_words(key: &str) -> Option<(&'static str, &'static str)> {
     type Row = (&'static str, &'static str, &'static str);
     static ROWS: OnceLock<Vec<Row>> = OnceLock::new();
@@ -93,7 +94,7 @@ fn own_words(key: &str) -> Option<(&'static str, &'static str)> {
 }
 
 impl Line {
-    /// Without a line's end; nothing when nothing is said of a broker or of all.
+    /// Formats the line without a trailing newline. A broker or cluster line with no explicit settings is empty.
     pub fn text(&self) -> String {
         let said = self.choices.iter().filter(|choice| choice.said);
         let said: Vec<String> = said.map(|choice| format!("{}={}", choice.key, quoted(&choice.value))).collect();
@@ -104,22 +105,22 @@ impl Line {
         }
     }
 
-    /// The value of a choice that it has.
+    /// Returns the value of a choice, or an empty string if the line has no such key.
     pub fn get(&self, key: &str) -> &str {
         self.choices.iter().find(|choice| choice.key == key).map_or("", |choice| &choice.value)
     }
 }
 
-/// The text of lines, which [`Scenario::read`] reads.
+/// Formats lines as text that [`Scenario::read`] accepts.
 pub fn write(lines: &[Line]) -> String {
     let mut text = String::new();
     for line in lines.iter().map(Line::text).filter(|line| !line.is_empty()) {
-        writeln!(text, "{line}").expect("text grows");
+        writeln!(text, "{line}").expect("writing to a String cannot fail");
     }
     text
 }
 
-/// Blanks and commas would divide it, and a leading `#` would begin a comment.
+/// Quotes a value that contains spaces or commas, which would split it, or a leading `#`, which would start a comment.
 fn quoted(value: &str) -> String {
     let value = value.replace(['"', '\n'], "");
     if value.starts_with('#') || value.contains(|c: char| c == ',' || c.is_whitespace()) {
@@ -130,7 +131,7 @@ fn quoted(value: &str) -> String {
 }
 
 impl Scenario {
-    /// All that it is made of, in the order in which it has to be said.
+    /// Returns the scenario's components in the order in which they must be declared.
     pub fn lines(&self) -> Vec<Line> {
         let line = |kind, name: &str, choices| Line { kind, name: name.into(), choices };
         let mut lines = vec![line("", "", self.of_all())];
@@ -159,7 +160,7 @@ impl Scenario {
             Choice::new("fsync", ms(self.fsync_us), ms(otherwise.fsync_us)),
             Choice::new("opens", self.opens_at.as_ms(), otherwise.opens_at.as_ms()),
         ];
-        // What a topic or a client can say as well is said of those.
+        // Settings that topics or clients also have are listed on their lines instead.
         let of_nodes = |choice: &Choice| {
             table::key(Scope::Topic, choice.key).is_none() && !client_settings().any(|known| known == choice.key)
         };
@@ -170,7 +171,7 @@ impl Scenario {
     fn of_broker(&self, id: NodeId) -> Vec<Choice> {
         let mut config = self.node_config.clone();
         for (_, key, value) in self.of_one_broker.iter().filter(|(broker, ..)| *broker == id) {
-            field(key).expect("the scenario was read").set(&mut config, value);
+            field(key).expect("the key was validated when the scenario was parsed").set(&mut config, value);
         }
         of_node(&config, &self.node_config).collect()
     }
@@ -183,14 +184,14 @@ impl Scenario {
             let said = topic.configs.iter().find(|(known, _)| known == key);
             let default = self.default_of_topic(key);
             let value = said.map_or_else(|| default.clone(), |(_, value)| value.clone());
-            // A topic keeps what it says, also where brokers say the same.
+            // Keep a topic's explicit setting even if it equals the broker default.
             Choice { key, value, default, said: said.is_some() }
         };
         let configs = TOPIC_ACTED_ON.iter().copied().chain(own).map(config);
         [Choice::always("partitions", topic.partitions), copies].into_iter().chain(configs).collect()
     }
 
-    /// What the brokers say of topics that say nothing.
+    /// Returns the broker default for a topic setting.
     fn default_of_topic(&self, key: &str) -> String {
         let Some(key) = table::key(Scope::Topic, key) else { return String::new() };
         let of_brokers = key.synonyms.first().and_then(|synonym| field(synonym.name));
@@ -201,11 +202,11 @@ impl Scenario {
         let default = match client {
             ClientConfig::Producer(_) => ClientConfig::Producer(Box::new(self.producer(0, ""))),
             ClientConfig::Consumer(_) => ClientConfig::Consumer(Box::new(self.consumer(0, ""))),
-            // Its group and its transactional id have its name.
+            // An application's group id and transactional id default to its name.
             ClientConfig::Application(_) => ClientConfig::Application(Box::new(self.application(0, client.name()))),
         };
         let by_hand = client.get("commit") != "auto";
-        // What the application does stands at the end of the settings and decides on `enable.auto.commit`.
+        // The application's behaviour comes last in the settings and determines `enable.auto.commit`.
         let choice = |key: &&'static str| match *key {
             "subscribe" | "into" => Choice::always(key, client.get(key)),
             "enable.auto.commit" => Choice::new(key, client.get(key), !by_hand),
@@ -253,11 +254,11 @@ fn of_node<'a>(config: &'a NodeConfig, default: &'a NodeConfig) -> impl Iterator
     FIELDS.iter().map(|field| Choice::new(field.name, field.get(config), field.get(default)))
 }
 
-/// What happens, as [`crate::sim::read_action`] reads it.
+/// Formats a scheduled fault's actions as [`crate::sim::read_action`] parses them.
 fn said(accident: &Accident) -> String {
     let action = |action: &Action| {
         let text = print_action(action);
-        // Between blanks there is always a word.
+        // The space-separated form cannot express an empty argument.
         if text.contains("::") || text.ends_with(':') { text } else { text.replace(':', " ") }
     };
     let all = |actions: &Vec<Action>| actions.iter().map(action).collect::<Vec<_>>().join("; ");

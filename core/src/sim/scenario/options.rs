@@ -1,4 +1,4 @@
-//! What one statement says: something of all (`rf=1`, `acks=0`, `quiet`), or that something or somebody is there.
+//! Applies one scenario statement: a global option (`rf=1`, `acks=0`, `quiet`) or the declaration of a component.
 
 use super::{
     Scenario,
@@ -90,7 +90,7 @@ impl Scenario {
             ("fsync", _) => self.fsync_us = us()?,
             ("opens", _) => self.opens_at = crate::seam::Time::from_ms(at_most("milliseconds", 600_000)?),
             ("partitions" | "rf", _) => {
-                // Of all topics: as many as there can be.
+                // This applies to all topics, so clamp it to the maximum instead of rejecting it.
                 let most = if key == "rf" { self.brokers.len() as u64 } else { MAX_TOPIC_PARTITIONS };
                 let value = number(key)?.min(most).to_string();
                 return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, &value));
@@ -109,7 +109,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// A setting by Kafka's name, of all topics, of all clients that have it, or of all nodes.
+    /// Applies a Kafka setting to all topics, to all clients that have it, or to all nodes.
     fn set_of_all(&mut self, key: &str, value: &str) -> Result<(), String> {
         if table::key(Scope::Topic, key).is_some() {
             return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, value));
@@ -143,7 +143,7 @@ impl Scenario {
     }
 }
 
-/// Reads a setting of a node: its value as Kafka would write it, and where it belongs.
+/// Parses a node setting. Returns its value in Kafka's canonical form, and its config field.
 pub(super) fn node_setting(key: &str, value: &str) -> Result<(String, &'static crate::config::fields::Field), String> {
     let known = table::key(Scope::Broker, key).ok_or_else(|| unknown(key))?;
     let field = field(key).ok_or_else(|| format!("{key}: the lab does not implement this setting yet; remove it"))?;
@@ -155,7 +155,7 @@ pub(super) fn node_setting(key: &str, value: &str) -> Result<(String, &'static c
     Ok((value, field))
 }
 
-/// Kafka's names of all that a scenario can set and the lab acts on: of topics, of clients, of nodes.
+/// Returns the Kafka names of the topic, client and node settings that a scenario can set and the lab implements.
 pub fn settings() -> impl Iterator<Item = &'static str> {
     TOPIC_ACTED_ON.iter().copied().chain(client_settings()).chain(FIELDS.iter().map(|field| field.name))
 }

@@ -1,6 +1,6 @@
-//! What a scenario is made of by name: topics, producers, consumers, brokers, and what happens by itself.
+//! The named components of a scenario: topics, producers, consumers, brokers, and scheduled traffic and faults.
 //!
-//! `producer P1 acks=0` says the same as `producer P1` and then `P1.acks=0`.
+//! `producer P1 acks=0` is equivalent to `producer P1` followed by `P1.acks=0`.
 
 use super::{Accident, Load, Scenario, TopicSpec, Traffic, lines::canonical, options::node_setting};
 use crate::{
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// Something that has a name, and its index; of a broker its id.
+/// A named component, identified by its index, or by its id for a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Topic(usize),
@@ -22,11 +22,11 @@ pub(super) enum Part {
     Broker(NodeId),
 }
 
-/// When traffic begins: the cluster is up, and its topics are there.
+/// The default start of traffic, once the cluster is up and its topics exist.
 pub(super) const TRAFFIC_FROM: Time = Time::from_ms(4000);
 
 impl Scenario {
-    /// Adds somebody or something, or says more of what is there already.
+    /// Adds a component, or applies more settings to an existing one.
     pub(super) fn add_part(&mut self, kind: &str, name: &str, settings: &[&str]) -> Result<(), String> {
         let part = match (self.part(name), kind) {
             (Some(part), _) if self.kind_of(part) == kind => part,
@@ -91,7 +91,7 @@ impl Scenario {
         client().or_else(broker).or_else(topic)
     }
 
-    /// Whose setting `P1.acks` is. Names may have dots, too.
+    /// Splits a key such as `P1.acks` into its component and setting. Names may also contain dots.
     pub(super) fn part_and_key<'a>(&self, key: &'a str) -> Option<(Part, &'a str)> {
         key.match_indices('.').find_map(|(dot, _)| Some((self.part(&key[..dot])?, &key[dot + 1..])))
     }
@@ -214,7 +214,7 @@ impl Scenario {
             match pair(setting)? {
                 ("from", ms) => load.from = Time::from_ms(number(setting, ms)?),
                 ("rate", records) => load.records_per_second = at_most(setting, records, 10_000)?,
-                // What fits into a request (`max.request.size`).
+                // A record must fit into one request (`max.request.size`).
                 ("size", bytes) => load.size_bytes = at_most(setting, bytes, 1_000_000)?,
                 ("keys", count) => load.keys = number(setting, count)?,
                 ("by", name) => load.producer = self.producers_called(name)?[0],
@@ -229,7 +229,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// `accident "kill 1 | cut 1 2; cut 1 3" at=9000`: one of the two, in the console's words.
+    /// Adds a scheduled fault. `accident "kill 1 | cut 1 2; cut 1 3" at=9000` runs one of the two alternatives, written
+    /// in console syntax.
     pub(super) fn add_accident(&mut self, actions: &str, settings: &[&str]) -> Result<(), String> {
         let mut at = self.opens_at;
         for setting in settings {
@@ -262,18 +263,19 @@ pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -
 
 const NOBODY: &str = "there is no producer; write a line such as producer P1 above";
 
-/// P1 is 1001. Links, lessons and seeds know clients by these numbers, so that a name always gets the same.
+/// Returns a producer's node id; P1 is 1001. Links, lessons and seeds refer to clients by id, so the mapping must be
+/// stable.
 fn producer_id(name: &str) -> Option<i32> {
     (1..=100).find(|i| name == format!("P{i}")).map(|i| 1000 + i)
 }
 
-/// A is 1101.
+/// Returns a consumer's node id; A is 1101.
 fn consumer_id(name: &str) -> Option<i32> {
     let letter = ('A'..='Z').position(|letter| name == letter.to_string())?;
     Some(1101 + letter as i32)
 }
 
-/// T1 is 1201.
+/// Returns an application's node id; T1 is 1201.
 fn application_id(name: &str) -> Option<i32> {
     (1..=9).find(|i| name == format!("T{i}")).map(|i| 1200 + i)
 }
