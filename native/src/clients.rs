@@ -1,5 +1,5 @@
-//! Core's own producer and consumer over real sockets: the machines that the page simulates, driven by the same driver.
-//! One that is dropped ends at once, as if its process was killed.
+//! Core's producer and consumer over real sockets: the same state machines that the page simulates, run by the native
+//! driver. Dropping a client stops it immediately, as if its process were killed.
 
 use std::{ops::Deref, time::Duration};
 
@@ -32,13 +32,13 @@ use crate::{
     node::random_u64,
 };
 
-/// Pull queues are looked at this often although nothing happened.
+/// The longest wait before a client's queues are polled again.
 const LOOK: Duration = Duration::from_millis(20);
 
-/// How long a consumer that ends waits for its coordinator.
+/// The time that a closing consumer waits for its coordinator.
 pub const CLOSE_WITHIN: Duration = Duration::from_secs(5);
 
-/// Runs `body` on an event loop of its own.
+/// Runs `body` on a new single-threaded event loop.
 pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = LocalSet::new().block_on(&runtime, body);
@@ -47,8 +47,8 @@ pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     result
 }
 
-/// A client runs for as long as somebody has it. Its driver's tasks alone would keep it going: a producer that was dropped would
-/// go on with its transaction, and take its transactional id back from its successor.
+/// Kills a client's driver on drop. Otherwise the driver's tasks would keep it running: a dropped producer would
+/// continue its transaction and reclaim its transactional ID from its successor.
 pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 
 impl<M: Machine + 'static> Deref for Running<M> {
@@ -72,13 +72,13 @@ pub(crate) fn drive<M: Machine + 'static>(
     start: impl FnOnce(&mut Ctx<'_>) -> M,
 ) -> Running<M> {
     let limits = Limits { frame_max: 512 << 20, ..Limits::default() };
-    let no_jobs = |_| -> JobResult { unreachable!("clients ask for no jobs") };
+    let no_jobs = |_| -> JobResult { unreachable!("clients never submit jobs") };
     let started =
         Driver::start(id, NoFiles, outbox, clock, limits, no_jobs, |ctx| Ok::<_, std::convert::Infallible>(start(ctx)));
     Running(started.unwrap_or_else(|never| match never {}))
 }
 
-/// A producer that is running.
+/// A running producer.
 pub struct RunningProducer(Running<Producer>);
 
 impl RunningProducer {
@@ -87,7 +87,7 @@ impl RunningProducer {
         Self::open(bootstrap, config, Clock::start(), outbox)
     }
 
-    /// One that tells what it does ([`Self::take_events`]), in the time of `clock`.
+    /// Starts a producer that traces events ([`Self::take_events`]), timed by `clock`.
     pub fn traced(bootstrap: &str, config: ProducerConfig, clock: Clock) -> Outcome<Self> {
         let outbox = Outbox::new(config.id, 0, true);
         Self::open(bootstrap, config, clock, outbox)
@@ -107,7 +107,7 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.view())
     }
 
-    /// Hands over one record, waiting while the buffer is full. Deliveries that come meanwhile are returned.
+    /// Sends one record, waiting while the buffer is full. Returns the deliveries that completed during the wait.
     pub async fn send(&self, record: Record) -> Outcome<Vec<Delivery>> {
         let mut deliveries = Vec::new();
         loop {
@@ -123,7 +123,7 @@ impl RunningProducer {
         Ok(deliveries)
     }
 
-    /// Hands over records until the buffer is full, and returns how many. The clock is read once for all of them.
+    /// Sends records until the buffer is full, and returns how many were accepted. Reads the clock only once.
     pub(crate) fn send_many(&self, records: impl Iterator<Item = Record>) -> Outcome<u64> {
         self.0.with(|producer, ctx| {
             let mut taken = 0;
@@ -142,7 +142,7 @@ impl RunningProducer {
         self.0.with(|producer, _| producer.take_deliveries())
     }
 
-    /// Sends what is buffered and waits until all is acknowledged or given up.
+    /// Sends the buffered records and waits until each is acknowledged or has failed.
     pub async fn flush(&self) -> Vec<Delivery> {
         self.begin_flush();
         let mut deliveries = self.deliveries();
@@ -154,18 +154,18 @@ impl RunningProducer {
         deliveries
     }
 
-    /// Sends what is buffered, without waiting.
+    /// Starts sending the buffered records, without waiting.
     pub fn begin_flush(&self) {
         self.0.step(Input::Command(Command::Flush));
     }
 
-    /// `beginTransaction`: what is sent from now on counts together, or not at all.
+    /// Begins a transaction, like `beginTransaction`.
     pub fn begin(&self) {
         self.0.with(|producer, ctx| producer.begin(ctx.ms()));
     }
 
-    /// Commits the transaction or aborts it, and says whether it was committed. An error: another producer has its
-    /// transactional id, and this one is of no use any more.
+    /// Commits or aborts the transaction, and returns whether it was committed. Fails if another producer with the same
+    /// transactional ID has fenced this one, which is then unusable.
     pub async fn end(&self, committed: bool) -> Outcome<bool> {
         self.0.with(|producer, _| producer.end(committed));
         self.0.step(Input::Wake);
@@ -173,23 +173,23 @@ impl RunningProducer {
             let (outcome, is_fenced) = self.0.with(|producer, _| (producer.take_outcome(), producer.is_fenced()));
             match outcome {
                 Some(committed) => return Ok(committed),
-                None if is_fenced => return Err(Failure::new("another producer has its transactional id")),
+                None if is_fenced => return Err(Failure::new("the producer was fenced by another producer with the same transactional id")),
                 None => self.stirred().await,
             }
         }
     }
 
-    /// Records that are buffered or under way.
+    /// Returns the number of records that are buffered or in flight.
     pub fn waiting(&self) -> u64 {
         self.0.read(|producer, _, _| producer.waiting())
     }
 
-    /// Waits until something has happened, or a moment.
+    /// Waits until the producer has handled an input, or for a short timeout.
     pub async fn stirred(&self) {
         let _ = timeout(LOOK, self.0.stirred()).await;
     }
 
-    /// What goes wrong now, if anything: "cannot connect to ...".
+    /// Returns the current error, if any, such as "cannot connect to ...".
     pub fn last_error(&self) -> Option<String> {
         self.0.read(|producer, _, _| producer.view().last_error)
     }
@@ -213,7 +213,7 @@ impl RunningProducer {
     }
 }
 
-/// A consumer that is running.
+/// A running consumer.
 pub struct RunningConsumer(Running<Consumer>);
 
 impl RunningConsumer {
@@ -232,12 +232,12 @@ impl RunningConsumer {
         self.0.read(|consumer, _, _| consumer.view())
     }
 
-    /// Records that have come, without waiting.
+    /// Returns the records fetched so far, without waiting.
     pub fn take_records(&self) -> Vec<FetchedRecord> {
         self.0.with(|consumer, _| consumer.take_records())
     }
 
-    /// Waits a moment for records; empty when none came.
+    /// Waits briefly for records. The result is empty if none arrived.
     pub async fn poll(&self) -> Vec<FetchedRecord> {
         let records = self.0.with(|consumer, ctx| consumer.poll(ctx));
         if records.is_empty() {
@@ -247,12 +247,12 @@ impl RunningConsumer {
         records
     }
 
-    /// Waits until something has happened, or a moment.
+    /// Waits until the consumer has handled an input, or for a short timeout.
     pub async fn stirred(&self) {
         let _ = timeout(LOOK, self.0.stirred()).await;
     }
 
-    /// Every assigned partition was read to its high watermark.
+    /// Whether every assigned partition has been read to its high watermark.
     pub fn at_end(&self) -> bool {
         self.0.read(|consumer, _, _| consumer.at_end())
     }
@@ -286,12 +286,12 @@ impl RunningConsumer {
         }
     }
 
-    /// What stands where it reads next cannot be read, and why.
+    /// Returns the reason that the data at the current position cannot be read, if it cannot.
     pub fn unreadable(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.unreadable())
     }
 
-    /// Commits and leaves the group, if it is in one; gives up when nobody answers in time.
+    /// Commits offsets and leaves the group, if any. Times out if the coordinator does not respond.
     pub async fn close(&self) {
         self.begin_close();
         let until = Instant::now() + CLOSE_WITHIN;
@@ -300,7 +300,7 @@ impl RunningConsumer {
         }
     }
 
-    /// As [`Self::close`], without waiting.
+    /// Like [`Self::close`], but does not wait.
     pub fn begin_close(&self) {
         self.0.step(Input::Shutdown);
     }
@@ -331,12 +331,12 @@ impl RunningConsumer {
     }
 }
 
-/// A client of any kind that has an application of its own, and is running.
+/// A running client of any kind, with its built-in application.
 pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
-    /// It tells what it does ([`Self::take_events`]), in the time of `clock`. Its events are counted on from `numbering`:
-    /// another one with its id may have told of some.
+    /// Starts a client that traces events ([`Self::take_events`]), timed by `clock`. Event IDs continue from
+    /// `numbering`, because an earlier client with the same ID may have traced events.
     pub fn traced(bootstrap: &str, mut config: ClientConfig, clock: Clock, numbering: Numbering) -> Outcome<Self> {
         config.set_bootstrap(admin::endpoints(bootstrap)?);
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));
@@ -354,34 +354,34 @@ impl RunningClient {
         self.0.read(|process, _, _| process.client().expect("it is a client").client_view())
     }
 
-    /// Its application has had what it read.
+    /// Discards the pending results, which the client's application has already processed.
     pub fn forget_results(&self) {
         self.0.with(|process, _| _ = process.take_results());
     }
 
-    /// Tells its application.
+    /// Sends a command to the client's application.
     pub fn tell(&self, command: ConsumerCommand) {
         self.0.step(Input::Command(Command::Consumer(command)));
     }
 
-    /// It ends what it does, commits and leaves its group.
+    /// Starts a clean shutdown: the client finishes its work, commits and leaves its group.
     pub fn begin_close(&self) {
         self.0.step(Input::Shutdown);
     }
 
-    /// Whether it has ended: it was asked to, or could not go on.
+    /// Whether the client has exited, on request or after a fatal error.
     pub fn is_closed(&self) -> bool {
         self.0.has_exited()
     }
 
-    /// Ends it as SIGKILL ends a process: its sockets close, and its group is told nothing. Says how far its events were
-    /// counted.
+    /// Stops the client as SIGKILL would: its sockets close without notifying its group. Returns its event numbering,
+    /// for a successor.
     pub fn kill(self) -> Numbering {
         self.0.numbering()
     }
 }
 
-/// One of Kafka's tools that is running.
+/// A running Kafka command-line tool.
 pub struct RunningTool(Running<Tool>);
 
 impl RunningTool {
@@ -390,7 +390,7 @@ impl RunningTool {
         Self(drive(id, Clock::start(), Outbox::new(id, 0, false), |ctx| Tool::start_live(config, ctx)))
     }
 
-    /// All that it has printed, and whether it still runs.
+    /// Returns the tool's output so far, and whether it is still running.
     pub fn said(&self) -> (String, bool) {
         self.0.read(|tool, _, _| (tool.said().to_owned(), tool.runs()))
     }
@@ -399,13 +399,13 @@ impl RunningTool {
         self.0.step(Input::Command(Command::Type(line)));
     }
 
-    /// Waits until something has happened, or a moment.
+    /// Waits until the tool has handled an input, or for a short timeout.
     pub async fn stirred(&self) {
         let _ = timeout(LOOK, self.0.stirred()).await;
     }
 }
 
-/// The first delivery that failed, as a failure.
+/// Returns the first failed delivery as an error.
 pub fn check(deliveries: &[Delivery]) -> Outcome {
     for delivery in deliveries {
         if let Err(code) = delivery.result {

@@ -1,4 +1,4 @@
-//! The two clocks a driver hands to its machine.
+//! The monotonic and wall clocks that a driver passes to its state machine.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -6,26 +6,27 @@ use lab_core::seam::{Now, Time};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
-/// Reads the time. All processes of one cluster share an origin on the machine's monotonic clock, so that times in
-/// their views and events can be compared and drawn on one axis.
+/// A time source. All processes of a cluster share an origin on the host's monotonic clock, so that the times in their
+/// views and events are comparable.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     origin_us: u64,
 }
 
-/// Microseconds of the machine's monotonic clock, which all processes share.
+/// Returns the host's monotonic clock, which all processes share, in microseconds.
 pub fn monotonic_us() -> u64 {
     let now = clock_gettime(ClockId::Monotonic);
     now.tv_sec as u64 * 1_000_000 + now.tv_nsec as u64 / 1000
 }
 
 impl Clock {
-    /// Time zero is now.
+    /// Creates a clock whose origin is now.
     pub fn start() -> Self {
         Self { origin_us: monotonic_us() }
     }
 
-    /// Time zero is `origin_us` of the monotonic clock: what the supervisor tells its nodes.
+    /// Creates a clock whose origin is `origin_us` on the monotonic clock. The supervisor passes this value to its
+    /// nodes.
     pub fn with_origin(origin_us: u64) -> Self {
         Self { origin_us: origin_us.min(monotonic_us()) }
     }
@@ -43,10 +44,10 @@ impl Clock {
         Now { mono: self.time(), wall_ms }
     }
 
-    /// When tokio should wake a sleeper that waits for `time`.
+    /// Converts `time` into a tokio deadline.
     pub fn instant(self, time: Time) -> Instant {
         let left = time.0.saturating_sub(self.time().0);
-        // A year is "never", and keeps the addition from overflowing.
+        // Cap the wait at a year, so that the addition cannot overflow.
         Instant::now() + std::time::Duration::from_micros(left.min(31_536_000_000_000))
     }
 }

@@ -1,4 +1,5 @@
-//! Files behind core's [`Disk`]: the page cache is the operating system's, durability is a handle run elsewhere.
+//! Implements core's [`Disk`] with real files. Writes go to the operating system's page cache, and syncs run on another
+//! thread through a handle.
 
 use std::{
     cell::{Cell, RefCell},
@@ -14,28 +15,28 @@ use std::{
 use bytes::Bytes;
 use lab_core::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget};
 
-/// Files kept open at most, whatever the process may: each costs the kernel memory, and opening again costs little.
+/// The maximum number of open files, whatever the process limit. Each costs kernel memory, and reopening is cheap.
 const OPEN_FILES_MOST: usize = 4000;
-/// Fewer would be opened and closed all the time.
+/// The minimum size of the descriptor cache. With fewer, files would be reopened constantly.
 const OPEN_FILES_LEAST: usize = 16;
-/// Attempts to open a file while the process has no descriptor left, 10 ms apart.
+/// The number of attempts, 10 ms apart, to open a file while the process is out of descriptors.
 const PATIENCE: u32 = 1000;
 
 /// A directory of files. All paths are relative to it.
 #[derive(Debug)]
 pub struct FileDisk {
     root: PathBuf,
-    /// By file id: which file it is. Ids are never used again.
+    /// The index into `files` for each file ID. IDs are never reused.
     handles: Vec<Option<usize>>,
     files: Vec<OpenFile>,
-    /// Numbers in `files` that are free.
+    /// Free slots in `files`.
     free: Vec<usize>,
-    /// In order, so that what lies below a directory is found without looking at all else.
+    /// Sorted, so that the files under a directory can be found with a range scan.
     by_path: BTreeMap<String, usize>,
-    /// Files with a descriptor that may be given up, by when they were last used: removed ones are not among them, for no
-    /// name leads back to those.
+    /// An LRU list of the files whose descriptor may be closed. Unlinked files are excluded because they cannot be
+    /// reopened by name.
     idle: RefCell<BTreeMap<u64, usize>>,
-    /// How many may be in `idle`: beyond, the one unused for longest is closed, and opened again when it is needed.
+    /// The capacity of `idle`. Beyond it, the least recently used file is closed, and reopened on demand.
     open_files: Cell<usize>,
     clock: Cell<u64>,
 }
@@ -43,18 +44,18 @@ pub struct FileDisk {
 #[derive(Debug)]
 struct OpenFile {
     path: String,
-    /// The name leads to this file no more: it must not be opened again by name.
+    /// Whether the path no longer refers to this file, which must then not be reopened by name.
     unlinked: bool,
     file: RefCell<Option<Arc<File>>>,
-    /// Its place in `idle`.
+    /// Its key in `idle`.
     last_used: Cell<u64>,
-    /// Kept here, so that an append asks the system for nothing but the write.
+    /// Cached, so that an append needs no system call besides the write.
     len: u64,
     generation: u32,
     users: u32,
 }
 
-/// Makes something durable, on whichever thread it is run.
+/// A pending fsync that can run on any thread.
 #[derive(Debug)]
 pub struct SyncHandle(SyncWork);
 
@@ -66,14 +67,14 @@ enum SyncWork {
 }
 
 impl SyncHandle {
-    /// Waits until it is on the platter.
+    /// Blocks until the target is durable.
     pub fn run(self) -> DiskResult<()> {
         match self.0 {
             SyncWork::File(file) => file.sync_data().map_err(disk_error),
             SyncWork::Path(path) => {
                 match open_patiently(&path) {
                     Ok(file) => file.sync_all().map_err(disk_error)?,
-                    // Renamed away or removed: the directory has to say so durably.
+                    // The file was renamed or removed. Syncing the directory makes that durable.
                     Err(error) if error.kind() == ErrorKind::NotFound => {}
                     Err(error) => return Err(disk_error(error)),
                 }
@@ -85,7 +86,7 @@ impl SyncHandle {
 }
 
 impl FileDisk {
-    /// Works in `root`, which is made when missing.
+    /// Creates a disk in `root`, creating the directory if necessary.
     pub fn new(root: impl Into<PathBuf>) -> DiskResult<Self> {
         let root = root.into();
         fs::create_dir_all(&root).map_err(disk_error)?;
@@ -105,7 +106,7 @@ impl FileDisk {
         &self.root
     }
 
-    /// Path and content of every file, in order of the paths: how a recording begins.
+    /// Returns the path and content of every file, sorted by path. A recording starts with this image.
     pub fn image(&self) -> DiskResult<Vec<(String, Bytes)>> {
         let mut image = Vec::new();
         let mut folders = vec![self.root.clone()];
@@ -115,9 +116,9 @@ impl FileDisk {
                 if path.is_dir() {
                     folders.push(path);
                 } else {
-                    let name = path.strip_prefix(&self.root).expect("it lies below");
+                    let name = path.strip_prefix(&self.root).expect("the path is under the root");
                     let content = match fs::read(&path) {
-                        // The other machine of a combined node has just removed it.
+                        // The other state machine of a combined node has just removed it.
                         Err(error) if error.kind() == ErrorKind::NotFound => continue,
                         content => content.map_err(disk_error)?,
                     };
@@ -129,7 +130,7 @@ impl FileDisk {
         Ok(image)
     }
 
-    /// What [`lab_core::seam::Output::Sync`] asks for, ready to be run on another thread.
+    /// Prepares the work for [`lab_core::seam::Output::Sync`], to be run on another thread.
     pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
@@ -138,21 +139,21 @@ impl FileDisk {
         SyncHandle(work.unwrap_or_else(SyncWork::Failed))
     }
 
-    /// The file of a slice, for a driver that copies from file to socket. `None`: it is closed, or was truncated since
-    /// the slice was taken.
+    /// Returns the file of a slice, for a zero-copy send. Returns `None` if it is closed, or was truncated since the
+    /// slice was taken.
     pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
         let (file, handle) = self.opened(slice.file).ok()?;
         (file.generation == slice.generation).then_some(handle)
     }
 
-    /// The bytes of a slice. Fails when the file was truncated since the slice was taken: they may be others now.
+    /// Reads a slice. Fails if the file was truncated since the slice was taken, because the bytes may have changed.
     pub fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
         if self.file(slice.file)?.generation != slice.generation {
-            return Err(DiskError::Broken("the file was truncated meanwhile".into()));
+            return Err(DiskError::Broken("the file was truncated before it could be read".into()));
         }
         let bytes = self.read_at(slice.file, slice.position, slice.len as usize)?;
         if bytes.len() != slice.len as usize {
-            return Err(DiskError::Broken("the file is shorter than it was".into()));
+            return Err(DiskError::Broken("the file is shorter than expected".into()));
         }
         Ok(bytes)
     }
@@ -166,7 +167,7 @@ impl FileDisk {
         Ok(&self.files[self.number(id)?])
     }
 
-    /// The file with its descriptor, opened again if it was closed for being idle.
+    /// Returns the file and its descriptor, reopening it if the descriptor was evicted.
     fn opened(&self, id: FileId) -> DiskResult<(&OpenFile, Arc<File>)> {
         let number = self.number(id)?;
         let open = &self.files[number];
@@ -187,7 +188,7 @@ impl FileDisk {
         Ok((open, file))
     }
 
-    /// Notes that a file with a descriptor is used now.
+    /// Marks a file as most recently used.
     fn used(&self, number: usize, open: &OpenFile) {
         self.clock.set(self.clock.get() + 1);
         let mut idle = self.idle.borrow_mut();
@@ -199,13 +200,13 @@ impl FileDisk {
     fn close_idle(&self) {
         let mut idle = self.idle.borrow_mut();
         while idle.len() > self.open_files.get() {
-            let (_, oldest) = idle.pop_first().expect("there are more than may be");
+            let (_, oldest) = idle.pop_first().expect("the list is over capacity");
             *self.files[oldest].file.borrow_mut() = None;
         }
     }
 
-    /// Opens, and when the process has no descriptor left (sockets need some too), keeps only half as many files open from
-    /// then on and tries again.
+    /// Calls `open`. If the process is out of descriptors, which sockets need too, permanently halves the descriptor
+    /// cache and retries.
     fn with_room<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             let opened = open();
@@ -219,23 +220,23 @@ impl FileDisk {
         }
     }
 
-    /// `path` below the root.
+    /// Validates `path` and resolves it against the root.
     fn path(&self, path: &str) -> DiskResult<PathBuf> {
         let plain = path.split('/').all(|part| !part.is_empty() && part != "." && part != "..");
-        if plain { Ok(self.root.join(path)) } else { Err(DiskError::Broken(format!("{path:?} is no path of a disk"))) }
+        if plain { Ok(self.root.join(path)) } else { Err(DiskError::Broken(format!("{path:?} is not a valid path on the disk"))) }
     }
 
-    /// Takes the open files at or below `path` out of the names.
+    /// Removes the open files at or under `path` from the path index, and returns them.
     fn take_below(&mut self, path: &str) -> Vec<(String, usize)> {
         let mut taken: Vec<(String, usize)> = self.by_path.remove_entry(path).into_iter().collect();
-        // What begins with `path/`: `0` is the next character after `/`.
+        // The range of paths that start with `path/`: `0` is the character after `/`.
         let (from, to) = (format!("{path}/"), format!("{path}0"));
         let below: Vec<String> = self.by_path.range(from..to).map(|(name, _)| name.clone()).collect();
         taken.extend(below.into_iter().filter_map(|name| self.by_path.remove_entry(&name)));
         taken
     }
 
-    /// Names at or below `path` lead nowhere or elsewhere from now on.
+    /// Marks the open files at or under `path` as unlinked.
     fn unlink(&mut self, path: &str) {
         for (_, number) in self.take_below(path) {
             let open = &mut self.files[number];
@@ -301,7 +302,7 @@ impl Disk for FileDisk {
             if !open.unlinked {
                 self.by_path.remove(&open.path);
             }
-            // A file that is opened again begins at generation 0 in another id, so no slice of this one fits it.
+            // A reopened file gets a new ID, so old slices cannot match it although its generation restarts at 0.
             self.free.push(number);
         }
     }
@@ -320,7 +321,7 @@ impl Disk for FileDisk {
                 Ok(position)
             }
             Err(error) => {
-                // Half a batch must not stay: the next append would make it part of the log.
+                // Roll back a partial write, or the next append would make it part of the log.
                 handle.set_len(position).map_err(disk_error)?;
                 Err(disk_error(error))
             }
@@ -414,7 +415,7 @@ impl Disk for FileDisk {
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()> {
         let (full_from, full_to) = (self.path(from)?, self.path(to)?);
         let renamed = match fs::rename(&full_from, &full_to) {
-            // Nothing there, or no directory to put it in.
+            // Either the source or the target directory is missing.
             Err(error) if error.kind() == ErrorKind::NotFound && to.contains('/') => {
                 fs::create_dir_all(full_to.parent().unwrap_or(&self.root)).map_err(disk_error)?;
                 fs::rename(full_from, full_to)
@@ -468,13 +469,13 @@ impl Disk for FileDisk {
     }
 }
 
-/// Whether this is a file, or a directory with one in it or below.
+/// Whether `entry` is a file, or a directory that contains a file at any depth.
 fn holds_a_file(entry: &fs::DirEntry) -> io::Result<bool> {
     if !entry.file_type()?.is_dir() {
         return Ok(true);
     }
     let inner = match fs::read_dir(entry.path()) {
-        // The other machine of a combined node has just removed it.
+        // The other state machine of a combined node has just removed it.
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
         inner => inner?,
     };
@@ -486,12 +487,12 @@ fn holds_a_file(entry: &fs::DirEntry) -> io::Result<bool> {
     Ok(false)
 }
 
-/// Opened for appending, so that the system finds the end by itself: a write never lands anywhere else.
+/// Opens a file for reading and positional writes, creating it if necessary.
 fn open_or_create(path: &Path) -> io::Result<File> {
     OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)
 }
 
-/// Writes all parts, in one call when the system takes them at once. Returns their length.
+/// Writes all parts at `position`, in a single system call if possible. Returns their total length.
 fn write_all(file: &File, position: u64, parts: &[&[u8]]) -> io::Result<u64> {
     let mut slices: Vec<IoSlice<'_>> = parts.iter().map(|part| IoSlice::new(part)).collect();
     let mut rest = &mut slices[..];
@@ -520,13 +521,13 @@ fn sync_directory(path: &Path) -> io::Result<()> {
     }
 }
 
-/// The process, or the machine, has as many files open as it may.
+/// Whether the process or the system has reached its limit of open files.
 fn lacks_descriptors(error: &io::Error) -> bool {
     let codes = [rustix::io::Errno::MFILE, rustix::io::Errno::NFILE].map(|errno| errno.raw_os_error());
     error.raw_os_error().is_some_and(|code| codes.contains(&code))
 }
 
-/// For threads that may wait: others give descriptors back within moments.
+/// Opens a file, retrying while descriptors are exhausted. Blocks, so call it only on a thread that may wait.
 fn open_patiently(path: &Path) -> io::Result<File> {
     for _ in 0..PATIENCE {
         match File::open(path) {
@@ -537,7 +538,7 @@ fn open_patiently(path: &Path) -> io::Result<File> {
     File::open(path)
 }
 
-/// Half of what the process may open: sockets and what the threads of the disk hold need the rest.
+/// Returns the descriptor cache's size: half the process limit, which leaves the rest for sockets and the disk threads.
 fn open_files() -> usize {
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
     let half = limit.map_or(usize::MAX, |limit| usize::try_from(limit).unwrap_or(usize::MAX) / 2);

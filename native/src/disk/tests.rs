@@ -1,4 +1,4 @@
-//! Files as a disk: what every disk promises, and what is the file system's own.
+//! Tests of `FileDisk`: the common `Disk` contract, and behaviour specific to the file system.
 
 use lab_core::{
     disk::suite,
@@ -81,7 +81,7 @@ fn without_a_descriptor_left_fewer_files_stay_open() {
     (0..100).for_each(|i| {
         disk.open(&format!("f{i}")).unwrap();
     });
-    // The process may open three fewer than it has open now.
+    // The process is three descriptors over its limit.
     let left = Cell::new(3);
     let open = || {
         if with_descriptor(&disk) + left.get() > 99 {
@@ -112,7 +112,7 @@ fn a_removed_file_stays_open_for_those_who_have_it() {
     assert_eq!((with_descriptor(&disk), disk.by_path.len()), (0, 0));
 }
 
-/// `/dev/full` takes every write and answers that the disk is full.
+/// Every write to `/dev/full` fails with "disk full".
 #[test]
 fn a_full_disk_is_called_that() {
     let (dir, mut disk) = scratch();
@@ -130,21 +130,23 @@ fn a_log_lives_in_files_and_comes_back() {
         batch.push(i, None, Some(b"value"), &[]);
         assert_eq!(log.validate_and_append(&mut disk, &batch.build(), 3, i).unwrap().base_offset, i);
     }
-    // No goodbye: as after `kill -9`.
+    // Drop without closing, as after `kill -9`.
     drop((log, disk));
     let mut disk = FileDisk::new(dir.path()).unwrap();
     let (log, recovery) = Log::open(&mut disk, "orders-0", LogConfig::default(), false).unwrap();
     assert_eq!((log.log_end_offset(), recovery.cut_bytes, log.last_epoch()), (100, 0, Some(3)));
     let fetched = log.read(&disk, 17, 1000, 100, true).unwrap();
     let lab_core::seam::Part::File(slice) = &fetched.parts[0] else { panic!("a slice of a file") };
-    // Cut at the limit, within a batch, as Kafka's are (`FileRecords.slice`): what is whole begins where it was asked.
+    // The slice ends at the size limit, in the middle of a batch, like Kafka's `FileRecords.slice`. Its first batch
+    // starts at the requested offset.
     let bytes = disk.read_slice(slice).unwrap();
     assert_eq!(bytes.len(), 1000);
     let first = lab_core::wire::batch::batches(&bytes).next().unwrap();
     assert_eq!(first.unwrap().header.base_offset, 17);
 }
 
-/// The lengths are those of Apache Kafka 4.3.1 after the same three records, and after `kill -9` and a new start.
+/// The expected lengths are those of Apache Kafka 4.3.1 after the same three records, and after `kill -9` and a
+/// restart.
 #[test]
 fn only_the_active_segment_is_preallocated_and_a_crash_costs_no_record() {
     for is_clean in [false, true] {

@@ -1,4 +1,4 @@
-//! One TCP connection: what waits to be sent, whether it may be read, and writing as much as the socket takes.
+//! One TCP connection: its output queue, read gating and non-blocking writes.
 
 use std::{
     cell::{Cell, OnceCell, RefCell},
@@ -27,37 +27,38 @@ use super::{
     links::{LinkState, Links},
 };
 
-/// Above this many queued bytes in memory a connection is congested and its machine hears `Writable` when they are gone.
+/// A connection is congested above this many queued bytes in memory. Its state machine gets `Writable` once the queue
+/// drains.
 const CONGESTED: usize = 1 << 20;
-/// A connection whose peer lets this much pile up in memory is closed.
+/// A connection is closed when it has more than this many queued bytes in memory.
 const QUEUE_MAX: usize = 256 << 20;
-/// Files that the kernel sends from, in one frame: each keeps a descriptor until then, and a fetch may ask for more partitions
-/// than files may be open. What lies in others is copied.
+/// The maximum number of files per frame sent with zero copy; further slices are copied. Each holds a descriptor until
+/// it is sent, and a fetch may cover more partitions than the process can have files open.
 const PINNED_MOST: usize = 4;
-/// One turn writes at most this much, so that one fast reader does not hold up everybody else.
+/// The number of bytes after which a flush yields, so that one fast reader cannot starve other connections.
 const WRITE_TURN: usize = 4 << 20;
-/// Pieces handed to the kernel in one call.
+/// The maximum number of buffers per vectored write.
 const PIECES: usize = 32;
 
 /// A piece of the output queue.
 #[derive(Debug)]
 enum Piece {
-    /// The length of the frame that follows; the second field counts what is already written.
+    /// A frame's length prefix, and the number of its bytes already written.
     Length([u8; 4], u8),
     Bytes(Bytes),
     File(Arc<File>, FileSlice),
-    /// A slow link: what follows waits until then.
+    /// Delays the following pieces until this time, to simulate a slow link.
     NotBefore(Instant),
 }
 
-/// How a write attempt ended.
+/// The result of a flush.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flushed {
-    /// Nothing is left.
+    /// The queue is empty.
     All,
-    /// The socket is full, or the turn was used up.
+    /// The socket buffer is full, or the write budget is used up.
     Later,
-    /// A delayed frame comes first.
+    /// The next frame is delayed until this time.
     Until(Instant),
     /// The link is cut.
     Cut,
@@ -72,11 +73,11 @@ pub(super) struct Conn {
     /// Set when connected.
     pub(super) stream: OnceCell<TcpStream>,
     queue: RefCell<VecDeque<Piece>>,
-    /// Bytes in `queue` that are held in memory.
+    /// The number of bytes in `queue` that are held in memory.
     queued: Cell<usize>,
     congested: Cell<bool>,
     pub(super) muted: Cell<bool>,
-    /// Asked to close; what is queued is still sent.
+    /// Whether a close was requested. Queued output is still sent.
     pub(super) closing: Cell<bool>,
     pub(super) failed: RefCell<Option<String>>,
     pub(super) peer: Cell<Option<NodeId>>,
@@ -84,7 +85,7 @@ pub(super) struct Conn {
     /// Wakes the connection's task when any of the above changed.
     pub(super) changed: Notify,
     pub(super) last_active: Cell<Instant>,
-    /// Outbound: since when it has waited to be connected or for a response.
+    /// Outbound: the start of the current wait for the connection or for a response.
     pub(super) waiting_since: Cell<Option<Instant>>,
     /// Outbound: a response has arrived.
     pub(super) responded: Cell<bool>,
@@ -112,7 +113,7 @@ impl Conn {
         }
     }
 
-    /// A frame that passes here, for those who watch.
+    /// Describes a frame on this connection for the tap.
     pub(super) fn passing<'a>(
         &'a self,
         sent: bool,
@@ -147,7 +148,7 @@ impl Conn {
             }
         }
         if self.queued.get() > QUEUE_MAX {
-            self.fail("its peer does not read what is sent");
+            self.fail("the peer is not reading");
         }
     }
 
@@ -157,7 +158,7 @@ impl Conn {
         if delay > Duration::ZERO {
             queue.push_back(Piece::NotBefore(Instant::now() + delay));
         }
-        let len = i32::try_from(len).expect("a machine never sends a frame of 2 GiB");
+        let len = i32::try_from(len).expect("frames are smaller than 2 GiB");
         queue.push_back(Piece::Length(len.to_be_bytes(), 0));
     }
 
@@ -182,33 +183,33 @@ impl Conn {
         !self.queue.borrow().is_empty()
     }
 
-    /// Whether the next frame may be taken. An accepted connection is not read while an answer waits to leave: whoever
-    /// does not read gets no further request served, and holds one answer at most.
+    /// Whether the next frame may be read. An accepted connection is not read while a response is unsent, so a client
+    /// that does not read gets no more requests served and holds at most one response.
     pub(super) fn may_read(&self) -> bool {
         !self.muted.get() && !self.closing.get() && !self.link.get().cut_in && (!self.accepted || !self.has_output())
     }
 
-    /// The connection cannot go on; its task ends it.
+    /// Marks the connection as failed, so that its task closes it.
     pub(super) fn fail(&self, why: impl Into<String>) {
         self.failed.borrow_mut().get_or_insert_with(|| why.into());
         self.changed.notify_one();
     }
 
-    /// Who is at the other end, and what the link to it does.
+    /// Sets the peer and applies the faults of the link to it.
     pub(super) fn identify(&self, peer: Option<NodeId>, links: &Links) {
         self.peer.set(peer);
         self.link.set(links.state(peer));
         self.changed.notify_one();
     }
 
-    /// Waits until it is closed by the machine or by a failure.
+    /// Waits until the state machine requests a close or the connection fails.
     pub(super) async fn asked_to_close(&self) {
         while !self.closing.get() && self.failed.borrow().is_none() {
             self.changed.notified().await;
         }
     }
 
-    /// Writes at once what can be written; what cannot is left to the connection's task.
+    /// Writes as much as possible now, and leaves the rest to the connection's task.
     pub(super) fn flush_now(&self, files: &impl Files) {
         match self.flush(files) {
             Ok(Flushed::All) => {}
@@ -217,12 +218,12 @@ impl Conn {
         }
     }
 
-    /// True once after a congested queue has drained.
+    /// Returns true once after a congested queue has drained.
     pub(super) fn take_relief(&self) -> bool {
         !self.has_output() && self.congested.replace(false)
     }
 
-    /// Writes what the socket takes now. `files` says whether a slice of a file still is what it was.
+    /// Writes as much as the socket accepts. `files` is used to detect slices whose file was truncated.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();
@@ -265,7 +266,7 @@ impl Conn {
         }
     }
 
-    /// Takes `n` written bytes off the queue.
+    /// Removes `n` written bytes from the queue.
     fn advance(&self, queue: &mut VecDeque<Piece>, mut n: usize) {
         while n > 0 {
             let whole = match queue.front_mut().expect("only what was queued is written") {
@@ -312,7 +313,7 @@ fn write_memory(stream: &TcpStream, queue: &VecDeque<Piece>) -> io::Result<usize
     stream.try_write_vectored(&slices[..count])
 }
 
-/// From page cache to socket without passing through this process.
+/// Sends from the page cache to the socket with zero copy.
 #[cfg(target_os = "linux")]
 fn send_file(stream: &TcpStream, file: &File, position: u64, len: usize) -> io::Result<usize> {
     stream.try_io(Interest::WRITABLE, || {

@@ -1,4 +1,4 @@
-//! What a driver needs of a disk beyond reading and appending: handles to send from, and work that makes bytes durable.
+//! The disk operations that a driver needs beyond reads and appends: handles for zero-copy sends, and syncs.
 
 use std::{fs::File, sync::Arc};
 
@@ -10,17 +10,17 @@ use lab_core::{
 
 /// A disk whose files can be handed to the kernel.
 pub trait Files: Disk {
-    /// The file of a slice, kept readable even when it is deleted meanwhile. `None`: it is closed.
+    /// Returns the file of a slice, which stays readable even if it is then deleted. Returns `None` if it is closed.
     fn pin(&self, slice: &FileSlice) -> Option<Arc<File>>;
 
-    /// The bytes of a slice, unless the file was truncated since it was taken.
+    /// Reads a slice. Fails if the file was truncated since the slice was taken.
     fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes>;
 
-    /// Work that makes `target` durable; it blocks, so the driver runs it on another thread.
+    /// Returns a closure that makes `target` durable. It blocks, so the driver runs it on another thread.
     fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send>;
 }
 
-/// The first `most` bytes of a frame in parts, as far as the disk gives them.
+/// Collects up to `most` bytes from the start of a frame's parts, stopping at a read error.
 pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
     let mut all = BytesMut::new();
     for part in parts {
@@ -39,7 +39,7 @@ pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
     all.freeze()
 }
 
-/// The disk of a machine that has none: client machines.
+/// A placeholder disk for clients, which have no files.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoFiles;
 

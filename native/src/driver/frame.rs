@@ -1,21 +1,22 @@
-//! Splits a byte stream into frames: a 4-byte big-endian length, then that many bytes. All the driver knows of Kafka.
+//! Splits a byte stream into frames: a 4-byte big-endian length, then that many bytes. This is all that the driver
+//! knows of Kafka's protocol.
 
 use bytes::{Buf, Bytes, BytesMut};
 use thiserror::Error;
 
-/// Read at least this much at a time.
+/// The minimum free capacity for a read.
 const READ_MIN: usize = 16 << 10;
-/// Room for a frame of up to this size is made at once; beyond it only as fast as bytes arrive, so that a peer that
-/// announces 100 MiB and sends nothing holds no memory.
+/// Capacity for a frame is reserved up front only to this size, and beyond it only as bytes arrive. A peer that
+/// announces 100 MiB and sends nothing therefore holds little memory.
 const RESERVE_AT_ONCE: usize = 1 << 20;
-/// An empty buffer larger than this is given back.
+/// An empty buffer larger than this is released.
 const KEEP: usize = 64 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum FrameError {
-    #[error("a frame of {0} bytes is announced: a length is never negative")]
+    #[error("invalid frame size {0}: it must not be negative")]
     Negative(i32),
-    #[error("a frame of {len} bytes is announced, more than socket.request.max.bytes={max}")]
+    #[error("a frame of {len} bytes exceeds socket.request.max.bytes={max}")]
     TooLarge { len: usize, max: usize },
     #[error("the peer speaks TLS, and this connection is PLAINTEXT")]
     Tls,
@@ -23,7 +24,7 @@ pub enum FrameError {
     Http,
 }
 
-/// The bytes of one connection that have arrived and were not taken yet.
+/// The received bytes of one connection that have not been consumed yet.
 #[derive(Debug)]
 pub struct FrameBuffer {
     bytes: BytesMut,
@@ -35,7 +36,7 @@ impl FrameBuffer {
         Self { bytes: BytesMut::new(), max }
     }
 
-    /// The next whole frame, without its length; `None` when more bytes are needed. Does not copy.
+    /// Returns the next complete frame without its length prefix, or `None` if more bytes are needed. Does not copy.
     pub fn next(&mut self) -> Result<Option<Bytes>, FrameError> {
         let Some(len) = self.announced()? else { return Ok(None) };
         if self.bytes.len() < 4 + len {
@@ -45,7 +46,8 @@ impl FrameBuffer {
         Ok(Some(self.bytes.split_to(len).freeze()))
     }
 
-    /// Where to read into: has room for the rest of the announced frame, or for some of it when it is large.
+    /// Returns the buffer to read into, with capacity for the rest of the current frame, or for part of it if it is
+    /// large.
     pub fn room(&mut self) -> &mut BytesMut {
         let have = self.bytes.len();
         let missing = match self.announced() {
@@ -57,7 +59,7 @@ impl FrameBuffer {
         &mut self.bytes
     }
 
-    /// Gives a large empty buffer back; called when the peer pauses.
+    /// Releases a large empty buffer. Called when no more data is available.
     pub fn rest(&mut self) {
         if self.bytes.is_empty() && self.bytes.capacity() > KEEP {
             self.bytes = BytesMut::new();
@@ -113,7 +115,7 @@ mod tests {
             buffer.room().extend_from_slice(&i32::to_be_bytes(len));
             assert_eq!(buffer.next(), Err(error));
         }
-        // Allowed but not sent: at most a mebibyte is set aside.
+        // For a valid size with no payload yet, only about a mebibyte is reserved.
         let mut buffer = FrameBuffer::new(100 << 20);
         buffer.room().extend_from_slice(&i32::to_be_bytes(100 << 20));
         assert!(buffer.room().capacity() <= 2 << 20);

@@ -1,20 +1,21 @@
-//! Faults on the links between nodes, applied inside the driver by the identity of the other end.
+//! Network faults between nodes, applied inside the driver based on the peer's identity.
 //!
-//! TCP is the transport, so a cut stalls bytes and a slow link delays them: nothing is dropped, doubled or reordered.
+//! The transport is TCP, so a cut stalls bytes and a slow link delays them. Nothing is dropped, duplicated or
+//! reordered.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use lab_core::id::{Endpoint, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The faults one node applies, and how it knows who is behind an address it connects to.
+/// The link faults that a node applies, and the node ID at each address that it may connect to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTable {
     pub faults: Vec<LinkFault>,
     pub endpoints: Vec<(Endpoint, NodeId)>,
 }
 
-/// A fault of one direction.
+/// A fault in one direction of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkFault {
     pub from: NodeId,
@@ -23,16 +24,16 @@ pub struct LinkFault {
     pub delay_ms: u64,
 }
 
-/// What a connection does to its bytes.
+/// The faults that apply to one connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkState {
     pub cut_in: bool,
     pub cut_out: bool,
-    /// Each frame that is sent waits this long.
+    /// The delay added to each outgoing frame.
     pub delay: Duration,
 }
 
-/// A [`LinkTable`] as one node sees it.
+/// A [`LinkTable`] from one node's point of view.
 #[derive(Clone, Debug, Default)]
 pub struct Links {
     states: BTreeMap<NodeId, LinkState>,

@@ -1,9 +1,9 @@
-//! Runs one [`Machine`] on one thread: sockets, disk, timer, blocking work. It interprets nothing: of Kafka it knows the
-//! 4-byte length in front of each frame.
+//! Runs one [`Machine`] on one thread, providing its sockets, disk, timer and blocking jobs. The driver knows nothing
+//! of Kafka's protocol except the 4-byte length prefix of each frame.
 //!
-//! Everything here lives on one thread and is shared by reference counts. A task that has a frame calls the machine
-//! directly ([`Driver::step`]) and its outputs are performed before the call returns, so a request that can be answered at
-//! once is answered without a task switch or a queue. No borrow is held across an await.
+//! All state lives on one thread and is shared by reference counting. A task that receives a frame calls the state
+//! machine directly ([`Driver::step`]), and the outputs are performed before the call returns. An immediate response
+//! therefore needs no task switch or queue. No borrow is held across an await.
 
 mod conn;
 mod files;
@@ -48,16 +48,17 @@ use peers::Peers;
 pub(crate) use socket::Acceptor;
 pub use socket::take;
 
-/// Events that nobody has fetched yet; more are lost (the live page shows that it lost some).
+/// The maximum number of buffered trace events. Further events are dropped, and the live page shows the loss.
 const TRACED_MAX: usize = 10_000;
-/// Connections that the kernel holds for us until they are accepted.
+/// The listen backlog.
 const BACKLOG: u32 = 1024;
-/// How often connections are looked over for idleness.
+/// The interval between checks for idle connections.
 const SWEEP: Duration = Duration::from_secs(1);
-/// A peer that takes nothing of what waits for it is given up after this, or after the idle time if that is shorter.
+/// A connection whose peer reads none of its pending output is closed after this time, or after the idle timeout if
+/// that is shorter.
 const STALLED: Duration = Duration::from_secs(120);
 
-/// Bounds of a driver.
+/// The limits of a driver.
 #[derive(Clone, Debug)]
 pub struct Limits {
     /// `socket.request.max.bytes`
@@ -74,7 +75,7 @@ impl Default for Limits {
     }
 }
 
-/// What a driver counts, since it started.
+/// A driver's counters since its start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Counters {
     pub frames_in: u64,
@@ -104,37 +105,37 @@ impl Counters {
     }
 }
 
-/// An event as the machine wrote it, with the time of the input that led to it.
+/// An event traced by the state machine, with the time of the input that caused it.
 pub struct Traced {
     pub id: EventId,
     pub at: Time,
     pub cause: Option<EventId>,
-    /// Rare enough for a log.
+    /// Whether the event is rare enough to be logged.
     pub note: bool,
     pub kind: EventKind,
 }
 
-/// A frame on its way through the driver, for those who watch.
+/// A frame that passes through the driver, as seen by a tap.
 pub struct Passing<'a> {
     pub conn: ConnId,
-    /// Who is at the other end, if that is a node.
+    /// The peer, if it is a known node.
     pub peer: Option<NodeId>,
-    /// Address of the other end.
+    /// The peer's address.
     pub remote: &'a str,
-    /// The machine sent it, or received it.
+    /// Whether the state machine sent the frame, as opposed to receiving it.
     pub sent: bool,
     pub at: Time,
     pub len: usize,
-    /// Its first bytes, in one piece.
+    /// The first contiguous bytes of the frame.
     pub head: &'a [u8],
-    /// All of it, as far as the given number of bytes. Reads files if it has to: ask only for what is shown.
+    /// Returns the frame's bytes, up to the given length. May read files, so request only what will be shown.
     pub bytes: &'a dyn Fn(usize) -> Bytes,
 }
 
-/// Sees every frame that passes while it is set.
+/// A callback that sees every frame while it is installed.
 pub type Tap = Box<dyn FnMut(Passing<'_>)>;
 
-/// How jobs are run: the driver does not know what they are.
+/// The function that runs jobs, which are opaque to the driver.
 pub type RunJob = fn(Job) -> JobResult;
 
 struct State<M, D> {
@@ -145,7 +146,7 @@ struct State<M, D> {
     links: Links,
     peers: Peers,
     accepted: u64,
-    /// Ports that are taken and refuse connections until the machine says [`Output::Listen`].
+    /// Bound ports that refuse connections until the state machine emits [`Output::Listen`].
     ports: Vec<(TcpSocket, Acceptor)>,
     listening: bool,
     /// Connections that got output in the current step.
@@ -163,20 +164,20 @@ struct Shared<M, D> {
     run_job: RunJob,
     me: NodeId,
     timer: Notify,
-    /// What the timer task sleeps for.
+    /// The deadline that the timer task is waiting for.
     armed: Cell<Option<Time>>,
     exited: Cell<bool>,
     exit: Notify,
     panicked: Cell<bool>,
-    /// Told when events were traced.
+    /// Notified when events are traced.
     traced: Notify,
-    /// Told after each step.
+    /// Notified after each step.
     stirred: Notify,
-    /// Everything that runs for this driver.
+    /// All tasks of this driver.
     tasks: RefCell<JoinSet<()>>,
 }
 
-/// A machine with its world. Cloning gives another handle to the same one.
+/// A state machine with its I/O. A clone is another handle to the same driver.
 pub struct Driver<M, D>(Rc<Shared<M, D>>);
 
 impl<M, D> Clone for Driver<M, D> {
@@ -186,7 +187,7 @@ impl<M, D> Clone for Driver<M, D> {
 }
 
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
-    /// Starts a machine with `start` and performs what it asked for. Needs a tokio `LocalSet`.
+    /// Starts a state machine with `start` and performs its initial outputs. Requires a tokio `LocalSet`.
     pub fn start<E>(
         me: NodeId,
         mut disk: D,
@@ -234,7 +235,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         Ok(driver)
     }
 
-    /// Serves a bound port, as soon as the machine wants to.
+    /// Serves a bound port once the state machine is ready to listen.
     pub fn serve(&self, port: TcpSocket, kind: Listener) {
         self.serve_as(port, Acceptor::Default(kind));
     }
@@ -253,7 +254,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         for (port, kind) in state.ports.drain(..) {
             match port.listen(BACKLOG) {
                 Ok(listener) => self.spawn(self.clone().accept(listener, kind)),
-                // Somebody took it since it was bound, which two may do that both do not listen yet.
+                // Another process took the port after it was bound. Two sockets can bind the same port while neither is
+                // listening.
                 Err(error) => {
                     error!("cannot listen: {error}");
                     self.exit();
@@ -268,7 +270,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.exit.notify_one();
     }
 
-    /// Hands the machine one input and performs what it asks for. Must not be called from inside a step.
+    /// Passes one input to the state machine and performs its outputs. Must not be called from inside a step.
     pub fn step(&self, input: Input) {
         let mut state = self.0.state.borrow_mut();
         let mut now = self.0.clock.now();
@@ -291,32 +293,33 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.stirred.notify_one();
     }
 
-    /// Runs something for as long as this driver is not killed.
+    /// Spawns a task that is aborted when the driver is killed.
     fn spawn(&self, task: impl Future<Output = ()> + 'static) {
         let mut tasks = self.0.tasks.borrow_mut();
-        // Those that have ended are forgotten.
+        // Reap finished tasks.
         while tasks.try_join_next().is_some() {}
         tasks.spawn_local(task);
     }
 
-    /// Ends at once, as a process that gets SIGKILL: sockets are closed, and the machine is told nothing any more.
+    /// Stops immediately, as on SIGKILL: sockets are closed, and the state machine gets no further input.
     pub fn kill(&self) {
         self.0.tasks.borrow_mut().abort_all();
         self.0.state.borrow_mut().conns.clear();
     }
 
-    /// How far ids have been counted, for another machine that goes on in this one's place.
+    /// Returns the ID counters, so that a successor state machine can continue them.
     pub fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
 
-    /// Reads the machine, with its disk and the time.
+    /// Calls `read` with the state machine, its disk and the current time.
     pub fn read<R>(&self, read: impl FnOnce(&M, &D, Now) -> R) -> R {
         let state = self.0.state.borrow();
         read(&state.machine, &state.disk, self.0.clock.now())
     }
 
-    /// Changes the machine from outside of its inputs: pull queues of client machines.
+    /// Mutates the state machine outside of its inputs, for example to drain a client's queues, then performs its
+    /// outputs.
     pub fn with<R>(&self, change: impl FnOnce(&mut M, &mut Ctx<'_>) -> R) -> R {
         let mut state = self.0.state.borrow_mut();
         let now = self.0.clock.now();
@@ -327,12 +330,12 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         result
     }
 
-    /// Whether the machine writes events. Nobody pays for events that nobody reads.
+    /// Enables or disables tracing, which avoids the cost of events that have no reader.
     pub fn set_tracing(&self, on: bool) {
         self.0.state.borrow_mut().outbox.set_tracing(on);
     }
 
-    /// Lets `tap` see every frame from now on, or nobody.
+    /// Installs or removes the frame tap.
     pub fn set_tap(&self, tap: Option<Tap>) {
         self.0.state.borrow_mut().tap = tap;
     }
@@ -348,14 +351,14 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// The events that there are now, as this machine's.
+    /// Takes the buffered events, attributed to this node.
     pub fn take_events(&self) -> Vec<Event> {
         let node = self.0.me;
         let traced = std::mem::take(&mut self.0.state.borrow_mut().traced).into_iter();
         traced.map(|t| Event { id: t.id, at: t.at, node, cause: t.cause, kind: t.kind }).collect()
     }
 
-    /// The address at which the machine last connected to node `id`.
+    /// Returns the address at which the state machine last connected to node `id`.
     pub(crate) fn address_of(&self, id: NodeId) -> Option<String> {
         self.0.state.borrow().peers.address(id)
     }
@@ -365,7 +368,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         Counters { connections: state.conns.len() as u64, ..state.counters }
     }
 
-    /// Applies faults on links to the connections there are and those to come.
+    /// Applies link faults to current and future connections.
     pub fn set_links(&self, table: &LinkTable) {
         let mut state = self.0.state.borrow_mut();
         state.links = Links::new(self.0.me, table);
@@ -375,23 +378,24 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Waits until the machine has handled an input since this was last called: there may be something to pull.
+    /// Waits until the state machine has handled an input since the last call, after which there may be results to
+    /// take.
     pub async fn stirred(&self) {
         self.0.stirred.notified().await;
     }
 
-    /// Waits until the machine has said [`Output::Exit`].
+    /// Waits until the state machine emits [`Output::Exit`].
     ///
     /// # Panics
-    /// When the machine did: a bug in one task of a driver ends the whole of it.
+    /// Panics if the state machine panicked, so that a bug in one task ends the whole driver.
     pub async fn exited(&self) {
         while !self.0.exited.get() {
-            assert!(!self.0.panicked.get(), "the machine panicked");
+            assert!(!self.0.panicked.get(), "the state machine panicked");
             self.0.exit.notified().await;
         }
     }
 
-    /// Whether it has said so already.
+    /// Whether the state machine has exited.
     pub fn has_exited(&self) -> bool {
         self.0.exited.get()
     }
@@ -407,13 +411,13 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     fn work(&self, token: Token, job: Job) {
         let (driver, run) = (self.clone(), self.0.run_job);
         self.spawn(async move {
-            // A job that panics is a bug of the core, and ends the process as one in the machine does.
-            let result = spawn_blocking(move || run(job)).await.expect("a job is total");
+            // A panic in a job is a bug in core, and ends the process like a panic in the state machine.
+            let result = spawn_blocking(move || run(job)).await.expect("a job must not panic");
             driver.step(Input::JobDone { token, result });
         });
     }
 
-    /// Performs what the machine wrote, in order, then writes to each connection that got output.
+    /// Performs the state machine's outputs in order, then flushes each connection that got output.
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn perform(&self, state: &mut State<M, D>, now: Now) {
         let State { outbox, conns, links, peers, disk, dirty, traced, tap, counters, .. } = &mut *state;
@@ -481,13 +485,13 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     fn arm(&self, deadline: Option<Time>) {
-        // A timer that rings too early finds nothing to do, so it is only ever moved to sooner.
+        // An early wake-up is harmless, so the timer is only ever moved earlier.
         if deadline.is_some_and(|wanted| self.0.armed.get().is_none_or(|armed| wanted < armed)) {
             self.0.timer.notify_one();
         }
     }
 
-    /// Rings when the machine's deadline comes.
+    /// Wakes the state machine at its deadline.
     async fn keep_time(self) {
         loop {
             let deadline = self.0.state.borrow().machine.deadline();
@@ -501,7 +505,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                                 self.step(Input::Wake);
                                 let again = self.0.state.borrow().machine.deadline();
                                 if again.is_some_and(|next| next <= at) {
-                                    // A machine that asks for the past must not starve everybody else.
+                                    // A deadline that stays in the past must not starve other tasks.
                                     sleep(Duration::from_millis(1)).await;
                                 }
                             }
@@ -513,7 +517,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Closes connections on which nothing moves (`connections.max.idle.ms`, as Kafka's `Selector`).
+    /// Closes stalled and idle connections (`connections.max.idle.ms`, like Kafka's `Selector`).
     async fn sweep(self) {
         loop {
             sleep(SWEEP.min(self.0.limits.stalled)).await;
@@ -525,10 +529,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 if conn.has_output() && !cut && idle > self.0.limits.stalled.min(self.0.limits.idle) {
                     warn!(
                         remote = conn.remote,
-                        "closing: {} s passed and it took nothing of what waits for it",
+                        "closing: the peer has not read its pending data for {} s",
                         idle.as_secs()
                     );
-                    conn.fail("its peer does not read what is sent");
+                    conn.fail("the peer is not reading");
                 } else if conn.accepted && !conn.muted.get() && idle > self.0.limits.idle {
                     info!(
                         remote = conn.remote,
@@ -542,14 +546,14 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 }
 
-/// What a machine wants of a connection that is gone is nothing any more.
+/// Applies `change` to a connection. Outputs for a connection that is already closed are ignored.
 fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Conn)) {
     if let Some(conn) = conns.get(&conn) {
         change(conn);
     }
 }
 
-/// Dropped only when a step unwinds. Tokio would go on without the task that panicked.
+/// A guard that is dropped only when a step panics. Without it, tokio would keep running the driver's other tasks.
 struct OnPanic<'a>(&'a Notify, &'a Cell<bool>);
 
 impl Drop for OnPanic<'_> {

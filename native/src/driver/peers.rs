@@ -19,7 +19,8 @@ use super::{
 /// logged only if the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// A machine also closes connections that it no longer needs. Only after a wait this long does that count as a timeout.
+/// A state machine also closes connections that it no longer needs. A close counts as a timeout only after a wait this
+/// long.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -61,7 +62,8 @@ impl Peers {
         self.failed(conn, &error.to_string(), error.kind() == io::ErrorKind::ConnectionRefused);
     }
 
-    /// The machine closed an outbound connection, possibly while it was connecting or waiting for a response.
+    /// Handles the state machine closing an outbound connection, possibly while it was connecting or awaiting a
+    /// response.
     pub(super) fn abandoned(&mut self, conn: &Conn) {
         let Some(waited) = conn.waiting_since.get().map(|since| since.elapsed()) else { return };
         if waited >= TIMEOUT_MIN {
@@ -71,7 +73,8 @@ impl Peers {
         }
     }
 
-    /// An outbound connection broke. One that has worked is simply opened again, which reports a peer that is gone.
+    /// Handles a broken outbound connection. One that has worked before is not logged, because the reconnect reports a
+    /// peer that is gone.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);
@@ -82,7 +85,7 @@ impl Peers {
     pub(super) fn responded(&mut self, conn: &Conn) {
         let Some((id, peer)) = self.peer(conn) else { return };
         peer.failing_since = None;
-        // A peer that keeps coming and going stays rate-limited.
+        // A flapping peer stays rate-limited.
         if peer.warned && peer.recovered_at.is_none_or(|at| at.elapsed() >= throttle::WINDOW) {
             (peer.warned, peer.recovered_at) = (false, Some(Instant::now()));
             throttle::resolved(Category::Peer, &unreachable(id, conn));

@@ -1,4 +1,4 @@
-//! The tasks of sockets: accepting, connecting, and moving the bytes of one connection.
+//! Socket tasks: accepting, connecting, and the I/O loop of one connection.
 
 use std::{io, net::SocketAddr, ops::ControlFlow, rc::Rc, time::Duration};
 
@@ -22,14 +22,14 @@ use super::{
     throttle,
 };
 
-/// What was queued before a close may take this long to leave.
+/// The time allowed for sending queued output after a close.
 const LINGER: Duration = Duration::from_secs(5);
-/// One turn takes at most this many frames, so that one busy client does not hold up everybody else.
+/// The number of frames after which a connection yields, so that one busy client cannot starve the others.
 const FRAMES_TURN: usize = 64;
-/// Without authentication everybody is this (Kafka's `KafkaPrincipal.ANONYMOUS`).
+/// The principal of an unauthenticated connection (Kafka's `KafkaPrincipal.ANONYMOUS`).
 const ANONYMOUS: &str = "User:ANONYMOUS";
 
-/// Which of a node's listeners a port belongs to.
+/// The listener that a port belongs to.
 #[derive(Clone, Debug)]
 pub(crate) enum Acceptor {
     Default(Listener),
@@ -37,10 +37,10 @@ pub(crate) enum Acceptor {
     Named(String),
 }
 
-/// Takes a port. Nobody listens there yet, so that connections are refused.
+/// Binds a port without listening on it yet, so connections are refused.
 pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // Connections of the process that was here before may still be ending.
+    // Connections of a previous process may still be in TIME_WAIT.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     Ok(socket)
@@ -48,7 +48,7 @@ pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
 
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     pub(super) async fn accept(self, listener: TcpListener, kind: Acceptor) {
-        // Said once, and when it is over.
+        // Log the failure and the recovery once each.
         let mut refuses = false;
         loop {
             match listener.accept().await {
@@ -59,10 +59,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                     self.spawn(self.clone().accepted(stream, remote, kind.clone()));
                 }
                 Err(error) => {
-                    // Usually too many open files: those that are open go on, and some will close.
+                    // Usually too many open files. Existing connections keep working, and some will eventually close.
                     if !std::mem::replace(&mut refuses, true) {
                         warn!(
-                            "new connections have to wait: {error}. Those there are go on; `ulimit -n` sets the limit"
+                            "cannot accept new connections: {error}. Open ones keep working; raise `ulimit -n`"
                         );
                     }
                     sleep(Duration::from_millis(100)).await;
@@ -85,10 +85,11 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.talk(conn, stream, Some(kind)).await;
     }
 
-    /// Tries for as long as the machine does not close it (`socket.connection.setup.timeout.ms`).
+    /// Connects, and keeps waiting until the state machine closes the connection
+    /// (`socket.connection.setup.timeout.ms`).
     pub(super) async fn open(self, conn: Rc<Conn>, to: Endpoint) {
         let connect = async {
-            // A link that is cut in either direction lets no handshake through.
+            // A cut in either direction blocks the TCP handshake.
             while conn.link.get().cut_in || conn.link.get().cut_out {
                 conn.changed.notified().await;
                 if conn.closing.get() {
@@ -111,10 +112,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// The whole life of a connected connection.
+    /// Runs an established connection until it closes.
     async fn talk(&self, conn: Rc<Conn>, stream: TcpStream, acceptor: Option<Acceptor>) {
         if let Err(error) = stream.set_nodelay(true) {
-            debug!(remote = conn.remote, "no TCP_NODELAY: {error}");
+            debug!(remote = conn.remote, "cannot set TCP_NODELAY: {error}");
         }
         conn.stream.set(stream).expect("a connection is connected once");
         conn.waiting_since.set(None);
@@ -125,7 +126,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             None => Input::Opened { conn: conn.id, listener: None, peer, principal },
         });
         if let Err(why) = self.move_bytes(&conn).await {
-            // Invalid input is worth a line; a client that disconnects is not.
+            // Log invalid input, but not an ordinary client disconnect.
             match why {
                 End::Refused(why) if conn.accepted => throttle::warn_rejected(&conn.remote, &why),
                 End::Refused(why) | End::Broken(why) if !conn.accepted && !conn.closing.get() => {
@@ -139,7 +140,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     fn close(&self, conn: &Conn) {
         let known = self.0.state.borrow_mut().conns.remove(&conn.id).is_some();
-        // As in the simulator: a machine that closed a connection itself hears no more of it.
+        // As in the simulator, a state machine is not notified of a close that it requested.
         if known && !conn.closing.get() {
             self.step(Input::Closed { conn: conn.id });
         }
@@ -153,7 +154,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             if let Some(why) = conn.failed.take() {
                 return Err(End::Broken(why));
             }
-            // Frames first that arrived while the connection was muted.
+            // First handle the frames that arrived while the connection was muted.
             let mut more = conn.may_read() && self.take_frames(conn, &mut buffer)?.is_break();
             let flushed = conn.flush(&self.0.state.borrow().disk).map_err(|error| End::Broken(error.to_string()))?;
             if conn.take_relief() {
@@ -203,7 +204,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Reads what has arrived and hands over whole frames. `Break`: there may be more, let others have a turn first.
+    /// Reads available bytes and delivers complete frames. `Break` means that more may be available after yielding.
     fn receive(&self, conn: &Conn, buffer: &mut FrameBuffer) -> Result<ControlFlow<()>, End> {
         let stream = conn.stream.get().expect("connected");
         match stream.try_read_buf(buffer.room()) {
@@ -242,9 +243,9 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 }
 
-/// Why a connection ended.
+/// The reason that a connection ended.
 enum End {
-    /// We did not like what came.
+    /// The peer sent an invalid frame.
     Refused(String),
     Broken(String),
 }
