@@ -1,28 +1,29 @@
-//! How fast simulated time passes on the screen.
+//! The mapping from simulated time to screen time.
 //!
-//! A message takes 4 ms; nobody can follow that. So while a message is under way time is stretched until a hop takes
-//! [`HOP_MS`], and while nothing is under way it is compressed. Routine traffic, long after anything happened, hops
-//! faster. The page prints the factors: time is folded, never faked.
+//! A message takes 4 ms, too fast to follow. While one is in flight, time is stretched so that a hop takes [`HOP_MS`];
+//! while none is, time is compressed. Routine traffic, long after the last notable event, hops faster. The page shows
+//! both factors, and only the display speed changes.
 
 use lab_core::{seam::Time, trace::FrameFacts};
 
 use crate::backend::Backend;
 
-/// A hop worth watching, and one of routine traffic, in milliseconds on the screen.
+/// The screen time of a notable hop, and of a hop of routine traffic, in milliseconds.
 pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
-/// How much faster waiting is shown.
+/// The speed-up while no message is in flight.
 pub const WAITING: f64 = 10.0;
-/// Simulated milliseconds after something of interest that are shown at full length.
+/// How many simulated milliseconds after a notable event hops are shown at full length.
 pub const ATTENTION_MS: u64 = 600;
-/// So long nothing may happen in a cluster that is whole before time stops by itself.
+/// How long a quiescent cluster may be idle before playback pauses itself.
 pub const IDLE_MS: u64 = 10_000;
-/// While waiting, time advances in steps as small as this, so that no message leaves unseen.
+/// The step size while no message is in flight, small enough that no send is missed.
 const STRIDE_US: f64 = 1000.0;
 
 pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
 
-/// So long one frame of the screen may compute. What it does not reach then, it leaves: a page that is late does not get later.
+/// The computation budget of one animation frame. Work that does not fit is dropped, so that a slow page does not fall
+/// further behind.
 const FRAME_MS: f64 = 12.0;
 
 /// How long hops and waiting take on the screen.
@@ -31,7 +32,7 @@ pub(crate) struct Pace {
     /// How much faster than real time waiting is shown, before `speed`.
     waiting: f64,
     hop_ms: f64,
-    /// From then on, hops are routine.
+    /// Hops after this time count as routine.
     attention_until: Time,
 }
 
@@ -48,7 +49,8 @@ impl Pace {
     /// Plays `elapsed_ms` of screen time, slowly while a frame that `is_shown` is on the network.
     pub(crate) fn advance(&self, backend: &mut Backend, elapsed_ms: f64, is_shown: &dyn Fn(&FrameFacts) -> bool) {
         let (mut left_ms, begun_ms) = (elapsed_ms * self.speed, js_sys::Date::now());
-        // Each turn either uses up time or delivers a frame; the bound keeps a storm of frames from stopping the page.
+        // Each iteration either uses up time or delivers a frame. The bound keeps a burst of frames from blocking the
+        // page.
         for _ in 0..300 {
             if left_ms <= 0.0 || js_sys::Date::now() - begun_ms > FRAME_MS {
                 break;
@@ -74,7 +76,7 @@ impl Pace {
     }
 }
 
-/// What the badge says.
+/// Returns the text of the badge that shows the time factors.
 pub fn badge(speed: f64) -> String {
     let times = |factor: f64| if factor >= 2.0 { format!("{factor:.0}") } else { format!("{factor:.1}") };
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))

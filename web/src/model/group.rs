@@ -1,4 +1,4 @@
-//! What is drawn of a consumer group: its members with what each reads, where a rebalance stands, and since when.
+//! The view model of a consumer group: its members and their partitions, and the phase and duration of a rebalance.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,65 +9,65 @@ use lab_core::{
     view::{ClusterView, ConsumerView, GroupState, GroupView, MemberView, ProcessState},
 };
 
-/// A group as its coordinator has it, with what its consumers say of themselves where they can be asked.
+/// A group according to its coordinator, combined with its consumers' own state where that is available.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Group {
     pub id: String,
-    /// `Unknown` while nobody coordinates it.
+    /// `Unknown` while the group has no coordinator.
     pub state: GroupState,
     pub generation: i32,
-    /// None while nothing is committed, or nobody coordinates it.
+    /// `None` while the group has no committed offset or no coordinator.
     pub lag: Option<i64>,
-    /// What it waits for, and how long it has: empty while there is nothing to wait for.
+    /// The current rebalance phase and how long it has lasted. Empty while the group is stable.
     pub step: String,
     pub protocol: String,
     pub coordinator: Option<NodeId>,
     pub members: Vec<Member>,
-    /// What it has shared out or committed and nobody reads now.
+    /// Partitions that are assigned or have a committed offset, but that no member is reading.
     pub unread: Vec<Share>,
-    /// A consumer that could join. Of a real cluster's nobody knows.
+    /// A stopped consumer that could be started to join. Not known for a live cluster.
     pub spare: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Member {
-    /// `A`
+    /// The display name, such as `A`.
     pub name: String,
-    /// Whom to stop, kill or start. Somebody else's client is not ours to end.
+    /// The process to stop, kill or start. `None` for an external client, which the page cannot control.
     pub consumer: Option<NodeId>,
-    /// Then its buttons are on its own card.
+    /// Whether the consumer is part of an application, whose own card has the buttons.
     pub is_application: bool,
     pub process: ProcessState,
     /// The time that its application spends on each record.
     pub processing_ms: u64,
-    /// It shares out for all.
+    /// Whether the member is the group leader, which computes the assignment.
     pub leads: bool,
     pub shares: Vec<Share>,
-    /// What it does beside reading: `idle`, `joined, waits for the others`.
+    /// The member's status text, such as `leaving` or `joined, waiting for the others`.
     pub words: String,
 }
 
-/// A partition that a group reads, and how far it has come.
+/// A partition that a group reads, and the group's progress in it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Share {
     pub partition: TopicPartition,
-    /// -1: not known.
+    /// -1 if unknown.
     pub position: i64,
-    /// -1: none.
+    /// -1 if no offset is committed.
     pub committed: i64,
     pub high_watermark: i64,
-    /// `not read for 1.2 s`; empty while somebody reads it.
+    /// A status text such as `not read for 1.2 s`. Empty while a member reads the partition.
     pub words: String,
 }
 
 impl Share {
-    /// From the committed offset, as Kafka's own tools count it: without one there is none.
+    /// The lag from the committed offset, as Kafka's tools compute it. `None` without a committed offset.
     pub fn lag(&self) -> Option<i64> {
         (self.committed >= 0).then(|| (self.high_watermark - self.committed).max(0))
     }
 }
 
-/// Every group of the view. `events` are those up to now: they tell since when something is as it is.
+/// Returns every group in the view. `events` are those up to now, and supply the durations.
 pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     let coordinated = view.groups();
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
@@ -83,13 +83,13 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     ids.into_iter().map(of).collect()
 }
 
-/// Groups stand in the order of their first consumers, so that none changes place when another begins.
+/// The sort key of a group: the position of its first consumer, so that a new group does not reorder the others.
 fn place<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     let first = view.consumers().position(|c| c.group_id.as_deref() == Some(id));
     (first.unwrap_or(usize::MAX), id)
 }
 
-/// The group that stands first, and its generation.
+/// Returns the id and generation of the first group.
 pub fn first(view: &ClusterView) -> Option<(String, i32)> {
     let groups = view.groups();
     let first = groups.iter().min_by_key(|group| place(view, &group.id))?;
@@ -113,13 +113,13 @@ impl Reader<'_> {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(id);
         let coordinator_has = self.group.map_or(&[][..], |group| &group.members);
         let mut members: Vec<Member> = coordinator_has.iter().map(|member| self.member(member)).collect();
-        // Who runs and is not in the group yet is on its way into it.
+        // A running consumer that is not a member yet is shown as joining.
         let known = |c: &&ConsumerView| members.iter().any(|member| member.consumer == Some(c.id));
         let coming = self.view.consumers().filter(mine).filter(|c| c.process != ProcessState::Down && !c.foreign);
         let coming: Vec<Member> = coming.filter(|c| !known(c)).map(|c| self.coming(c)).collect();
         members.extend(coming);
         members.sort_by(|a, b| a.name.cmp(&b.name));
-        // Two clients may have one name.
+        // Two clients may have the same name.
         for i in 1..members.len() {
             let same =
                 members[..i].iter().filter(|m| m.name.split(' ').next() == Some(members[i].name.as_str())).count();
@@ -128,7 +128,7 @@ impl Reader<'_> {
             }
         }
         let state = self.group.map(|group| group.state).unwrap_or_default();
-        // Right after a rebalance nobody has said yet what it reads.
+        // Right after a rebalance, no member has reported its partitions yet.
         let is_shared = members.iter().any(|member| !member.shares.is_empty());
         for member in members.iter_mut().filter(|m| m.words.is_empty() && m.shares.is_empty()) {
             member.words = match state {
@@ -165,14 +165,15 @@ impl Reader<'_> {
 
     fn member(&self, member: &MemberView) -> Member {
         let consumer = self.consumer_of(member);
-        // One of ours that runs under another member id was started again: this is what is left of its former life.
+        // If one of our consumers runs under another member id, it was restarted, and this member is its previous
+        // incarnation.
         let lives_anew = |c: &ConsumerView| {
             !c.foreign && c.name == member.client_id && c.member_id.as_deref().is_some_and(|id| !id.is_empty())
         };
         let is_former = member.instance_id.is_none() && self.view.consumers().any(lives_anew);
         let process = consumer.map_or(if is_former { ProcessState::Down } else { ProcessState::Alive }, |c| c.process);
         let gone = process == ProcessState::Down || process == ProcessState::Paused;
-        // What it says itself; of somebody else's client, and of one that is gone, what the coordinator gave it.
+        // Use the consumer's own positions, or the coordinator's assignment if the client is external, down or paused.
         let told = consumer.filter(|c| !gone && !c.foreign);
         let shares = told.map_or(&member.partitions, |c| &c.positions);
         let has_not_heard = shares.is_empty() && !member.partitions.is_empty();
@@ -212,7 +213,7 @@ impl Reader<'_> {
         self.view.applications().any(|application| application.consumer.id == consumer.id)
     }
 
-    /// A consumer that runs, and that the coordinator does not know yet, or any more.
+    /// Builds the member for a running consumer that has not joined yet or has been evicted.
     fn coming(&self, consumer: &ConsumerView) -> Member {
         let out =
             if self.group.is_some() && consumer.process == ProcessState::Alive { "evicted, still reading" } else { "" };
@@ -220,7 +221,7 @@ impl Reader<'_> {
         let words = match consumer.process {
             ProcessState::Stopping => "leaving",
             ProcessState::Paused => "paused, and out of the group",
-            // It goes on with what it has, and hears later.
+            // The consumer keeps its old assignment until it learns otherwise.
             _ if self.group.is_none() && !consumer.positions.is_empty() => "cannot find a coordinator",
             _ if !consumer.positions.is_empty() => "unaware that it was evicted",
             _ => "requesting to join",
@@ -248,7 +249,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Partitions that were shared out or committed, and are nobody's now.
+    /// Returns the partitions that are assigned or have a committed offset, but that no member is reading.
     fn unread(&self, members: &[Member]) -> Vec<Share> {
         let Some(group) = self.group else { return Vec::new() };
         let given = group.members.iter().flat_map(|m| &m.partitions);
@@ -264,14 +265,14 @@ impl Reader<'_> {
         all.into_iter().map(share).collect()
     }
 
-    /// Since its reader gave it up, or went.
+    /// Returns how long a partition has been unread, since it was revoked or its consumer stopped.
     fn unread_words(&self, partition: &TopicPartition) -> String {
         let ours = |group: &String, partitions: &[TopicPartition]| {
             self.group.is_none_or(|own| own.id == *group) && partitions.contains(partition)
         };
         let since = self.events.iter().enumerate().rev().find_map(|(i, event)| match &event.kind {
             EventKind::PartitionsRevoked { group, partitions, .. } if ours(group, partitions) => Some(Some(event.at)),
-            // The last that was given it, and what befell that one.
+            // Find its last assignee, and when that consumer stopped.
             EventKind::PartitionsAssigned { group, partitions, .. } if ours(group, partitions) => {
                 let befell = |e: &&Event| e.node == event.node && ends(&e.kind);
                 Some(self.events[i..].iter().find(befell).map(|e| e.at))
@@ -284,11 +285,11 @@ impl Reader<'_> {
         }
     }
 
-    /// Where a rebalance stands.
+    /// Describes the current phase of a rebalance.
     fn step(&self, id: &str, state: GroupState) -> String {
         let begun = || self.began(id).map(|at| format!(", {}", seconds(self.view.at.ms_since(at)))).unwrap_or_default();
         let Some(group) = self.group else {
-            // Of a group that never began nobody has asked.
+            // A group that never started has not needed a coordinator.
             return self.began(id).map_or_else(String::new, |_| "coordinator unavailable".into());
         };
         match state {
@@ -296,7 +297,7 @@ impl Reader<'_> {
                 let late = group.members.iter().filter(|m| !m.awaiting_join).map(|m| self.name_of(m));
                 let late: Vec<String> = late.collect();
                 match late.is_empty() {
-                    // group.initial.rebalance.delay.ms: an empty group waits for more to come.
+                    // An empty group waits `group.initial.rebalance.delay.ms` for more members.
                     true => format!("waiting for more members{}", begun()),
                     false => format!("waiting for {} to join{}", late.join(", "), begun()),
                 }
@@ -311,7 +312,7 @@ impl Reader<'_> {
         }
     }
 
-    /// When the present step of the group began.
+    /// Returns the start time of the group's current phase.
     fn began(&self, id: &str) -> Option<Time> {
         self.events.iter().rev().find_map(|event| match &event.kind {
             EventKind::RebalanceStarted { group, .. } | EventKind::GenerationBegan { group, .. } if group == id => {
@@ -322,7 +323,7 @@ impl Reader<'_> {
     }
 }
 
-/// Of all partitions that have one.
+/// Returns the total lag of the partitions that have a committed offset.
 pub fn lag<'a>(shares: impl IntoIterator<Item = &'a Share>) -> Option<i64> {
     shares.into_iter().filter_map(Share::lag).reduce(|a, b| a + b)
 }
@@ -352,7 +353,7 @@ mod tests {
 
     #[test]
     fn at_no_instant_of_a_rebalance_is_a_member_called_idle_that_has_a_share() {
-        // A hears of its share later than the others.
+        // A receives its assignment later than the others.
         let mut sim = Sim::after("fan-out", &["slow A 1 20", "slow A 2 20", "slow A 3 20"]);
         for _ in 0..4 {
             sim.act(&lab_core::view::Action::AddConsumer { consumer: None }).expect("one more");

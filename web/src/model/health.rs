@@ -20,10 +20,10 @@ pub(crate) enum Level {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Health {
     pub level: Level,
-    /// What a client notices.
+    /// The effect on clients.
     pub symptom: String,
     pub cause: String,
-    /// What the cluster does next, and in how many milliseconds.
+    /// The cluster's next automatic step, and the milliseconds until then.
     pub countdown: Option<(&'static str, u64)>,
     /// The first affected partition.
     pub partition: Option<TopicPartition>,
@@ -70,7 +70,7 @@ impl Health {
     }
 }
 
-/// Milliseconds until the active controller fences a broker that it no longer hears from.
+/// Milliseconds until the active controller fences a broker whose heartbeats have stopped.
 pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
     let controller = view.active_controller().filter(|node| runs(node))?;
     let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;

@@ -1,4 +1,5 @@
-//! The journey of one record, out of what the engine recorded: sent, appended, copied, committed, acknowledged, read.
+//! The lifecycle of one record, derived from the recorded events: sent, appended, replicated, committed, acknowledged,
+//! read.
 
 use std::collections::BTreeSet;
 
@@ -9,18 +10,18 @@ use lab_core::{
 
 use super::RecordId;
 
-/// One thing that befell the record.
+/// One stage in a record's lifecycle.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Station {
     pub what: &'static str,
     pub event: Event,
 }
 
-/// So many causes lie at most between an append and the request that brought it.
+/// The maximum number of causal links between an append and its Produce request.
 const CAUSES: usize = 4;
 
-/// All that `story` tells of it, oldest first. Empty if it was appended before the story begins. `event` finds those that a
-/// story leaves out.
+/// Returns the record's lifecycle in `story`, oldest first. Empty if it was appended before `story` begins. `event`
+/// looks up events that `story` omits.
 pub fn journey(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<Station> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -32,23 +33,23 @@ pub fn journey(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option
     stations
 }
 
-/// A leader gave the record its offset.
+/// Whether the event is the leader's append of this record.
 fn is_append(id: &RecordId, kind: &EventKind) -> bool {
     matches!(kind, EventKind::Appended { partition, base_offset, last_offset, leader_epoch, as_leader: true }
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// How it came to the leader at `story[appended]`: its producer's batch, and the moment at which it was handed over.
+/// Returns the producer-side stages before the append at `story[appended]`: buffering the record and sending its batch.
 fn sent(id: &RecordId, story: &[Event], appended: usize, event: impl Fn(EventId) -> Option<Event>) -> Vec<Station> {
     let EventKind::Appended { last_offset, .. } = story[appended].kind else { return Vec::new() };
     let Some((producer, request)) = producer(&story[appended], &story[..appended], event) else { return Vec::new() };
-    // Several batches may be on their way: this one is told right before the request that carries it.
+    // Several batches may be in flight. This one's event directly precedes the request that carries it.
     let asked = story[..appended].iter().rposition(|event| event.id == request).unwrap_or(appended);
     let here = |event: &&Event| event.node == producer && event.kind.partition() == Some(&id.partition);
     let mut before = story[..asked].iter().rev().filter(here);
     let is_batch = |event: &&Event| matches!(event.kind, EventKind::BatchSent { .. });
     let Some(batch) = before.find(is_batch) else { return Vec::new() };
-    // A batch sent once more points at its first attempt, and that at the last record that was put into it.
+    // A retried batch's cause is its first attempt, whose cause is the last record added to the batch.
     let mut cause = batch.cause;
     let earlier = before.skip_while(|event| {
         let is_cause = Some(event.id) == cause;
@@ -58,7 +59,7 @@ fn sent(id: &RecordId, story: &[Event], appended: usize, event: impl Fn(EventId)
         }
         !is_cause || is_attempt
     });
-    // The others came before it, in the order of their offsets.
+    // The batch's other records were buffered earlier, in offset order.
     let is_record = |event: &&Event| matches!(event.kind, EventKind::RecordBuffered { .. });
     let nth = usize::try_from(last_offset - id.offset).unwrap_or_default();
     let handed_over = earlier.filter(is_record).nth(nth);
@@ -66,7 +67,7 @@ fn sent(id: &RecordId, story: &[Event], appended: usize, event: impl Fn(EventId)
     handed_over.into_iter().chain([Station { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Whose request the leader appended, and which.
+/// Returns the producer and the request that caused the append.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..CAUSES {
@@ -74,7 +75,7 @@ fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Optio
         let found = before.iter().rev().find(|event| event.id == id).cloned().or_else(|| event(id))?;
         match &found.kind {
             EventKind::Sent(frame) if !frame.response => return Some((frame.from, id)),
-            // No request lies between, so it counts itself.
+            // No request event lies in between, so use the append itself.
             EventKind::BatchSent { .. } => return Some((found.node, appended.id)),
             _ => cause = found.cause,
         }
@@ -82,18 +83,19 @@ fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Optio
     None
 }
 
-/// What has become of the record so far.
+/// Tracks the record's state across later events.
 struct Fate<'a> {
     id: &'a RecordId,
     holders: BTreeSet<NodeId>,
-    /// A newer leader gave its offset to another record: from then on the offset is not this record's.
+    /// Whether a later leader reused the offset for another record. Events for that offset then no longer concern this
+    /// one.
     replaced: bool,
-    /// What is told once: that it is committed, and each group that will not ask for it again.
+    /// Stages that are reported only once: the record's commit, and each group's offset commit past it.
     seen: BTreeSet<String>,
 }
 
 impl Fate<'_> {
-    /// What this event did to the record.
+    /// Returns the lifecycle stage that this event represents, if any.
     fn of(&mut self, event: &Event) -> Option<&'static str> {
         let offset = self.id.offset;
         match &event.kind {
@@ -144,7 +146,7 @@ mod tests {
         (node, EventKind::Appended { partition, base_offset: offset, last_offset: offset, leader_epoch, as_leader })
     }
 
-    /// What is told of a record of `orders-0`: by whom, and what.
+    /// Returns the node, stage and time of each lifecycle event of a record in `orders-0`.
     fn told(story: &[Event], offset: i64, epoch: i32) -> Vec<(i32, &'static str, u64)> {
         let id = RecordId { partition: TopicPartition::new("orders", 0), offset, epoch };
         let stations = journey(&id, story, |id| story.iter().find(|event| event.id == id).cloned());

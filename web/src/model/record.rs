@@ -1,4 +1,4 @@
-//! A record as one points at it: what is in it, when and by whom it was written, and who has it.
+//! The view model of a record: its contents, its timestamp and producer, and the replicas that have it.
 
 use lab_core::{
     id::{NodeId, TopicPartition},
@@ -7,7 +7,7 @@ use lab_core::{
 
 use super::brokers;
 
-/// Which record. After a truncation another one may get the same offset, in a newer epoch.
+/// Identifies a record. The epoch is needed because an offset can be reused after a truncation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordId {
     pub partition: TopicPartition,
@@ -15,14 +15,14 @@ pub struct RecordId {
     pub epoch: i32,
 }
 
-/// One record, as far as it is drawn.
+/// The displayed properties of one record.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Record {
     pub offset: i64,
     pub epoch: i32,
     pub key: Option<String>,
     pub transaction: InTransaction,
-    /// What its card says, a line each. The first is its name.
+    /// The lines of the record's tooltip. The first is its name.
     pub tells: String,
 }
 
@@ -43,7 +43,7 @@ impl Record {
     }
 }
 
-/// What it has to do with a transaction, if it has.
+/// Describes a record's role in a transaction, if it has one.
 pub fn transaction_words(of: InTransaction) -> Option<&'static str> {
     Some(match of {
         InTransaction::None => return None,
@@ -60,20 +60,20 @@ impl RecordId {
         format!("Record {} of {}", self.offset, self.partition)
     }
 
-    /// As some replica still has it among its newest ones.
+    /// Finds the record among the newest records of any replica.
     pub fn find<'a>(&self, view: &'a ClusterView) -> Option<&'a RecordView> {
         let replicas = brokers(view).filter_map(|(_, broker)| broker.replica(&self.partition));
         let is_it = |record: &&RecordView| (record.offset, record.epoch) == (self.offset, self.epoch);
         replicas.flat_map(|replica| &replica.tail).find(is_it)
     }
 
-    /// Whether this replica's log holds this very record.
+    /// Whether this replica's log contains this record, with the same offset and epoch.
     pub fn is_in(&self, replica: &ReplicaView) -> bool {
         let epoch = replica.epochs.iter().rev().find(|(_, start)| *start <= self.offset).map(|(epoch, _)| *epoch);
         (replica.log_start_offset..replica.log_end_offset).contains(&self.offset) && epoch == Some(self.epoch)
     }
 
-    /// The brokers whose logs hold it, each with what it believes of the partition.
+    /// Returns the brokers whose logs contain the record, each with its process state and replica.
     pub fn held<'a>(&self, view: &'a ClusterView) -> Vec<(NodeId, ProcessState, &'a ReplicaView)> {
         let replicas =
             brokers(view).filter_map(|(node, broker)| Some((node.id, node.process, broker.replica(&self.partition)?)));
@@ -85,7 +85,7 @@ pub fn key(record: &RecordView) -> String {
     record.key.as_ref().map_or_else(|| "no key".into(), |key| format!("key {}", shortened(key)))
 }
 
-/// `on brokers 1 and 2 (down), committed`
+/// Returns a description such as `on brokers 1 and 2 (down), committed`.
 fn holders(view: &ClusterView, id: &RecordId) -> String {
     let held = id.held(view);
     let name = |(broker, process, _): &(NodeId, ProcessState, &ReplicaView)| match process {
@@ -98,12 +98,12 @@ fn holders(view: &ClusterView, id: &RecordId) -> String {
         [one] => format!("on broker {one}"),
         [most @ .., last] => format!("on brokers {} and {last}", most.join(", ")),
     };
-    // Whoever knows of a higher high watermark knows best.
+    // The highest high watermark among the replicas is the most recent.
     let committed = held.iter().any(|(_, _, replica)| replica.high_watermark > id.offset);
     format!("{brokers}, {}", if committed { "committed" } else { "not committed" })
 }
 
-/// Whoever wrote it, as far as the record says: it carries its producer's id and no name.
+/// Names a record's producer. The record carries only a producer id, so the name is looked up in the view.
 pub fn producer(view: &ClusterView, record: &RecordView) -> String {
     match view.writers().find(|p| p.producer_id == record.producer_id && record.producer_id >= 0) {
         Some(producer) => format!("producer {}", producer.name),
@@ -112,7 +112,7 @@ pub fn producer(view: &ClusterView, record: &RecordView) -> String {
     }
 }
 
-/// The time of day that a record carries, as `00:00:12.431` UTC. A simulated world begins at midnight.
+/// Formats a record's timestamp as a UTC time of day, such as `00:00:12.431`. A simulated world starts at midnight.
 pub fn clock(timestamp_ms: i64) -> String {
     if timestamp_ms < 0 {
         return "an unknown time".into();

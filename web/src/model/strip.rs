@@ -1,4 +1,4 @@
-//! One replica's log as it is drawn: its ends, its epochs, and who reads in it.
+//! The view model of one replica's log: its offsets, its leader epochs, and its consumers' positions.
 
 use lab_core::{
     id::{NodeId, TopicPartition},
@@ -10,7 +10,7 @@ use super::{Record, brokers, isr_words, key::KeyStyle, reassign};
 /// The most records that any strip draws.
 const MAX_DRAWN: usize = 32;
 
-/// How a replica stands to its partition, according to the active controller and to the process that holds it.
+/// A replica's role in its partition, according to the active controller and the state of its broker's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     Leader,
@@ -24,56 +24,57 @@ pub struct Strip {
     pub broker: NodeId,
     pub partition: TopicPartition,
     pub role: Role,
-    /// It led, and is down.
+    /// Whether the replica still considers itself the leader, but is down or has been replaced.
     pub was_leader: bool,
-    /// The process is down: the strip shows what the disk holds.
+    /// Whether the process is down, so that the strip shows the state on disk.
     pub old: bool,
     pub log_start: i64,
     pub high_watermark: i64,
-    /// Below the high watermark while a transaction is open.
+    /// The last stable offset, which is below the high watermark while a transaction is open.
     pub last_stable: i64,
     pub log_end: i64,
-    /// The newest end of any replica: all strips of a partition share this axis.
+    /// The highest log end offset of any replica. All strips of a partition share this axis.
     pub axis_end: i64,
     pub epochs: Vec<(i32, i64)>,
-    /// Where the newest segments begin, but for the log's first.
+    /// The base offsets of the newest segments, excluding the log's first.
     pub segments: Vec<i64>,
-    /// Cut lately: first and last offset.
+    /// The first and last offset of the recently truncated records.
     pub cut: Option<(i64, i64)>,
-    /// And others before these.
+    /// Whether earlier records may have been truncated too.
     pub cut_more: bool,
-    /// The newest records. Only asked for where one can point at them.
+    /// The newest records. Requested only where the user can point at them.
     pub tail: Vec<Record>,
     /// The colour class of each of the newest records, in order of offset.
     pub colours: Vec<(i64, &'static str)>,
-    /// Records and markers of transactions among the newest.
+    /// The transactional records and markers among the newest records.
     pub transactions: Vec<(i64, InTransaction)>,
-    /// Offsets among the newest, first and behind the last, whose records compaction took out.
+    /// Half-open ranges of recent offsets whose records were removed by compaction.
     pub gaps: Vec<(i64, i64)>,
-    /// Offsets that applications work on, where they take their time.
+    /// The offsets that slow applications are currently processing.
     pub at_work: Vec<i64>,
     pub isr: String,
     /// `adding` or `removing` during a reassignment.
     pub reassignment: Option<&'static str>,
     /// Whether another broker can take this replica.
     pub is_movable: bool,
-    /// Of a leader whose ISR is smaller than `min.insync.replicas`.
+    /// Whether this is a leader whose ISR is smaller than `min.insync.replicas`.
     pub under_min: bool,
-    /// Of the leader: who reads here.
+    /// The consumers' positions. Empty unless this is the leader.
     pub pins: Vec<Pin>,
 }
 
-/// Where readers stand in a log.
+/// A marker for the position of one or more consumers in a log.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pin {
-    /// Their letters.
+    /// The consumers' initials.
     pub names: String,
     pub position: i64,
-    /// -1: none.
+    /// -1 if no offset is committed.
     pub committed: i64,
 }
 
-/// The strip of one replica, or nothing if that broker holds none. `records`: of how many of the newest it tells.
+/// Returns the strip of one replica, or `None` if the broker has none. `records` is the number of newest records to
+/// include.
 pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: usize) -> Option<Strip> {
     let partition = headline.partition.name.clone();
     let node = view.node(broker)?;
@@ -133,7 +134,7 @@ fn colour(record: &RecordView) -> (i64, &'static str) {
     (record.offset, KeyStyle::of(key).class)
 }
 
-/// What is missing among the newest offsets, as far back as the view tells of all that there are.
+/// Returns the missing offset ranges within the part of the log that the view lists completely.
 fn gaps(r: &ReplicaView) -> Vec<(i64, i64)> {
     let mut next = match r.tail.first() {
         Some(first) if r.tail.len() == RecordView::KEPT => first.offset,
@@ -164,7 +165,7 @@ impl Strip {
         found.map_or(InTransaction::None, |i| self.transactions[i].1)
     }
 
-    /// `HW 12 LEO 14`, and what readers of committed records see, where that is less.
+    /// Returns a label such as `HW 12 LEO 14`, preceded by the last stable offset if that is below the high watermark.
     pub fn offsets(&self) -> String {
         let stable = self.stable_word().map(|word| format!("{word} ")).unwrap_or_default();
         format!("{stable}HW {} LEO {}", self.high_watermark, self.log_end)
@@ -175,7 +176,7 @@ impl Strip {
     }
 }
 
-/// One pin for all that read the same offset next.
+/// Returns one pin for each distinct pair of position and committed offset.
 fn pins(view: &ClusterView, partition: &TopicPartition) -> Vec<Pin> {
     let mut pins: Vec<Pin> = Vec::new();
     for consumer in view.consumers().filter(|c| c.process != ProcessState::Down) {

@@ -1,4 +1,4 @@
-//! Words for transactions, as their producers and their coordinators have them.
+//! Labels for transaction states, as producers and coordinators report them.
 
 use lab_core::view::{ProcessState, ProducerView, TransactionPhase, TransactionView};
 
@@ -12,7 +12,7 @@ pub fn phase_words(phase: TransactionPhase) -> &'static str {
     }
 }
 
-/// `shop: open, epoch 3, producer 0`; nothing of one that writes without transactions.
+/// Returns a label such as `shop: open, epoch 3, producer 0`, or `None` for a non-transactional producer.
 pub fn transactional_words(producer: &ProducerView) -> Option<String> {
     let id = producer.transactional_id.as_ref()?;
     let who = match producer.producer_id {
@@ -23,7 +23,7 @@ pub fn transactional_words(producer: &ProducerView) -> Option<String> {
     Some(format!("{id}: {phase}, {who}"))
 }
 
-/// `shop Ongoing`
+/// Returns a label such as `shop Ongoing`.
 pub fn state_words(transaction: &TransactionView) -> String {
     format!("{} {}", transaction.transactional_id, transaction.state)
 }

@@ -1,8 +1,8 @@
-//! What was asked for and needs time: it is done when time runs.
+//! Descriptions of requests that take effect only when simulated time advances.
 
 use lab_core::{command::AdminCommand, view::Action};
 
-/// In a few words, or `None` for what is seen at once, as a kill.
+/// Returns a short description of the request, or `None` if the action takes effect immediately, like a kill.
 pub fn needs_time(action: &Action) -> Option<String> {
     Some(match action {
         Action::Produce { topic, key: Some(key), .. } => format!("a record with key {key} for {topic}"),
@@ -34,7 +34,7 @@ fn admin_operation(command: &AdminCommand) -> String {
     }
 }
 
-/// `a record with key alice for orders, and 2 more`
+/// Joins descriptions into one, such as `a record with key alice for orders, and 2 more`.
 pub fn together(wishes: &[String]) -> String {
     match wishes {
         [one] => one.clone(),

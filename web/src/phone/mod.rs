@@ -1,4 +1,5 @@
-//! The page on a phone: the same cluster as a list of partitions, time under the thumb, the rest in a sheet.
+//! The phone layout: the cluster as a list of partitions, the time controls within thumb reach, and the rest in a
+//! bottom sheet.
 
 mod nodes;
 mod partition;
@@ -41,7 +42,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let view = &snapshot.view;
     let groups = use_groups(snapshot);
-    // Kafka's own topics come after the groups.
+    // Internal topics come after the groups.
     let partitions = |internal: bool| {
         let headlines =
             model::headlines(view).into_iter().filter(move |h| model::is_internal(&h.partition) == internal);
@@ -104,7 +105,7 @@ fn clients(view: &ClusterView) -> Html {
     html! { <>{ for producers }{ for consumers }</> }
 }
 
-/// What the table of producers says where there is room for it.
+/// Returns a one-line summary of the counters in the desktop's producer table.
 fn counts(p: &ProducerView) -> String {
     format!("acked {}, waiting {}, retries {}, failed {}", p.acked, p.waiting, p.retries, p.failed)
 }
@@ -149,7 +150,7 @@ fn More(props: &MoreProps) -> Html {
     }
 }
 
-/// Lesson, inspector and console, one at a time, pulled up when wanted.
+/// The bottom sheet, with the lesson, the inspector and the console.
 #[component]
 fn Bottom(props: &PhoneProps) -> Html {
     let choose = use_choose();
@@ -177,7 +178,7 @@ fn Bottom(props: &PhoneProps) -> Html {
         <section class={classes!("sheet", ui.sheet_up.then_some("up"))} aria-label="Panels">
             <button class="grab" onclick={pull} aria-label={if ui.sheet_up { "Collapse the panel" } else { "Expand the panel" }}><i></i></button>
             <div class="tabs" role="tablist" aria-label="Panels" data-roving="horizontal">{ tab(Sheet::Lesson, "Lesson") }{ tab(Sheet::Inspect, "Inspect") }{ tab(Sheet::Console, "Console") }</div>
-            // All three are there, one after the other; the tabs scroll to them.
+            // All three panels are rendered in sequence, and the tabs scroll to them.
             <div class="in">
                 <div ref={places[0].clone()}><Lesson step={ui.settings.tour_step} settings={ui.settings.clone()} snapshot={snapshot.clone()} tab={ui.tab} /></div>
                 <div ref={places[1].clone()}><Inspector snapshot={snapshot.clone()} ui={ui.clone()} /></div>

@@ -1,4 +1,4 @@
-//! A partition as rows, one a replica, on one offset axis.
+//! A partition as one row per replica, on a shared offset axis.
 
 use std::rc::Rc;
 
@@ -20,7 +20,7 @@ use crate::{
 pub struct PartitionProps {
     pub view: Rc<ClusterView>,
     pub headline: Headline,
-    /// The one that is inspected: larger, with the caption.
+    /// Whether this is the inspected partition, which is larger and has the caption.
     pub big: bool,
     pub children: Html,
 }

@@ -1,4 +1,4 @@
-//! Time as one strip: events as ticks, faults taller, the thumb where it stands.
+//! The timeline as one strip: a tick per event, taller ticks for faults, and a thumb at the current time.
 
 use std::rc::Rc;
 
@@ -46,7 +46,7 @@ pub fn ScrubStrip(props: &ScrubStripProps) -> Html {
         Callback::from(move |event: InputEvent| {
             let input = event.target_unchecked_into::<web_sys::HtmlInputElement>();
             if let Ok(ms) = input.value().parse::<f64>() {
-                // The thumb moves over the folded axis: the share of the width is what was meant.
+                // The axis is not linear in time, so map the thumb's fraction of the width through the scale.
                 let share = ms / input.max().parse::<f64>().unwrap_or(1.0).max(1.0);
                 lab.seek(scale.time(14.0 + share * (scale.right() - 14.0)));
             }
