@@ -1,4 +1,4 @@
-//! The page's addresses: what the fragment after `#` opens.
+//! The page's routes: maps the URL fragment to the page that it opens.
 
 /// The address of the Sandbox.
 pub(crate) const SANDBOX: &str = "sandbox";
@@ -14,7 +14,7 @@ pub(crate) enum Section {
 }
 
 impl Section {
-    /// The section that an address belongs to. An unknown address opens the Sandbox, which says what is wrong with it.
+    /// Returns the section that an address belongs to. An unknown address opens the Sandbox with an error message.
     pub(crate) fn of(address: &str) -> Self {
         let address = address.trim_start_matches('#');
         match address.split_once('=').map_or(address, |(name, _)| name) {

@@ -1,11 +1,11 @@
-//! One tab stop for a list, arrows inside it: whatever stands in an element with `data-roving`.
+//! Roving tabindex: a list with `data-roving` is one tab stop, and the arrow keys move within it.
 //!
-//! Components render `tabindex` 0 on the item that is current and -1 on the rest; from then on the focus decides.
+//! Components render `tabindex` 0 on the current item and -1 on the rest. After that, it follows the focus.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};
 
-/// Moves the focus if the key belongs to a list around `target`. True when it did.
+/// Moves the focus if the key navigates a list that contains `target`. Returns whether it handled the key.
 pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     let Some(list) = target.and_then(|target| target.closest("[data-roving]").ok().flatten()) else { return false };
     let across = list.get_attribute("data-roving").as_deref() == Some("horizontal");
@@ -37,7 +37,8 @@ pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     true
 }
 
-/// In a grid whose cells say `row,column`: the nearest one in the next row that has any, downwards (1) or upwards (-1).
+/// Returns the index of the nearest cell in the next non-empty row, downwards (1) or upwards (-1). Each cell's
+/// `data-cell` is `row,column`.
 fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
     let place = |item: &HtmlElement| {
         let cell = item.get_attribute("data-cell")?;
@@ -54,6 +55,6 @@ fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
 fn items(list: &Element, which: &str) -> Vec<HtmlElement> {
     let Ok(found) = list.query_selector_all(which) else { return Vec::new() };
     let elements = (0..found.length()).filter_map(|i| found.item(i)?.dyn_into::<HtmlElement>().ok());
-    // A list inside this one has its own.
+    // A nested list handles its own items.
     elements.filter(|item| item.closest("[data-roving]").ok().flatten().as_ref() == Some(list)).collect()
 }

@@ -12,7 +12,7 @@ pub(super) struct CauseProps {
     pub question: Question,
 }
 
-/// Answered with one click: the other events then say when they happened.
+/// The bonus question. One click answers it, and each option then shows when its event happened.
 #[component]
 pub(super) fn Cause(props: &CauseProps) -> Html {
     let chosen = use_state(|| None::<usize>);

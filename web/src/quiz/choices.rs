@@ -14,7 +14,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     let options = question.options.iter().enumerate().map(|(i, option)| {
         let lab = lab.clone();
         let chosen = asked.draft.chosen.contains(&i);
-        // The box itself is drawn from the state, so that both always agree.
+        // The input is rendered from the state, so that the two always agree.
         let onchange = Callback::from(move |_: Event| lab.draft(|draft| draft.choose(i, several)));
         let class = match (asked.locked, option.right, chosen) {
             (true, true, _) => "option happened",
@@ -37,7 +37,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     }
 }
 
-/// What an option was, and whether it was chosen. `is_computed`: a cluster did it.
+/// Returns the verdict label of an option. `is_computed` is whether the answer came from a simulation.
 fn told(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
     match (right, chosen) {
         (true, false) if kind.takes_several() => "Correct, but you did not select it",
@@ -50,7 +50,7 @@ fn told(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static st
     }
 }
 
-/// Below an option once it is locked in: what became of it, and why.
+/// Renders the verdict label and the explanation below an option, once the answer is locked in.
 pub(super) fn reason(option: &Offer, told: &str) -> Html {
     html! { <><span class="verdict">{ told.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
 }

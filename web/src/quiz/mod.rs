@@ -27,7 +27,8 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub struct QuestionFormProps {
     pub asked: Asked,
-    /// An interview also asks how sure one is; the answer to that, once there is one.
+    /// `Some` if the form also asks for the learner's confidence, as in an interview. Contains the answer once it is
+    /// given.
     #[prop_or_default]
     pub sure: Option<Option<bool>>,
     /// In a scene lesson, the frame's primary button locks the answer in.
@@ -35,7 +36,7 @@ pub struct QuestionFormProps {
     pub is_framed: bool,
 }
 
-/// What a way to answer is drawn from.
+/// The props of every answer component.
 #[derive(Properties, PartialEq)]
 struct AnswerProps {
     asked: Asked,
@@ -66,7 +67,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let answer = AnswerProps { asked: asked.clone(), question };
     html! {
         <form class="question" aria-label="Question" {onsubmit}>
-            // The verdict stands where the eye goes back to, and not below what has grown.
+            // The verdict goes on top, because the explanations below would push it out of view.
             if asked.locked { { verdict(&answer, next) } }
             <fieldset class="choices">
                 <legend>{ stem }</legend>
@@ -95,7 +96,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     }
 }
 
-/// It is broken between its fields, not between a name and its value.
+/// Renders a line of tool output so that it wraps between fields, not between a name and its value.
 fn printed_line(line: &str) -> Html {
     if !line.contains('\t') {
         return html! { <span>{ format!("{line}\n") }</span> };
@@ -103,14 +104,14 @@ fn printed_line(line: &str) -> Html {
     html! { <span>{ for line.split_inclusive('\t').map(|field| html! { <span>{ field }</span> }) }</span> }
 }
 
-/// Where one press is the whole answer, Lock in comes into view with it: below a long question nobody finds it.
+/// Scrolls "Lock in" into view after a single-choice answer, because a long question can hide it.
 #[hook]
 fn use_seen_once_chosen(asked: &Asked) -> NodeRef {
     let button = use_node_ref();
     let kind = asked.question.as_ref().map(|question| question.kind);
     let chosen = kind.is_ok_and(|kind| matches!(kind, Kind::One | Kind::Stage) && asked.draft.reply(kind).is_some());
     use_effect_with((chosen, button.clone()), |(chosen, button)| {
-        // Who walks through the options with keys is to see them, and Tab finds the button.
+        // Do not scroll the options away from a keyboard user, who reaches the button with Tab.
         let by_keys = || matches!(gloo::utils::document().query_selector(".question :focus-visible"), Ok(Some(_)));
         if let Some(button) = button.cast::<HtmlElement>().filter(|_| *chosen && !by_keys()) {
             let how = ScrollIntoViewOptions::new();
@@ -121,7 +122,7 @@ fn use_seen_once_chosen(asked: &Asked) -> NodeRef {
     button
 }
 
-/// Lock in is gone: the focus goes on to what follows, and with it the view.
+/// Once the answer is locked in and its button is gone, moves the focus and the viewport to the next element.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {
     let next = next.clone();
@@ -133,7 +134,7 @@ fn use_focus_after(locked: bool, next: &NodeRef) {
     });
 }
 
-/// What the question is about is what the stage draws large.
+/// Enlarges the partition that the question is about.
 #[hook]
 fn use_subject(asked: &Asked) {
     let choose = use_choose();
@@ -144,7 +145,7 @@ fn use_subject(asked: &Asked) {
     });
 }
 
-/// Whether what happened was what was answered, to which cluster, and how to watch it.
+/// Renders whether the answer was correct, where the correct answer comes from, and a way to watch it.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
@@ -167,7 +168,7 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
         _ => false,
     };
     let partly = if is_part { "Your selections are correct, but you missed at least one. " } else { "" };
-    // It gets the focus where no button follows.
+    // The verdict takes the focus if no button follows it.
     let (stop, focus) = if nothing_done { (Some("-1"), next.clone()) } else { (None, NodeRef::default()) };
     let told = html! {
         <>
@@ -184,7 +185,8 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     }
 }
 
-/// Gives the focus to what a selector will find once the page is drawn anew. A timer would come too soon on a slow machine.
+/// Returns a callback that focuses the element matching a selector after the next render. A timer could fire too early
+/// on a slow machine.
 #[hook]
 fn use_focus_soon() -> Callback<String> {
     let (wanted, anew) = (use_mut_ref(|| None::<String>), use_force_update());

@@ -15,7 +15,7 @@ pub(super) fn Number(props: &AnswerProps) -> Html {
         lab.draft(|draft| draft.typed = typed);
     });
     let typed = asked.draft.typed.trim().parse::<i64>().ok();
-    // What nobody typed and is wrong is explained only to who typed it.
+    // Explain an incorrect value only if the learner entered it.
     let shown = question.options.iter().filter(|option| option.right || option.number == typed);
     html! {
         <>

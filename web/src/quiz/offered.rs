@@ -8,7 +8,7 @@ use crate::{
     lab::{Lab, Offered, Waits},
 };
 
-/// Asks, and brings the question to who asked for it: it may stand out of sight.
+/// Asks the question and focuses it, since it may be out of view.
 fn ask(lab: &Lab, name: &str, focus: &Callback<String>) {
     lab.ask(name);
     focus.emit("form.question :is(input, textarea, .move)".into());
@@ -21,7 +21,7 @@ pub(super) struct WaitingProps {
     pub focus: Callback<String>,
 }
 
-/// In the place of a question that is not asked: why, and as soon as it can be asked a button for it.
+/// The placeholder for a question that cannot be asked yet: the reason, and a button that is enabled once it can be.
 #[component]
 pub(super) fn Waiting(props: &WaitingProps) -> Html {
     let lab = use_lab();
@@ -40,12 +40,12 @@ pub(super) fn Waiting(props: &WaitingProps) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct QuestionsProps {
     pub questions: Vec<Offered>,
-    /// The one on screen.
+    /// The name of the question on screen.
     pub asked: Option<String>,
 }
 
-/// The lesson's questions about the cluster as it is now, with other numbers each time. Those that would not be true of it
-/// say what they wait for.
+/// Lists the lesson's questions about the cluster's current state, which get new numbers each time. Those that do not
+/// apply yet show their precondition.
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();
@@ -64,7 +64,7 @@ pub fn Questions(props: &QuestionsProps) -> Html {
             if !now.is_empty() {
                 <div class="offers"><span class="small dim">{ "Ask me about" }</span>
                     { for now.iter().map(|(concept, questions)| {
-                        // The one after that on screen: each press asks another.
+                        // Pick the question after the one on screen, so that each press asks a new one.
                         let at = questions.iter().position(|q| Some(&q.name) == props.asked.as_ref()).map_or(0, |at| at + 1);
                         let (lab, focus, name) = (lab.clone(), focus.clone(), questions[at % questions.len()].name.clone());
                         let onclick = Callback::from(move |_: MouseEvent| ask(&lab, &name, &focus));
@@ -79,7 +79,7 @@ pub fn Questions(props: &QuestionsProps) -> Html {
     }
 }
 
-/// What has the same `of`, together, in the order in which each came first.
+/// Groups questions by the key `of`, in order of first appearance.
 fn grouped<'a>(questions: &[&'a Offered], of: impl Fn(&'a Offered) -> &'a str) -> Vec<(&'a str, Vec<&'a Offered>)> {
     let mut groups: Vec<(&str, Vec<&Offered>)> = Vec::new();
     for question in questions {

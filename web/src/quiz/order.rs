@@ -35,7 +35,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
                 if to < count {
                     lab.draft(|draft| draft.shift(place, later));
                     moved.set(format!("{text}: now in position {} of {count}", to + 1));
-                    // What moves in the list loses the focus, and gets it back.
+                    // An element that moves in the list loses the focus, so restore it.
                     focus.emit(format!("[data-move=\"{name}-{}\"]", way(later)));
                 }
             });
@@ -54,7 +54,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     }
 }
 
-/// At the ends it stays and does nothing, so that the focus has a place.
+/// Renders a move button. At either end of the list it is only `aria-disabled`, so that it can keep the focus.
 fn arrow(option: &Offer, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {

@@ -9,7 +9,7 @@ use yew::prelude::*;
 use super::{AnswerProps, choices::Choices};
 use crate::context::use_lab;
 
-/// What may be pressed, and what of it still does what it always does.
+/// Selectors for the selectable cards, and for the buttons in them that keep their usual action.
 const CARDS: &str = "#cluster [data-node]";
 const ACTS: &str = ".act";
 
@@ -23,7 +23,7 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
             let nodes = nodes.clone();
             let listener = (!locked).then(|| {
                 let window = web_sys::window().expect("a page has a window");
-                // Before the card itself hears of it.
+                // Listen in the capture phase, before the card's own handler.
                 EventListener::new_with_options(
                     &window,
                     "click",
@@ -41,7 +41,7 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
         });
     }
     let chosen = props.asked.draft.chosen.first().and_then(|i| nodes[*i]);
-    // The stage is not drawn anew for this: its cards have their numbers already.
+    // Outline the cards with CSS by their node id, so that the stage need not re-render.
     let frame = |node: i64, line: &str| {
         format!("#cluster [data-node=\"{node}\"] {{ outline: {line}; outline-offset: 2px; cursor: pointer }} ")
     };
@@ -58,7 +58,7 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
     }
 }
 
-/// The option that stands for the card in which something was pressed.
+/// Returns the option that corresponds to the card containing the clicked element.
 fn option_of(pressed: &Element, nodes: &[Option<i64>]) -> Option<usize> {
     if pressed.closest(ACTS).ok()?.is_some() {
         return None;

@@ -1,4 +1,4 @@
-//! The layers of a scene: cards at the back, wires over them, then marks, and what travels on top.
+//! The layers of a scene, back to front: cards, wires, marks, and messages in flight.
 
 use lab_core::id::NodeId;
 use yew::prelude::*;
@@ -11,7 +11,7 @@ use super::{
 };
 use crate::icon::Glyph;
 
-/// Chips shown of a travelling batch.
+/// The maximum number of chips shown for a batch in flight.
 const BATCH_CHIPS: usize = 3;
 
 #[derive(Default)]
@@ -22,14 +22,14 @@ pub(super) struct Canvas {
     flying: Vec<Html>,
     /// The nodes that have a card.
     pub nodes: Vec<NodeId>,
-    /// What is happening, for the status line.
+    /// A description of the current activity, for the status line.
     pub note: Option<String>,
 }
 
 /// A box of the scene.
 #[derive(Default)]
 pub(super) struct Card {
-    /// Its part, as lessons name it. No two cards of a scene have the same.
+    /// The part name that lessons use for this card. Unique within a scene.
     pub part: String,
     pub rect: Rect,
     pub class: Classes,
@@ -160,7 +160,7 @@ impl Canvas {
     }
 }
 
-/// Slow at both ends.
+/// Returns the flight's progress, eased in and out.
 fn eased(flight: &Flight) -> f64 {
     let t = flight.progress.clamp(0.0, 1.0);
     t * t * (3.0 - 2.0 * t)

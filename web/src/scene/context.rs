@@ -1,4 +1,4 @@
-//! What a scene is drawn from: the view, the events up to now, the flights, and the parts to light.
+//! The input of a scene: the view, the events up to now, the flights, and the parts to highlight.
 
 use std::{cell::OnceCell, collections::BTreeMap};
 
@@ -66,7 +66,7 @@ impl<'a> Cx<'a> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
 
-    /// The class of a part that is lit.
+    /// Returns the CSS class for a highlighted part.
     pub(super) fn lit(&self, part: &str) -> Option<&'static str> {
         self.is_lit(part).then_some("is-lit")
     }
@@ -94,7 +94,8 @@ impl<'a> Cx<'a> {
         of_leader.or_else(|| replicas.max_by_key(|replica| (replica.log_end_offset, replica.high_watermark)))
     }
 
-    /// The records that are on their way to a log. A log scrolls when they leave, so that their slots are free when they land.
+    /// Returns the number of records in flight to a log. The log scrolls as soon as they are sent, so that their slots
+    /// are free on arrival.
     pub(super) fn incoming(&self, name: &TopicPartition) -> i64 {
         let arrives = |flight: &&Flight| !flight.is_past && !is_cut(self.view, flight.frame.from, flight.frame.to);
         let flights = self.flying(Hop::Produce).filter(arrives).filter(|flight| flight.payload.name == *name);
@@ -118,7 +119,7 @@ impl<'a> Cx<'a> {
         self.record(name, offset).map(Chip::of).or_else(produced).map(|chip| self.styled(chip))
     }
 
-    /// The flights of one kind that have left.
+    /// Returns the flights of one kind that have started.
     pub(super) fn flying(&self, hop: Hop) -> impl Iterator<Item = &Flight> {
         self.flights.iter().filter(move |flight| flight.hop == hop && flight.progress >= 0.0)
     }
@@ -145,7 +146,7 @@ impl<'a> Cx<'a> {
         stored.map_or(log.log_end_offset, |record| record.offset)
     }
 
-    /// Whether a record is still drawn on its way to a node that in fact has it.
+    /// Whether a record is still drawn in flight to a node that has already received it.
     pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
         let is_consumer = || self.view.consumers().any(|consumer| consumer.id == node);
         let carries = |flight: &Flight| match flight.hop {
@@ -161,8 +162,8 @@ impl<'a> Cx<'a> {
             && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
     }
 
-    /// The consumer that a Fetch response goes to. A live broker knows a client by its name, so there it is the one that reads
-    /// the partition.
+    /// Returns the consumer that a Fetch response goes to. A live broker identifies a client only by name, so there the
+    /// consumer that reads the partition is used.
     pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
         let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
         let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);
@@ -173,7 +174,7 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// The last `limit` records that a consumer was given since it started, oldest first.
+    /// Returns the last `limit` records that a consumer has received since it started, oldest first.
     pub(super) fn received(
         &self,
         consumer: &'a ConsumerView,
@@ -185,7 +186,7 @@ impl<'a> Cx<'a> {
             EventKind::RecordsRead { partition, from, to } => Some((partition, *from, *to)),
             _ => None,
         });
-        // Another program's consumer reports nothing; its fetch positions tell what it has received.
+        // An external consumer emits no events, so infer its records from its fetch positions.
         let positions = consumer.positions.iter().filter(|_| consumer.foreign);
         let fetched = positions.map(|it| (&it.name, (it.position - 2).max(0), it.position - 1));
         let ranges = read.chain(fetched).filter(|(partition, ..)| is_wanted(partition));

@@ -1,8 +1,8 @@
-//! The frames that a scene draws on its wires, and how far each has come.
+//! The frames that a scene draws on its wires, and the progress of each.
 //!
-//! In the simulator, time is slowed while such a frame is on the network, so its place follows from the clock. A live cluster
-//! cannot be slowed, and a consumer group has too much traffic for it. There, each frame is shown for one hop's time after it
-//! was sent, and the hops of one record follow each other.
+//! In the simulator, time is slowed while such a frame is on the network, so its position follows from the clock. A
+//! live cluster cannot be slowed, and a consumer group has too much traffic for it. In those cases each frame is shown
+//! for one hop's duration after it was sent, and the hops of one record follow each other.
 
 use lab_core::{
     id::{NodeId, TopicPartition},
@@ -16,14 +16,14 @@ use super::Subject;
 use crate::model::health::is_cut;
 
 const METADATA_TOPIC: &str = "__cluster_metadata";
-/// More flights than these would only be a cloud.
+/// The maximum number of flights drawn at once. More would be unreadable.
 const MAX_FLIGHTS: usize = 24;
-/// How far a frame gets on a link that is cut.
+/// The fraction of a cut link that a frame travels.
 const BEFORE_CUT: f64 = 0.35;
 /// The most hops that one record makes in a scene.
 const MAX_HOPS: f64 = 3.0;
 
-/// What a frame means in a scene.
+/// The role of a frame in a scene.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Hop {
     Produce,
@@ -75,7 +75,7 @@ impl Subject {
         }
     }
 
-    /// What the frame means, and how many hops come before it, if the scene draws it.
+    /// Returns the frame's role and the number of hops before it, if the scene draws it.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;

@@ -1,7 +1,7 @@
-//! Scenes: large pictures of one idea each, projected from the same view and events as the Sandbox's stage.
+//! Scenes: large diagrams of one idea each, derived from the same view and events as the Sandbox's stage.
 //!
-//! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is what it reads, `flight` what travels,
-//! and `record`, `widgets` and `controls` are the pieces that scenes share.
+//! A scene is a function that lays itself out for a size and fills a `canvas`. `context` is its input, `flight`
+//! provides the messages in flight, and `record`, `widgets` and `controls` are shared components.
 
 mod canvas;
 mod context;
@@ -47,7 +47,7 @@ const MIN_WIDTH: f64 = 300.0;
 /// Space around a scene for outlines and shadows.
 const MARGIN: f64 = 8.0;
 
-/// What is drawn.
+/// The scene to draw and the partition that it shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Subject {
     pub scene: Scene,
@@ -78,7 +78,7 @@ pub(crate) struct SceneViewProps {
     /// If there are any, only nodes of the same kinds get buttons.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
-    /// Whether the health line stands above the scene.
+    /// Whether the health line is shown above the scene.
     #[prop_or(true)]
     pub has_status: bool,
 }
@@ -98,7 +98,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let picture = lab.story(|story| {
         let (view, events) = (&*snapshot.view, story.until(snapshot.now));
         let mut flights = flight::flights(subject, view, events, snapshot.waiting_speed, is_live);
-        // A paused simulator shows what is true at this instant, so nothing that has already arrived is still on its way.
+        // A paused simulation shows the exact current state, so omit frames that have already arrived.
         flights.retain(|flight| !flight.is_past || is_live || snapshot.playing);
         let cx = Cx {
             subject,
@@ -153,7 +153,7 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     }
 }
 
-/// Says why there is nothing to draw.
+/// Draws a placeholder that explains why the scene is empty.
 fn empty(cx: &Cx<'_>, canvas: &mut Canvas, why: &'static str) -> f64 {
     let card = canvas::Card::new("empty", geometry::rect(0.0, 0.0, cx.width, 120.0), "sc-card sc-empty is-absent");
     canvas.card(cx, card, html! { { why } });

@@ -36,7 +36,7 @@ struct CountdownProps {
     clock: Clock,
 }
 
-/// When time runs out, the learner is told but can finish the interview.
+/// The interview's clock. When time runs out it shows a notice, but the learner can finish the interview.
 #[component]
 fn Countdown(CountdownProps { clock }: &CountdownProps) -> Html {
     let (lab, redraw) = (use_lab(), use_force_update());
