@@ -51,7 +51,7 @@ impl Membership {
     pub(super) fn give_up_commit(&mut self, ctx: &Ctx<'_>) {
         if self.gives_up_commit_ms().is_some_and(|until_ms| until_ms <= ctx.ms()) {
             self.by_hand = None;
-            self.last_error = Some("an offset commit failed: default.api.timeout.ms have passed".into());
+            self.last_error = Some("an offset commit failed: it did not complete within default.api.timeout.ms".into());
         }
     }
 
@@ -64,7 +64,7 @@ impl Membership {
         let Some(by_hand) = &mut self.by_hand else { return };
         if self.stage != Stage::Stable {
             self.by_hand = None;
-            self.last_error = Some("an offset commit failed: the group has gone on".into());
+            self.last_error = Some("an offset commit failed: the group is rebalancing or has removed this consumer".into());
             return;
         }
         by_hand.sent = true;

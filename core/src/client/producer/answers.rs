@@ -28,7 +28,7 @@ impl Producer {
             Ok((_, response)) => response,
             Err(error) => {
                 for (topic, partition, serial) in batches {
-                    let why = format!("the answer cannot be read: {error}");
+                    let why = format!("cannot decode the Produce response: {error}");
                     self.failed(ctx, &topic, partition, serial, ErrorCode::NetworkException, &why, false);
                 }
                 return;
@@ -42,7 +42,7 @@ impl Producer {
             match self.find_answer(&response, &topic, partition) {
                 Some(answer) => self.batch_answer(ctx, &topic, partition, serial, answer),
                 None => {
-                    let why = "the answer leaves the partition out";
+                    let why = "the Produce response omits the partition";
                     self.failed(ctx, &topic, partition, serial, ErrorCode::UnknownServerError, why, false);
                 }
             }

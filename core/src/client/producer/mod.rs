@@ -326,7 +326,7 @@ impl Producer {
                 NetworkEvent::Lost { tag: Tag::Produce(batches), .. } => {
                     self.metadata.expire();
                     for (topic, partition, serial) in batches {
-                        let why = "the connection broke before the answer came";
+                        let why = "the connection closed before the response arrived";
                         self.failed(ctx, &topic, partition, serial, ErrorCode::NetworkException, why, false);
                     }
                 }
