@@ -1,5 +1,5 @@
-//! Configuration: the table of Kafka's keys, and of a node what the lab acts on, as one typed struct with Kafka's defaults
-//! (4.3.1).
+//! Configuration: the table of Kafka's config keys, and a typed struct of the node settings that Kafka Lab implements,
+//! with Kafka 4.3.1's defaults.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub struct Voter {
     pub endpoint: Endpoint,
 }
 
-/// The name of a broker's listener unless `listeners` says otherwise.
+/// The name of a broker's listener unless `listeners` overrides it.
 pub(crate) const DEFAULT_LISTENER: &str = "PLAINTEXT";
 
 /// One entry of `advertised.listeners` (KIP-103).
@@ -31,8 +31,8 @@ pub struct AdvertisedListener {
     pub endpoint: Endpoint,
 }
 
-/// All that a broker or a controller needs to know. Field names are Kafka's keys with underscores; milliseconds and
-/// bytes unless the name says otherwise.
+/// The configuration of a broker or controller. Field names are Kafka's keys with underscores. Units are milliseconds
+/// and bytes unless the name specifies otherwise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeConfig {
@@ -40,22 +40,23 @@ pub struct NodeConfig {
     pub node_id: NodeId,
     /// From `meta.properties`; part of the replica's identity in votes and fetches (KIP-853).
     pub directory_id: Uuid,
-    /// New for each start of the process, from the seed or the system: KIP-631's incarnation id.
+    /// The incarnation ID (KIP-631), generated at each process start from the seed or the system's randomness.
     pub incarnation_id: Uuid,
-    /// `log.dirs`, of which the lab has one: the absolute path of what a node's paths are relative to. Only shown.
+    /// The single `log.dirs` entry: the absolute path that the node's file paths are relative to. Used only for
+    /// display.
     pub log_dir: String,
     /// Seed of all randomness inside the node.
     pub seed: u64,
     pub rack: Option<String>,
-    /// Where other brokers reach this broker.
+    /// The address at which other brokers reach this broker.
     pub advertised: Endpoint,
     /// All listeners that a broker registers. If this is empty, it registers `advertised` as its inter-broker listener.
     pub advertised_listeners: Vec<AdvertisedListener>,
     pub inter_broker_listener_name: String,
     pub voters: Vec<Voter>,
-    /// Every key of the node's file as it stands there, for whoever asks what the node was started with.
+    /// The node's properties file, verbatim, for reporting its static configuration.
     pub properties: BTreeMap<String, String>,
-    /// `None`: there is no authorizer (`authorizer.class.name`), and everybody may do all.
+    /// The ACLs. `None` means there is no authorizer (`authorizer.class.name`) and everything is allowed.
     pub acls: Option<Vec<Acl>>,
 
     pub controller_quorum_election_timeout_ms: u64,

@@ -1,5 +1,5 @@
-//! The kinds of clients there are. All of them are configured, named, looked at and emptied alike: a new kind is a machine in
-//! a module of its own, a variant of [`ClientConfig`], of [`ClientView`] and of `Program`.
+//! The client types, with a common interface for configuration, names, views and results. A new type needs a state
+//! machine in its own module, and a variant in [`ClientConfig`], [`ClientView`] and `Program`.
 
 use super::{
     APPLICATION_SETTINGS, Application, ApplicationConfig, CONSUMER_SETTINGS, Consumer, ConsumerConfig, Delivery,
@@ -11,17 +11,17 @@ use crate::{
     view::{ApplicationView, ClientView, ConsumerView, ProcessState, ProducerView},
 };
 
-/// What a client can be asked beside being a machine.
+/// The interface that every client offers in addition to being a state machine.
 pub trait Client: Machine {
     fn client_view(&self) -> ClientView;
 
-    /// What it did for its application since the last call.
+    /// Takes the delivery reports and consumed records since the last call.
     fn take_results(&mut self) -> Results;
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Results {
-    /// What became of batches.
+    /// The delivery reports of produced batches.
     pub deliveries: Vec<Delivery>,
     pub records: Vec<FetchedRecord>,
 }
@@ -99,7 +99,7 @@ impl ClientConfig {
         }
     }
 
-    /// Each start of a client has a seed of its own.
+    /// Sets the random seed. Each start of a client gets its own.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
         match &mut self {
@@ -110,7 +110,7 @@ impl ClientConfig {
         self
     }
 
-    /// Names that [`Self::set`] knows.
+    /// The settings that [`Self::set`] accepts.
     pub fn settings(&self) -> &'static [&'static str] {
         match self {
             Self::Producer(_) => &PRODUCER_SETTINGS,
@@ -119,7 +119,7 @@ impl ClientConfig {
         }
     }
 
-    /// As [`Self::set`] reads it.
+    /// Returns a setting in the format that [`Self::set`] accepts.
     pub fn get(&self, name: &str) -> String {
         match self {
             Self::Producer(config) => config.get(name),
@@ -128,7 +128,7 @@ impl ClientConfig {
         }
     }
 
-    /// The error says what may stand there.
+    /// Changes a setting. The error lists the valid values.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         match self {
             Self::Producer(config) => config.set(name, value),
@@ -137,7 +137,7 @@ impl ClientConfig {
         }
     }
 
-    /// One that has never run.
+    /// The view of a client that has not started yet.
     pub fn waiting_view(&self) -> ClientView {
         match self {
             Self::Producer(config) => ClientView::Producer(waiting_producer(config)),
@@ -179,7 +179,7 @@ fn waiting_consumer(config: &ConsumerConfig) -> ConsumerView {
     }
 }
 
-/// Settings of clients of any kind.
+/// The settings of all client types.
 pub fn client_settings() -> impl Iterator<Item = &'static str> {
     let own = |name: &&str| !PRODUCER_SETTINGS.contains(name) && !CONSUMER_SETTINGS.contains(name);
     PRODUCER_SETTINGS.into_iter().chain(CONSUMER_SETTINGS).chain(APPLICATION_SETTINGS.into_iter().filter(own))

@@ -1,9 +1,10 @@
-//! Settings of clients by the names that Kafka gives them, as text: scenarios and the command line read them so.
+//! Gets and sets client settings as text, under Kafka's names, for scenarios and the CLI.
 
 use super::{Acks, ConsumerConfig, OffsetCommits, PollingConfig, ProducerConfig};
 use crate::{assign::Assignor, command::OffsetReset};
 
-/// Names that [`ProducerConfig::set`] knows. The last four are the lab's own and of a simulated application.
+/// The settings that [`ProducerConfig::set`] accepts. The last four are specific to Kafka Lab and control the simulated
+/// application.
 pub const PRODUCER_SETTINGS: [&str; 14] = [
     "acks",
     "batch.size",
@@ -21,7 +22,8 @@ pub const PRODUCER_SETTINGS: [&str; 14] = [
     "timestamps",
 ];
 
-/// Names that [`ConsumerConfig::set`] knows. The last three are the lab's own and of a simulated application.
+/// The settings that [`ConsumerConfig::set`] accepts. The last five are specific to Kafka Lab and control the simulated
+/// application.
 pub const CONSUMER_SETTINGS: [&str; 21] = [
     "auto.commit.interval.ms",
     "auto.offset.reset",
@@ -49,7 +51,8 @@ pub const CONSUMER_SETTINGS: [&str; 21] = [
 const MAX_WORKERS: usize = 64;
 
 impl ProducerConfig {
-    /// One of [`PRODUCER_SETTINGS`] as [`Self::set`] reads it. Without a value: it is none of them, or nothing is said.
+    /// Returns one of [`PRODUCER_SETTINGS`] in the format that [`Self::set`] accepts. Empty if the setting is unknown
+    /// or unset.
     pub fn get(&self, name: &str) -> String {
         match name {
             "acks" => self.acks.name().into(),
@@ -70,10 +73,10 @@ impl ProducerConfig {
         }
     }
 
-    /// Sets one of [`PRODUCER_SETTINGS`]. The error says what may stand there.
+    /// Sets one of [`PRODUCER_SETTINGS`]. The error lists the valid values.
     ///
-    /// `transaction`: after so many milliseconds the application commits. `aborts`: of so many transactions it aborts one.
-    /// `deletes`: of so many records of its load one is a tombstone.
+    /// `transaction`: the milliseconds after which the application commits. `aborts`: it aborts one in this many
+    /// transactions. `deletes`: one in this many generated records is a tombstone.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
@@ -107,7 +110,8 @@ impl ProducerConfig {
 }
 
 impl ConsumerConfig {
-    /// One of [`CONSUMER_SETTINGS`] as [`Self::set`] reads it. Without a value: it is none of them, or nothing is said.
+    /// Returns one of [`CONSUMER_SETTINGS`] in the format that [`Self::set`] accepts. Empty if the setting is unknown
+    /// or unset.
     pub fn get(&self, name: &str) -> String {
         let application = self.application.clone().unwrap_or_default();
         match name {
@@ -124,7 +128,7 @@ impl ConsumerConfig {
             "max.poll.interval.ms" => self.max_poll_interval_ms.to_string(),
             "max.poll.records" => self.max_poll_records.to_string(),
             "metadata.max.age.ms" => self.metadata_max_age_ms.to_string(),
-            // The one it likes best: by default another stands behind it, and then nobody has said anything.
+            // `set` selects exactly one assignor, so a longer list is the default and counts as unset.
             "partition.assignment.strategy" => match self.partition_assignment_strategy[..] {
                 [only] => only.name().into(),
                 _ => String::new(),
@@ -141,12 +145,12 @@ impl ConsumerConfig {
         }
     }
 
-    /// Sets one of [`CONSUMER_SETTINGS`]. The error says what may stand there.
+    /// Sets one of [`CONSUMER_SETTINGS`]. The error lists the valid values.
     ///
-    /// `subscribe`: topics with commas between them. `processing`: milliseconds of work on a record. `commit`: when the
-    /// application commits offsets, `auto`, `never`, `before`, `after`, `async`, `on-revoke`, `highest` or `lowest`; all but
-    /// the first turn `enable.auto.commit` off. `workers`: how many records it processes at once. `slow-value`: records with
-    /// this value take ten times as long.
+    /// `subscribe`: comma-separated topics. `processing`: milliseconds per record. `commit`: when the application
+    /// commits offsets, one of `auto`, `never`, `before`, `after`, `async`, `on-revoke`, `highest` or `lowest`; all but
+    /// `auto` turn `enable.auto.commit` off. `workers`: the number of records processed concurrently. `slow-value`:
+    /// records with this value take ten times as long.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
@@ -214,18 +218,18 @@ impl ConsumerConfig {
 }
 
 impl OffsetReset {
-    /// As [`Self::parse`] reads it.
+    /// Formats the value as [`Self::parse`] accepts it.
     fn name(self) -> String {
         match self {
             Self::Earliest => "earliest".into(),
             Self::None => "none".into(),
             Self::ByDuration(ms) => format!("by_duration:PT{}S", ms / 1000),
-            // The others are what somebody asks a running consumer for.
+            // Offsets and timestamps are seek targets, not values of this setting.
             Self::Latest | Self::Offset(_) | Self::Timestamp(_) => "latest".into(),
         }
     }
 
-    /// Reads the values of `auto.offset.reset` (KIP-1106 for the last).
+    /// Parses a value of `auto.offset.reset`, including `by_duration` (KIP-1106).
     pub fn parse(text: &str) -> Option<Self> {
         match text {
             "earliest" => Some(Self::Earliest),
@@ -236,7 +240,7 @@ impl OffsetReset {
     }
 }
 
-/// An ISO 8601 duration of days, hours, minutes and whole seconds: `P1DT2H3M4S`.
+/// Parses an ISO 8601 duration of days, hours, minutes and whole seconds, such as `P1DT2H3M4S`.
 fn duration_ms(text: &str) -> Option<u64> {
     let (days, time) = text.strip_prefix('P')?.split_once('T').unwrap_or((text.strip_prefix('P')?, ""));
     let (mut total, mut seen) = (0_u64, false);

@@ -1,4 +1,4 @@
-//! What an administrator asks of a cluster that runs, each as the request that Kafka's tools send.
+//! Admin operations on a running cluster, each sent as the same request that Kafka's tools use.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -26,35 +26,35 @@ pub enum AdminCommand {
     DeleteTopic {
         topic: String,
     },
-    /// More partitions.
+    /// Increases a topic's partition count.
     Grow {
         topic: String,
         partitions: i32,
     },
-    /// A setting of a topic.
+    /// Sets a topic config.
     Config {
         topic: String,
         key: String,
         value: String,
     },
-    /// Everything before this offset may go.
+    /// Deletes the records before this offset.
     DeleteRecords {
         partition: TopicPartition,
         before: i64,
     },
-    /// Other replicas, the preferred leader first.
+    /// Reassigns a partition to these replicas, with the preferred leader first.
     Reassign {
         partition: TopicPartition,
         replicas: Vec<i32>,
     },
-    /// The preferred leader is to lead.
+    /// Elects the preferred leader.
     Elect {
         partition: TopicPartition,
     },
 }
 
 impl AdminCommand {
-    /// As [`Self::parse`] reads it: `["grow", "orders", "6"]`.
+    /// Formats the command as the tokens that [`Self::parse`] accepts: `["grow", "orders", "6"]`.
     pub fn words(&self) -> Vec<String> {
         match self {
             Self::DeleteTopic { topic } => vec!["delete-topic".into(), topic.clone()],
@@ -71,16 +71,16 @@ impl AdminCommand {
         }
     }
 
-    /// The error completes the sentence "the action ...".
+    /// Parses a command from its tokens. The error completes the sentence "the action ...".
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
-            word.parse().map_err(|_| format!("has {word:?} where a number belongs"))
+            word.parse().map_err(|_| format!("has {word:?} where a number is expected"))
         }
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;
             Some(TopicPartition::new(topic, index.parse().ok()?))
         };
-        let partition = |text| partition(text).ok_or_else(|| format!("has {text:?} where a partition belongs"));
+        let partition = |text| partition(text).ok_or_else(|| format!("has {text:?} where a partition is expected"));
         let text = |text: &str| text.to_owned();
         Ok(match words {
             ["delete-topic", topic] => Self::DeleteTopic { topic: text(topic) },
@@ -96,7 +96,7 @@ impl AdminCommand {
             ["elect", at] => Self::Elect { partition: partition(at)? },
             _ => {
                 return Err(
-                    "asks an administrator for something other than delete-topic TOPIC, grow TOPIC PARTITIONS, \
+                    "is not a valid admin operation; expected delete-topic TOPIC, grow TOPIC PARTITIONS, \
                             config TOPIC KEY VALUE, delete-records PARTITION OFFSET, reassign PARTITION BROKERS or \
                             elect PARTITION"
                         .into(),
@@ -105,13 +105,13 @@ impl AdminCommand {
         })
     }
 
-    /// The frame that asks for it, of which the answer is not waited for. See [`Self::ask`].
+    /// Encodes the request as a frame, for callers that do not wait for the response. See [`Self::ask`].
     pub fn request(&self) -> Bytes {
         self.ask(Framed)
     }
 
-    /// Has somebody send the request. Any broker passes it on to the controller, but for [`Self::DeleteRecords`], which is
-    /// for the partition's leader.
+    /// Builds the request and passes it to a sender. Any broker can forward it to the controller, except for
+    /// [`Self::DeleteRecords`], which must go to the partition's leader.
     pub fn ask<A: Ask>(&self, somebody: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => somebody.ask(6, &delete_topic(topic), |response| {
@@ -175,7 +175,7 @@ pub fn delete_records(partition: TopicPartition, before: i64) -> DeleteRecordsRe
     DeleteRecordsRequest { topics, timeout_ms: TIMEOUT_MS }
 }
 
-/// Partitions with the replicas that they are to have; `None` cancels a move.
+/// Builds a request that reassigns each partition to its replicas. `None` cancels a reassignment.
 pub fn reassign(
     moves: impl IntoIterator<Item = (TopicPartition, Option<Vec<i32>>)>,
 ) -> AlterPartitionReassignmentsRequest {
@@ -186,21 +186,22 @@ pub fn reassign(
     AlterPartitionReassignmentsRequest { topics: moves.into_iter().map(asked).collect(), ..Default::default() }
 }
 
-/// The preferred leaders of these are to lead.
+/// Builds a preferred leader election request for these partitions.
 pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeadersRequest {
     let asked = |p: TopicPartition| TopicPartitions { topic: p.topic, partitions: vec![p.partition] };
     ElectLeadersRequest { topic_partitions: Some(partitions.into_iter().map(asked).collect()), ..Default::default() }
 }
 
-/// Who sends the request of an [`AdminCommand`].
+/// A sender of [`AdminCommand`] requests.
 pub trait Ask {
     type Answer;
 
-    /// `result` finds in a response Kafka's error code (0: done), and the server's own sentence if it wrote one.
+    /// Sends `request`. `result` extracts from the response Kafka's error code (0 for success) and the server's error
+    /// message, if any.
     fn ask<R: Request>(self, version: i16, request: &R, result: fn(&R::Response) -> Option<Told>) -> Self::Answer;
 }
 
-/// An error code and a sentence.
+/// An error code and an optional error message.
 pub type Told = (i16, Option<String>);
 
 struct Framed;

@@ -1,4 +1,4 @@
-//! What a simulated application is told to do with its consumer, in the words of links and scripts.
+//! Commands for a simulated consumer application, and their text form in links and scripts.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use crate::id::TopicPartition;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ConsumerCommand {
-    /// From now on it works so long on each record.
+    /// Sets the processing time per record.
     Processing {
         ms: u64,
     },
@@ -16,7 +16,7 @@ pub enum ConsumerCommand {
         partition: TopicPartition,
         to: OffsetReset,
     },
-    /// `KafkaConsumer.pause`: the partition stays its own, and it reads nothing of it.
+    /// `KafkaConsumer.pause`: the partition stays assigned but is not consumed.
     PausePartition {
         partition: TopicPartition,
     },
@@ -26,7 +26,7 @@ pub enum ConsumerCommand {
 }
 
 impl ConsumerCommand {
-    /// As [`Self::parse`] reads it: `["seek", "orders-0", "5"]`.
+    /// Formats the command as the tokens that [`Self::parse`] accepts: `["seek", "orders-0", "5"]`.
     pub fn words(&self) -> Vec<String> {
         match self {
             Self::Processing { ms } => vec!["processing".into(), ms.to_string()],
@@ -43,16 +43,16 @@ impl ConsumerCommand {
         }
     }
 
-    /// The error completes the sentence "the action ...".
+    /// Parses a command from its tokens. The error completes the sentence "the action ...".
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;
             Some(TopicPartition::new(topic, index.parse().ok()?))
         };
-        let partition = |text| partition(text).ok_or_else(|| format!("has {text:?} where a partition belongs"));
+        let partition = |text| partition(text).ok_or_else(|| format!("has {text:?} where a partition is expected"));
         Ok(match words {
             ["processing", ms] => {
-                let ms = ms.parse().map_err(|_| format!("has {ms:?} where a number of ms belongs"))?;
+                let ms = ms.parse().map_err(|_| format!("has {ms:?} where a number of ms is expected"))?;
                 Self::Processing { ms }
             }
             ["seek", at, "beginning"] => Self::Seek { partition: partition(at)?, to: OffsetReset::Earliest },
@@ -60,13 +60,13 @@ impl ConsumerCommand {
             ["seek", at, offset] => {
                 let number = offset.parse().ok().filter(|offset: &i64| *offset >= 0);
                 let offset =
-                    number.ok_or_else(|| format!("has {offset:?} where an offset, beginning or end belongs"))?;
+                    number.ok_or_else(|| format!("has {offset:?} where an offset, beginning or end is expected"))?;
                 Self::Seek { partition: partition(at)?, to: OffsetReset::Offset(offset) }
             }
             ["pause", at] => Self::PausePartition { partition: partition(at)? },
             ["resume", at] => Self::ResumePartition { partition: partition(at)? },
             _ => {
-                return Err("tells a consumer something other than processing MS, seek PARTITION OFFSET, \
+                return Err("is not a valid consumer command; expected processing MS, seek PARTITION OFFSET, \
                             pause PARTITION or resume PARTITION"
                     .into());
             }
@@ -74,18 +74,18 @@ impl ConsumerCommand {
     }
 }
 
-/// Where a consumer starts when it has no position.
+/// The offset at which a consumer starts when it has no position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OffsetReset {
     Earliest,
     #[default]
     Latest,
-    /// Nowhere: whoever needs it fails.
+    /// No reset: the consumer fails instead.
     None,
-    /// The first record that is no older than so many milliseconds (KIP-1106).
+    /// The first record that is at most this many milliseconds old (KIP-1106).
     ByDuration(u64),
-    /// This offset, and where it does not exist, the earliest.
+    /// This offset, or the earliest if it is out of range.
     Offset(i64),
     /// The first record at or after this timestamp (Unix milliseconds), or the end.
     Timestamp(i64),

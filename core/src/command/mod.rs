@@ -1,4 +1,5 @@
-//! What people and scripts ask of clients: a closed list, which links, recordings and scenarios can hold.
+//! The commands that users and scripts send to clients. The set is closed, so that links, recordings and scenarios can
+//! store them.
 
 pub mod admin;
 mod consumer;
@@ -10,7 +11,7 @@ pub use self::{
     consumer::{ConsumerCommand, OffsetReset},
 };
 
-/// What a person or script asks of a simulated client.
+/// A command from a user or script to a simulated client.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Command {
     /// Producer: send one record. A missing `partition` is chosen by the partitioner.
@@ -19,10 +20,10 @@ pub enum Command {
     Load { topic: String, records_per_second: u32, size_bytes: u32, keys: u32 },
     /// Producer: send what is buffered now.
     Flush,
-    /// Admin: create a topic; tried again until the cluster answers for good.
+    /// Admin: create a topic, retrying until it succeeds or fails permanently.
     CreateTopic { topic: String, partitions: i32, replication_factor: i16, configs: Vec<(String, String)> },
-    /// Consumer: what its application does.
+    /// Consumer: a command for its simulated application.
     Consumer(ConsumerCommand),
-    /// A tool of the command line: a line is typed to it.
+    /// CLI tool: a line of input.
     Type(String),
 }

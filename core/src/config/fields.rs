@@ -1,4 +1,4 @@
-//! Which keys the lab acts on: those of [`NodeConfig`] with the field that each sets, and those of topics.
+//! The config keys that Kafka Lab implements: node keys with the [`NodeConfig`] field that each sets, and topic keys.
 
 use super::{
     NodeConfig,
@@ -13,19 +13,19 @@ pub struct Field {
 }
 
 impl Field {
-    /// As Kafka writes it.
+    /// Returns the field's value in Kafka's format.
     pub fn get(&self, config: &NodeConfig) -> String {
         (self.get)(config)
     }
 
-    /// `value` has passed the key's checks. What the lab's field cannot hold becomes its nearest: where Kafka allows
-    /// -1 for "never", that is the longest time there is.
+    /// Sets the field from a validated `value`. A value that the field cannot hold becomes the nearest one it can, and
+    /// Kafka's -1 for "never" becomes the longest possible time.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
 }
 
-/// Keys of topics that a partition or the controller looks at.
+/// The topic keys that partitions or the controller implement.
 pub const TOPIC_ACTED_ON: &[&str] = &[
     "cleanup.policy",
     "compression.gzip.level",
@@ -52,7 +52,7 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "unclean.leader.election.enable",
 ];
 
-/// Keys of a node that are read together where it starts: they make its addresses, roles and folders.
+/// The node keys that are read together at startup to determine its addresses, roles and directories.
 pub const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "broker.id",
@@ -79,10 +79,10 @@ pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// A number of a checked value, as near as the field's type allows.
+/// Parses a validated number, as closely as the field's type allows.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
-    // A negative time means that it never comes.
+    // A negative time means "never".
     let number = if T::try_from(number).is_err() { i64::MAX } else { number };
     T::try_from(number).unwrap_or(otherwise)
 }
@@ -198,8 +198,8 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
-    /// What the node's file says of a key; `None`: it keeps its default. A simulated node has no file: there, a field
-    /// with another value than Kafka's default stands for a line of one.
+    /// Returns a key's value in the node's properties file, or `None` if it has its default. A simulated node has no
+    /// file, so any field that differs from Kafka's default counts as set.
     pub fn static_value(&self, name: &str) -> Option<String> {
         if let Some(value) = self.properties.get(name) {
             return Some(value.clone());
@@ -222,7 +222,7 @@ impl NodeConfig {
         }
     }
 
-    /// Every key that the node's file sets.
+    /// Returns every key and value that the node's properties file sets.
     pub fn static_values(&self) -> impl Iterator<Item = (String, String)> {
         let others = ["node.id", "broker.id", "controller.quorum.voters", "advertised.listeners"].into_iter();
         let names = FIELDS.iter().map(|field| field.name).chain(others).map(str::to_owned);
@@ -233,9 +233,10 @@ impl NodeConfig {
     }
 }
 
-/// Kafka's default as the field would have it; of keys that exist in several units, that of the coarsest.
+/// Returns Kafka's default in the field's unit. For a key that exists in several units, it is the default of the
+/// coarsest.
 pub fn default_of_field(name: &str) -> String {
-    let key = table::key(Scope::Broker, name).expect("every field is a key of Kafka's");
+    let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {
         return default.to_owned();
     }

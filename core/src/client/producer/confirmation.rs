@@ -1,7 +1,8 @@
-//! When a batch counts as delivered with `acks=0`, where the broker sends no response.
+//! Delivery reports with `acks=0`, where the broker sends no response.
 //!
-//! Kafka's producer completes the batch once the socket has taken it. A machine cannot see its sockets, so by default the
-//! batch completes when it is handed to the driver. A process that exits after its last record needs more than that.
+//! Kafka's producer completes a batch once it is written to the socket. A state machine cannot observe its sockets, so
+//! by default the batch completes when it is passed to the driver. A process that exits after its last record needs a
+//! stronger guarantee.
 
 use super::{Producer, Tag};
 use crate::{

@@ -1,5 +1,5 @@
-//! Whom a producer asks about its transactions: the coordinator of its transactional id, and that of the group whose offsets count
-//! with them (`TransactionManager.lookupCoordinator`).
+//! Discovery of a producer's coordinators: the transaction coordinator, and the coordinator of the group whose offsets
+//! it commits (`TransactionManager.lookupCoordinator`).
 
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ use crate::{
     wire::{error::ErrorCode, find_coordinator::FindCoordinatorRequest, frame},
 };
 
-/// The type of the key in FindCoordinator.
+/// The FindCoordinator key type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CoordinatorOf {
     Group = 0,
@@ -22,7 +22,7 @@ pub(super) enum CoordinatorOf {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Coordinator {
     peer: Option<Peer>,
-    /// A question to it, or about it, is under way.
+    /// Whether a request to this coordinator, or a lookup of it, is in flight.
     pub(super) is_asking: bool,
     failures: u32,
     pub(super) not_before_ms: u64,
@@ -33,7 +33,7 @@ impl Coordinator {
         !self.is_asking && self.not_before_ms <= now_ms
     }
 
-    /// It has answered.
+    /// Clears the in-flight and backoff state after a response.
     pub(super) fn succeeded(&mut self) {
         *self = Self { peer: self.peer, ..Self::default() };
     }
@@ -47,9 +47,9 @@ impl Producer {
         }
     }
 
-    /// The coordinator of `key`, if it can be asked now.
+    /// Returns the coordinator of `key` if it is ready for a request, and otherwise starts connecting or looking it up.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorOf, key: &str) -> Option<Peer> {
-        // Metadata leaves out a broker that was fenced: nobody would connect to it, and so nobody would learn that it is gone.
+        // Metadata omits a fenced broker, so no connection attempt would ever fail and trigger a new lookup.
         let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer) || bug!(FencedCoordinatorAwaited));
         if let Some(known) = known {
             return self.links.ready(ctx, known).then_some(known);
@@ -82,7 +82,7 @@ impl Producer {
         }
     }
 
-    /// Whoever coordinated may be gone.
+    /// Clears any coordinator hosted on a broker that disconnected.
     pub(super) fn coordinator_lost(&mut self, peer: Peer) {
         for of in [CoordinatorOf::Group, CoordinatorOf::Transaction] {
             let coordinator = self.coordinator(of);
@@ -90,7 +90,7 @@ impl Producer {
         }
     }
 
-    /// The question is asked again after a while, and perhaps of somebody else.
+    /// Backs off before a retry. Unless the error is CONCURRENT_TRANSACTIONS, the coordinator is also looked up again.
     pub(super) fn coordinator_failed(&mut self, ctx: &Ctx<'_>, of: CoordinatorOf, error: ErrorCode) {
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         let coordinator = self.coordinator(of);

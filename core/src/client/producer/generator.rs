@@ -1,4 +1,4 @@
-//! Records made by the producer itself, at a rate: the load of a scenario.
+//! The producer's built-in load generator, which scenarios use to produce records at a fixed rate.
 
 use bytes::Bytes;
 
@@ -16,7 +16,7 @@ pub(super) struct Generator {
 }
 
 impl Producer {
-    /// Produces what the generators owe. When the buffer is full the rest of their debt is forgiven.
+    /// Produces the records that are due. Those that do not fit in the buffer are skipped.
     pub(super) fn generate(&mut self, ctx: &mut Ctx<'_>) {
         for i in 0..self.generators.len() {
             let g = &self.generators[i];
@@ -26,7 +26,7 @@ impl Producer {
                 let key = (g.keys > 0).then(|| Bytes::from(format!("k{}", self.rng.u32(..g.keys))));
                 let deletes = key.is_some() && (self.next_handle + 1).is_multiple_of(self.config.deletes);
                 let (topic, value) = (g.topic.clone(), (!deletes).then(|| numbered(&g.value, self.next_handle)));
-                // No two tombstones are the same either.
+                // A header makes each tombstone unique too.
                 let number = deletes.then(|| ("number".to_owned(), Some(self.next_handle.to_string().into())));
                 let headers = number.into_iter().collect();
                 if self.send(ctx, Record { topic, key, value, headers, ..Record::default() }).is_err() {
@@ -38,7 +38,7 @@ impl Producer {
     }
 }
 
-/// The value begins with the record's number, where there is room: no two are the same.
+/// Overwrites the start of the value with the record's number, if it fits, to make each value unique.
 fn numbered(value: &Bytes, number: u64) -> Bytes {
     let number = number.to_string();
     if number.len() > value.len() {

@@ -1,4 +1,4 @@
-//! The producer's id and epoch, and sequence numbers that begin anew (KIP-98, KIP-360).
+//! The producer ID and epoch, and sequence number resets (KIP-98, KIP-360).
 
 use bytes::Bytes;
 
@@ -10,7 +10,8 @@ use crate::{
 };
 
 impl Producer {
-    /// `initTransactions`: what the same transactional id has left open is aborted before anything is read.
+    /// `initTransactions`: requests the producer ID now, which aborts any transaction left open under the same
+    /// transactional ID before anything is consumed.
     pub fn init_transactions(&mut self, ctx: &mut Ctx<'_>) {
         self.inits = self.config.transactional_id.is_some();
         self.move_on(ctx);
@@ -64,8 +65,8 @@ impl Producer {
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);
     }
 
-    /// Gives partitions whose numbers ended in a gap a new epoch, once nothing of theirs is in flight, and partitions
-    /// that have nothing numbered the current epoch.
+    /// Bumps the producer epoch for partitions with a sequence gap, once they have nothing in flight. Partitions
+    /// without sequenced batches move to the current epoch.
     pub(super) fn resolve_numbers(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {
@@ -79,7 +80,7 @@ impl Producer {
             if queue.renumber && (queue.in_flight.is_empty() || bug!(RenumberedInFlight)) {
                 if queue.producer == Some(identity) {
                     let Some(epoch) = identity.1.checked_add(1) else {
-                        // Epochs have run out: a new producer id.
+                        // The epoch is exhausted, so request a new producer ID.
                         self.identity = None;
                         return;
                     };

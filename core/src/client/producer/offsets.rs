@@ -1,6 +1,7 @@
-//! Offsets of a consumer group that count with the producer's transaction (`KafkaProducer.sendOffsetsToTransaction`,
-//! `TxnOffsetCommitHandler`). The group's coordinator refuses those of a member that the group has gone on without (KIP-447), and
-//! has its partition added to the transaction; clients older than KIP-890 ask for that themselves, with AddOffsetsToTxn.
+//! Commits a consumer group's offsets in the producer's transaction (`KafkaProducer.sendOffsetsToTransaction`,
+//! `TxnOffsetCommitHandler`). The group coordinator rejects offsets from a member that is no longer in the group
+//! (KIP-447), and has its own partition added to the transaction. Clients older than KIP-890 add it themselves, with
+//! AddOffsetsToTxn.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,7 @@ use crate::{
     },
 };
 
-/// How far a member of a group has come, and as whom it says so (`ConsumerGroupMetadata`).
+/// A group member's offsets, with its identity and generation (`ConsumerGroupMetadata`).
 #[derive(Clone, Debug)]
 pub(in crate::client) struct GroupOffsets {
     pub(in crate::client) group_id: String,
@@ -49,7 +50,7 @@ impl Producer {
         self.offsets = Some(offsets);
     }
 
-    /// Sends the offsets that are not accepted yet. The transaction is not ended before.
+    /// Sends the pending offsets. The transaction does not commit until they are accepted.
     pub(super) fn commit_offsets(&mut self, ctx: &mut Ctx<'_>) {
         let (Some(GroupOffsets { group_id, .. }), Some((producer_id, producer_epoch))) = (&self.offsets, self.identity)
         else {
@@ -61,7 +62,7 @@ impl Producer {
         }
         let Some(coordinator) = self.find_coordinator(ctx, CoordinatorOf::Group, &group_id) else { return };
         let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, i16::MAX) else { return };
-        let offsets = self.offsets.as_ref().expect("looked at above");
+        let offsets = self.offsets.as_ref().expect("checked above");
         let request = TxnOffsetCommitRequest {
             transactional_id: self.config.transactional_id.clone().unwrap_or_default(),
             group_id,
@@ -91,7 +92,7 @@ impl Producer {
                 self.fenced(ctx);
             }
             Some(error) if error.is_retriable() => self.coordinator_failed(ctx, CoordinatorOf::Group, error),
-            // Its group has gone on without the member, or the transaction cannot go on: none of it may count.
+            // The member was fenced from its group, or the transaction cannot continue, so abort.
             Some(error) => {
                 self.group_coordinator.succeeded();
                 self.last_error = Some(error.name().into());

@@ -1,4 +1,4 @@
-//! Records into batches, by partition; and out again when `delivery.timeout.ms` is over.
+//! Appends records to per-partition batches, and expires them after `delivery.timeout.ms`.
 
 use super::{Producer, Record};
 use crate::{
@@ -33,7 +33,7 @@ impl Producer {
             (None, None) => {
                 let metadata = &self.metadata;
                 let has_leader = |p: usize| metadata.leader(&record.topic, p as i32).is_some();
-                // What was half empty when the last record came may have been sent since.
+                // A batch that was only partly full at the last append may have been sent since.
                 if let Some(here) = topic.sticky.partition() {
                     topic.sticky.grew(0, batch_size, topic.partitions[here].is_full(batch_size));
                 }
@@ -74,7 +74,7 @@ impl Producer {
         }
     }
 
-    /// Gives up what has waited longer than `delivery.timeout.ms`, also what is in flight.
+    /// Fails the records and batches older than `delivery.timeout.ms`, including those in flight.
     pub(super) fn expire_batches(&mut self, ctx: &mut Ctx<'_>) {
         let Some(born_before) = ctx.ms().checked_sub(self.config.delivery_timeout_ms) else { return };
         let mut late = Vec::new();
@@ -85,19 +85,19 @@ impl Producer {
             homeless.extend(gone.map(|(record, handle, _)| (record, handle)));
             for (partition, queue) in topic.partitions.iter_mut().enumerate() {
                 while queue.in_flight.front().is_some_and(|b| b.created_ms <= born_before) {
-                    late.push((name.clone(), partition as i32, queue.in_flight.pop_front().expect("looked at")));
+                    late.push((name.clone(), partition as i32, queue.in_flight.pop_front().expect("checked above")));
                 }
                 while queue.pending.front().is_some_and(|b| b.created_ms <= born_before) {
-                    late.push((name.clone(), partition as i32, queue.pending.pop_front().expect("looked at")));
+                    late.push((name.clone(), partition as i32, queue.pending.pop_front().expect("checked above")));
                 }
-                // Whether the last of them was stored is unknown: its numbers may leave a gap.
+                // An expired batch may or may not have been appended, so the sequence may have a gap.
                 let numbered =
                     |l: &(String, i32, Batch)| l.0 == *name && l.1 == partition as i32 && l.2.numbered.is_some();
                 queue.unresolved |= late.iter().any(numbered);
             }
         }
         for (topic, partition, batch) in late {
-            self.batch_failed(ctx, &topic, partition, batch, ErrorCode::RequestTimedOut, "delivery.timeout.ms is over");
+            self.batch_failed(ctx, &topic, partition, batch, ErrorCode::RequestTimedOut, "delivery.timeout.ms has expired");
         }
         for (record, handle) in homeless {
             self.buffered_bytes -= record_size(&record);

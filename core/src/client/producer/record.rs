@@ -1,4 +1,4 @@
-//! A record to send, and what became of it.
+//! A record to send, and its delivery report.
 
 use bytes::Bytes;
 
@@ -17,10 +17,10 @@ pub struct Record {
     pub timestamp: Option<i64>,
 }
 
-/// Why a record was not taken into the buffer.
+/// The reason a record was not buffered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SendError {
-    #[error("the producer's buffer (buffer.memory) is full: wait until something was acknowledged")]
+    #[error("the producer's buffer (buffer.memory) is full: wait for an acknowledgement and retry")]
     BufferFull,
     #[error("the record is larger than max.request.size")]
     RecordTooLarge,
@@ -28,13 +28,13 @@ pub enum SendError {
     Fenced,
 }
 
-/// What became of a batch: one is reported for every batch, exactly once.
+/// The delivery report of a batch. Each batch is reported exactly once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
     pub partition: TopicPartition,
-    /// Of each record in order: the number that [`Producer::send`](super::Producer::send) returned.
+    /// The handle that [`Producer::send`](super::Producer::send) returned for each record, in order.
     pub handles: Vec<u64>,
-    /// The offset of the first record (-1: stored, offset unknown), or Kafka's error code.
+    /// The base offset (-1 if it is unknown), or Kafka's error code.
     pub result: Result<i64, i16>,
     /// -1 when not idempotent.
     pub producer_id: i64,

@@ -1,4 +1,4 @@
-//! What is due goes to the leaders, at most five requests in flight on a connection.
+//! Sends ready batches to the partition leaders, with at most five requests in flight per connection.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +15,8 @@ use crate::{
 };
 
 impl Producer {
-    /// Sends what is due: for each leader one request with the first batch of each of its partitions, again and again
-    /// until nothing is due or five requests are in flight.
+    /// Sends each leader a request with the first ready batch of each of its partitions. Repeats until no batch is
+    /// ready or the in-flight limit is reached.
     pub(super) fn drain(&mut self, ctx: &mut Ctx<'_>) {
         if self.idempotent() && self.identity.is_none() {
             return;
@@ -38,11 +38,11 @@ impl Producer {
         }
     }
 
-    /// Partitions with a batch to send now, by leader. Asks for metadata where there is no leader.
+    /// Groups the partitions that have a ready batch by leader. Requests a metadata refresh for those without one.
     fn due(&mut self, now_ms: u64) -> BTreeMap<Peer, Vec<(String, usize)>> {
         let mut leaders: BTreeMap<Peer, Vec<(String, usize)>> = BTreeMap::new();
         let full = self.buffered_bytes * 2 > self.config.buffer_memory;
-        // Who wants one request in flight has one for each partition, also when another broker leads it meanwhile
+        // A limit of one in-flight request applies per partition, even across a leader change
         // (`RecordAccumulator.mutePartition`).
         let one_by_one = self.config.max_in_flight_requests_per_connection == 1;
         for (name, topic) in &self.topics {
@@ -60,7 +60,7 @@ impl Producer {
         leaders
     }
 
-    /// When the first batch of the queue should be sent.
+    /// The time at which the queue's first batch is ready to send.
     pub(super) fn due_at(&self, queue: &Queue, pressed: bool) -> u64 {
         let Some(first) = queue.pending.front() else { return u64::MAX };
         if first.attempts > 0 {
@@ -94,7 +94,7 @@ impl Producer {
             if size > 0 && size + next.size() > self.config.max_request_size {
                 continue;
             }
-            let mut batch = queue.pending.pop_front().expect("looked at");
+            let mut batch = queue.pending.pop_front().expect("checked above");
             let numbered = queue.number(&batch, idempotent);
             batch.attempts += 1;
             batch.leader = leader;

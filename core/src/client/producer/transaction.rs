@@ -1,6 +1,6 @@
-//! Transactions (KIP-98, KIP-890; `TransactionManager`): the records between two ends count together, or not at all. A transaction
-//! begins with the first batch after the last end; which partitions it has is found out by the brokers. The application that commits
-//! or aborts is simulated: it does so from time to time, or is an [`Application`](crate::client::Application) that says when.
+//! The producer's transaction state (KIP-98, KIP-890; `TransactionManager`). A transaction starts with the first batch
+//! after the previous one ended, and the brokers add its partitions implicitly. It is committed or aborted either on a
+//! timer, simulating an application, or explicitly by an [`Application`](crate::client::Application).
 
 use bytes::Bytes;
 
@@ -17,12 +17,12 @@ use crate::{
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
     phase: Phase,
-    /// Something of the transaction was sent: somebody has to be told how it ended.
+    /// Whether any part of the transaction was sent, so that ending it requires EndTxn.
     is_known: bool,
-    /// The application says when it ends, and has said how.
+    /// Set if the application ends the transaction explicitly.
     by_hand: Option<ByHand>,
     ended: u64,
-    /// How the last one ended, until the application has heard of it.
+    /// Whether the last transaction committed, until the application takes the result.
     outcome: Option<bool>,
 }
 
@@ -34,17 +34,18 @@ enum ByHand {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
-    /// Nothing was written since the last end.
+    /// Nothing has been sent since the last transaction ended.
     #[default]
     Begun,
     Open {
         since_ms: u64,
     },
-    /// The application waits in `commitTransaction()` or `abortTransaction()`. First what was sent is to be answered.
+    /// The application is blocked in `commitTransaction()` or `abortTransaction()`. In-flight requests must complete
+    /// first.
     Ending {
         committed: bool,
     },
-    /// Another producer has the transactional id: this one is of no use any more.
+    /// Another producer took over the transactional ID, so this one is unusable.
     Fenced,
 }
 
@@ -54,17 +55,17 @@ impl Producer {
         matches!(self.transactions.phase, Phase::Ending { .. } | Phase::Fenced)
     }
 
-    /// Another producer has its transactional id (`ProducerFencedException`).
+    /// Whether another producer has taken over the transactional ID (`ProducerFencedException`).
     pub fn is_fenced(&self) -> bool {
         self.transactions.phase == Phase::Fenced
     }
 
-    /// Nothing is left to be committed.
+    /// Whether no transaction is in progress.
     pub(crate) fn has_ended(&self) -> bool {
         matches!(self.transactions.phase, Phase::Begun | Phase::Fenced)
     }
 
-    /// Something of it is on its way.
+    /// Marks the transaction as started, because part of it is being sent.
     pub(super) fn begin_transaction(&mut self, now_ms: u64) {
         self.transactions.is_known = self.config.transactional_id.is_some();
         if self.transactions.is_known && self.transactions.phase == Phase::Begun {
@@ -72,28 +73,29 @@ impl Producer {
         }
     }
 
-    /// `beginTransaction`: this one ends when the application says so.
+    /// `beginTransaction`: starts a transaction that the application ends explicitly.
     pub fn begin(&mut self, now_ms: u64) {
         (self.transactions.by_hand, self.transactions.outcome) = (Some(ByHand::Begun), None);
         self.transactions.phase = Phase::Open { since_ms: now_ms };
     }
 
-    /// `commitTransaction` or `abortTransaction`. How it ended says [`Self::take_outcome`].
+    /// `commitTransaction` or `abortTransaction`. [`Self::take_outcome`] returns the result.
     pub fn end(&mut self, committed: bool) {
         self.transactions.by_hand = Some(ByHand::End { committed });
     }
 
-    /// Whether it was committed, once it has ended.
+    /// Returns whether the transaction committed, once it has ended.
     pub fn take_outcome(&mut self) -> Option<bool> {
         self.transactions.outcome.take()
     }
 
-    /// Producer id and epoch of the last transaction that it has ended with its coordinator, and whether it takes it for committed.
+    /// The producer ID and epoch of the last transaction ended through the coordinator, and whether the producer
+    /// considers it committed.
     pub fn last_verdict(&self) -> Option<((i64, i16), bool)> {
         self.last_verdict
     }
 
-    /// Nothing of the transaction will count, or did: whatever the application calls next throws.
+    /// Whether the transaction is aborting or was aborted. In Java, the application's next call would throw.
     pub(in crate::client) fn is_aborting(&self) -> bool {
         self.transactions.phase == Phase::Ending { committed: false } || self.transactions.outcome == Some(false)
     }
@@ -108,14 +110,14 @@ impl Producer {
         }
     }
 
-    /// Something of the transaction was given up: nothing of it may count (`transitionToAbortableError`).
+    /// Aborts the transaction because part of it failed (`transitionToAbortableError`).
     pub(super) fn must_abort(&mut self) {
         if matches!(self.transactions.phase, Phase::Open { .. } | Phase::Ending { .. }) {
             self.transactions.phase = Phase::Ending { committed: false };
         }
     }
 
-    /// When there is something to do about the transaction.
+    /// The next time at which the transaction needs attention.
     pub(super) fn transaction_deadline_ms(&self) -> Option<u64> {
         match self.transactions.phase {
             Phase::Open { since_ms } if self.transactions.by_hand.is_none() => {
@@ -130,7 +132,7 @@ impl Producer {
         }
     }
 
-    /// Ends the transaction when it is time to.
+    /// Commits or aborts the transaction when it is due.
     pub(super) fn drive_transaction(&mut self, ctx: &mut Ctx<'_>) {
         let (now_ms, aborts) = (ctx.ms(), self.config.aborts);
         if let Phase::Open { since_ms } = self.transactions.phase {
@@ -138,7 +140,7 @@ impl Producer {
             let wanted = aborts == 0 || !(self.transactions.ended + 1).is_multiple_of(aborts);
             match self.transactions.by_hand {
                 None if is_time => self.transactions.phase = Phase::Ending { committed: wanted },
-                // Records of which nobody knows yet where they go are part of it.
+                // Records still waiting for metadata belong to this transaction, so a commit waits for them.
                 Some(ByHand::End { committed }) if !committed || !self.has_waiting() => {
                     self.transactions.phase = Phase::Ending { committed: committed && wanted };
                 }
@@ -150,7 +152,7 @@ impl Producer {
         if !committed {
             self.drop_pending(ctx);
             self.offsets = None;
-            // Whoever ends it by hand gives the producer nothing of the next one before.
+            // An application that ends transactions explicitly has not sent records for the next one yet.
             if self.transactions.by_hand.is_some() {
                 self.drop_waiting(ctx, ErrorCode::TransactionAbortable);
             }
@@ -167,7 +169,7 @@ impl Producer {
         self.topics.values().any(|topic| !topic.waiting.is_empty())
     }
 
-    /// What was not sent yet has no part in a transaction that is aborted (`RecordAccumulator.abortUndrainedBatches`).
+    /// Fails the unsent batches of an aborted transaction (`RecordAccumulator.abortUndrainedBatches`).
     fn drop_pending(&mut self, ctx: &mut Ctx<'_>) {
         let mut dropped = Vec::new();
         for (name, topic) in &mut self.topics {
@@ -201,7 +203,8 @@ impl Producer {
         self.transaction_coordinator.is_asking = true;
     }
 
-    /// Each end brings a new epoch: what comes late of the old transaction is refused (KIP-890).
+    /// Handles an EndTxn response. Each transaction end bumps the producer epoch, so that late requests of the old
+    /// transaction are rejected (KIP-890).
     pub(super) fn end_answer(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         self.transaction_coordinator.is_asking = false;
         let Ok((_, response)) = frame::parse_response::<EndTxnRequest>(version, bytes) else {
@@ -215,7 +218,8 @@ impl Producer {
                 self.ended(ctx, committed);
             }
             ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced => self.fenced(ctx),
-            // It took too long, and the coordinator has aborted it. The application begins anew, with another producer.
+            // The transaction timed out and the coordinator aborted it. Start over with a new InitProducerId, as a new
+            // producer would.
             error @ (ErrorCode::InvalidTxnState | ErrorCode::InvalidProducerIdMapping) => {
                 self.last_error = Some(error.name().into());
                 self.last_verdict = self.identity.take().map(|of| (of, false));
@@ -233,7 +237,7 @@ impl Producer {
         ctx.out.trace(|| EventKind::TransactionEnded { transactional_id, committed });
     }
 
-    /// `ProducerFencedException`: the application can only close it.
+    /// Enters the fenced state (`ProducerFencedException`). The application can only close the producer.
     pub(super) fn fenced(&mut self, ctx: &mut Ctx<'_>) {
         self.last_error = Some(ErrorCode::ProducerFenced.name().into());
         self.generators.clear();
@@ -245,7 +249,7 @@ impl Producer {
         ctx.out.trace(|| EventKind::ProducerFenced { transactional_id });
     }
 
-    /// Gives up the records that are in no batch yet.
+    /// Fails the records that are not yet in a batch.
     fn drop_waiting(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
         let waiting = self.topics.values_mut().flat_map(|topic| topic.waiting.drain(..)).collect::<Vec<_>>();
         for (record, handle, _) in waiting {
@@ -255,13 +259,14 @@ impl Producer {
         }
     }
 
-    /// Who coordinates its transactional id, if it can be asked now.
+    /// Returns the transaction coordinator, if it is ready for a request.
     pub(super) fn own_coordinator(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         let transactional_id = self.config.transactional_id.clone()?;
         self.find_coordinator(ctx, CoordinatorOf::Transaction, &transactional_id)
     }
 
-    /// Of the numbers of its batches: only an end brings a new epoch, and a gap in them is the end.
+    /// Resolves sequence state for a transactional producer. Its epoch changes only when a transaction ends, so a
+    /// sequence gap forces an abort.
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {
