@@ -1,4 +1,4 @@
-//! What a word means, beside the word: whatever carries `data-word` or `data-tells` is explained when it is pointed at, focused or touched.
+//! Glossary tooltips: any element with `data-word` or `data-tells` is explained when it is hovered, focused or touched.
 
 use gloo::events::EventListener;
 use lab_lessons::glossary::{self, Word};
@@ -12,15 +12,15 @@ use crate::{
     ui::Choose,
 };
 
-/// As wide as the styles make the card.
+/// The card's width, which must match the stylesheet.
 const WIDTH: f64 = 280.0;
-/// Room that it needs below its word; else it stands above.
+/// Space that the card needs below its element. With less, it goes above.
 const HEIGHT: f64 = 130.0;
 
 #[derive(Clone, PartialEq)]
 struct Explained {
     name: AttrValue,
-    /// Its other forms.
+    /// The term's aliases.
     also: AttrValue,
     means: AttrValue,
     style: AttrValue,
@@ -37,7 +37,7 @@ pub fn WordCard() -> Html {
                 let set = set.clone();
                 EventListener::new(&document, kind, move |event| {
                     let is_escape = event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape");
-                    // Other keys leave it: one may walk on while one reads.
+                    // Other keys leave the card open, so that the user can keep stepping while reading.
                     if is_escape || event.type_() != "keydown" {
                         set.set(if is_escape { None } else { at(event) });
                     }
@@ -57,7 +57,8 @@ pub fn WordCard() -> Html {
     }
 }
 
-/// What is under the event, and where its card stands: a word of the glossary, or what the element tells of itself.
+/// Returns the tooltip for the event's target, with its position: a glossary term, or the element's own `data-tells`
+/// text.
 fn at(event: &Event) -> Option<Explained> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {

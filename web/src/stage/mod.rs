@@ -1,4 +1,4 @@
-//! The cluster as a picture, in two layouts of the same things, and beside the picture the same facts as text.
+//! The cluster diagram in its different layouts, and the same information as text for screen readers.
 
 mod acts;
 mod applications;
@@ -219,7 +219,7 @@ struct NothingProps {
     snapshot: Rc<Snapshot>,
 }
 
-/// No cluster to draw: says why.
+/// The placeholder that explains why there is no cluster to draw.
 #[component]
 fn Nothing(props: &NothingProps) -> Html {
     let trouble = props.snapshot.live.as_ref().and_then(|live| live.trouble.clone());

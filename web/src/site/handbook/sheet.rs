@@ -1,4 +1,4 @@
-//! What all sheets of the handbook share: the heading, notices and inline formatting.
+//! The parts that all handbook sheets share: the heading, notices and inline formatting.
 
 use lab_lessons::{Inline, inline};
 use yew::prelude::*;
@@ -8,7 +8,7 @@ use crate::{icon::Glyph, site::show_top};
 #[derive(Properties, PartialEq)]
 pub(super) struct SheetProps {
     pub title: AttrValue,
-    /// Where the sheet belongs, such as "Module 2".
+    /// The sheet's section, such as "Module 2".
     #[prop_or_default]
     pub context: Option<AttrValue>,
     /// Whether the content scrolls to a linked entry, in which case the sheet does not scroll to its top.

@@ -49,7 +49,7 @@ impl Kind {
     }
 }
 
-/// Where in an item a phrase comes from. The value is its weight in percent.
+/// The part of an item that a phrase comes from. The value is its weight in percent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,

@@ -21,7 +21,7 @@ impl Token {
         Self { stem: stem(&word), word }
     }
 
-    /// How well this query word matches a word of a document, in percent.
+    /// Returns how well this query word matches a word of a document, in percent.
     pub(super) fn similarity(&self, other: &Self) -> u32 {
         if self.stem == other.stem {
             100
