@@ -1,4 +1,4 @@
-//! The buttons of a node or client: what can be done to its process in its present state.
+//! The buttons of a node or client: the actions available in its current process state.
 
 use std::cell::Cell;
 
@@ -15,16 +15,17 @@ use crate::{context::use_lab, icon::Icon};
 #[derive(Properties, PartialEq)]
 pub struct ActsProps {
     pub node: NodeId,
-    /// `broker`, `controller`, `producer`, ...: what its buttons call it.
+    /// The noun used in the button labels, such as `broker`, `controller` or `producer`.
     pub kind: &'static str,
     pub process: ProcessState,
-    /// Something else stands beside them: no button says its word.
+    /// Whether space is short, so that the buttons show only icons.
     #[prop_or_default]
     pub narrow: bool,
 }
 
 thread_local! {
-    /// The node whose button was pressed last: what replaces the button takes the focus, so that it is not lost.
+    /// The node whose button was pressed last. The button that replaces it takes the focus, so that the focus is not
+    /// lost.
     static PRESSED: Cell<Option<NodeId>> = const { Cell::new(None) };
 }
 
@@ -54,7 +55,7 @@ pub fn Acts(props: &ActsProps) -> Html {
             lab.wish(&action);
         });
         let label = format!("{verb} {} {node}", props.kind);
-        // There is room for one word: that of the button people came for.
+        // Only one text label fits, so it goes to Kill, the main action.
         let has_room = props.process == ProcessState::Alive && props.kind == "broker" && !props.narrow;
         let word = (verb == "Kill" && has_room).then_some("Kill");
         html! { <button key={label.clone()} class={classes!("act", class, word.map(|_| "worded"))} aria-label={label} {title} {onclick}><Icon name={icon} class="s" />{ word }</button> }

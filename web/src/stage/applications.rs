@@ -1,4 +1,5 @@
-//! Applications that read, and write what they make of it: their transaction, and what they did that no transaction takes back.
+//! Cards for consume-transform-produce applications: their transaction state, and the external side effects that no
+//! abort undoes.
 
 use lab_core::view::{ApplicationView, ProcessState};
 use yew::prelude::*;
@@ -6,7 +7,7 @@ use yew::prelude::*;
 use super::Acts;
 use crate::{icon::Icon, model};
 
-/// How high the card of one is, with the gap above it.
+/// Height of an application's card, including the gap above it.
 pub const HEIGHT: f64 = 84.0;
 
 #[derive(Properties, PartialEq)]
@@ -42,7 +43,7 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     }
 }
 
-/// `Done outside of Kafka since its start: 12, 3 of them a second time`
+/// Describes the application's external side effects and how many of them were repeated.
 fn effects(a: &ApplicationView) -> String {
     match a.effects_again {
         0 => format!("External side effects since its start: {}", a.effects),

@@ -1,4 +1,4 @@
-//! A broker's card: its state, the replicas it holds as strips, and what it waits for.
+//! A broker's card: its state, its replicas as log strips, and its waiting requests.
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -27,7 +27,7 @@ use crate::{
     ui::{Choose, Layout, Selection, UiDispatcher},
 };
 
-/// All that is drawn of a broker.
+/// The data needed to render a broker.
 #[derive(Clone, PartialEq)]
 pub struct Card {
     id: NodeId,
@@ -36,12 +36,12 @@ pub struct Card {
     fenced: bool,
     description: String,
     strips: Vec<Strip>,
-    /// Partitions that it holds and does not show.
+    /// Number of hosted partitions that are not shown.
     more: usize,
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// It shall hold the picked one, and has not opened it.
+    /// Whether the selected partition is assigned to it. If no replica is shown, it has not opened the log yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// Groups that it coordinates.
@@ -50,7 +50,7 @@ pub struct Card {
     transactions: Vec<String>,
 }
 
-/// Draws the partitions of `shown`.
+/// Builds a broker's card with the partitions of `shown`.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -78,17 +78,17 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
     }
 }
 
-/// Which partitions are drawn, the same ones on every card.
+/// The partitions to draw, which are the same on every card.
 pub struct Shown {
     picked: TopicPartition,
-    /// Their places among the headlines.
+    /// Their indices in the headlines.
     partitions: Vec<usize>,
     unfolded: bool,
     flat: bool,
 }
 
 impl Shown {
-    /// As many as there is room for: the picked one first, then those of its topic, then others. Internal
+    /// Chooses as many partitions as fit: the selected one first, then those of its topic, then others. Internal
     /// partitions without records come last, so that the one in use is visible.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
@@ -104,13 +104,13 @@ impl Shown {
     }
 }
 
-/// More than these are looked at in a matrix.
+/// Maximum number of partitions on a card. More are shown in the Fleet matrix.
 pub const MOST: usize = 12;
 
-/// What a healthy broker's foot says: what waits in it, else what it does.
+/// Returns a healthy broker's footer: its delayed Produce requests, or else how many partitions it leads.
 fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
-    // Fetches wait all the time; a producer that waits is worth a line.
+    // Fetch requests wait all the time, so only a waiting producer is worth showing.
     let mut waiting = broker.parked.iter().filter(|parked| parked.starts_with("Produce"));
     if let Some(parked) = waiting.next() {
         let more = waiting.count();
@@ -124,7 +124,7 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     format!("leads {leads} of {holds}").into()
 }
 
-/// What happened to the brokers that are not well, from the events: "killed 12.431, fenced 20.904".
+/// Returns the footer of each unhealthy broker, built from the events, such as "killed 12.431, fenced 20.904".
 pub fn feet(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
     let unwell = model::brokers(view).filter(|(node, _)| model::condition(view, node) != Condition::Alive);
     lab.story(|story| {
@@ -217,7 +217,7 @@ pub fn Broker(props: &BrokerProps) -> Html {
     }
 }
 
-/// Why a card shows no replica.
+/// Returns the text that explains why a card shows no replica.
 fn empty_text(card: &Card, can_move: bool) -> String {
     match card.more {
         _ if card.awaits_picked => format!("has not opened {} yet", card.picked_partition),
@@ -226,7 +226,7 @@ fn empty_text(card: &Card, can_move: bool) -> String {
     }
 }
 
-/// What is folded away opens here; where it is too much for a card, in the matrix.
+/// Renders the button that expands the hidden partitions, or opens the Fleet matrix if there are too many for a card.
 fn more(card: &Card, choose: &UiDispatcher) -> Html {
     if card.more == 0 && !card.unfolded {
         return Html::default();
@@ -250,7 +250,7 @@ fn more(card: &Card, choose: &UiDispatcher) -> Html {
     html! { <button class="btn low more" aria-label={name.clone()} title={name} {onclick}>{ mark }</button> }
 }
 
-/// A ring while it lives, a cross when it is down, bars when it is paused.
+/// Renders the state icon: a ring when running, a cross when down, bars when paused.
 pub fn ring(condition: Condition) -> Html {
     let inner = match condition {
         Condition::Down => {
@@ -266,7 +266,7 @@ pub fn ring(condition: Condition) -> Html {
     html! { <svg width="14" height="14" viewBox="0 0 14 14" aria-hidden="true">{ inner }</svg> }
 }
 
-/// The word of a state, so that no state is told by colour or pattern alone.
+/// Renders the state as text badges, so that no state is conveyed by colour or pattern alone.
 fn sign(card: &Card) -> Html {
     html! {
         <>
@@ -276,7 +276,7 @@ fn sign(card: &Card) -> Html {
                 Condition::Stopping => html! { <span class="badge line">{ "STOPPING" }</span> },
                 Condition::Fenced | Condition::Alive => Html::default(),
             } }
-            // Beside the buttons of a process that runs there is room for one word; the foot says both.
+            // Only one badge fits beside the buttons of a running process. The footer shows both states.
             if card.fenced && !matches!(card.condition, Condition::Paused | Condition::Stopping) { <span class="badge line" data-word="fenced">{ "FENCED" }</span> }
         </>
     }
@@ -286,7 +286,7 @@ fn sign(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// On one line, where it is not the big one.
+    /// Whether to use a single line, unless this is the large replica.
     pub flat: bool,
     /// The tab stop of the card's replicas.
     pub first: bool,
@@ -335,7 +335,7 @@ fn Replica(props: &ReplicaProps) -> Html {
                 <Log strip={strip.clone()} size={fitted(Size::BIG)} {onclick} />
                 { move_button(strip) }
             } else {
-                // The mouse may hit the log as well.
+                // A click on the log also selects the partition.
                 <div class="sb-strip" {onclick}><LogStrip strip={strip.clone()} size={little} /></div>
             }
         </div>

@@ -1,4 +1,4 @@
-//! One line under the stage: the last thing that happened, in words, and what the marks mean.
+//! The line under the stage: a description of the latest event, and the legend.
 
 use std::rc::Rc;
 
@@ -71,8 +71,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-/// A member id is a name and a UUID (`ClassicGroup.generateMemberId`). The caption says the name, as the card of the group does, and
-/// the UUID's beginning where the id is the news. Why? has it whole.
+/// Shortens member ids, which are a name and a UUID (`ClassicGroup.generateMemberId`), to the name that the group's
+/// card shows. If the event is about the id, the start of the UUID is kept. The Why tab shows the full id.
 fn without_uuids(text: &str, kind: &EventKind) -> String {
     const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
     let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };

@@ -1,4 +1,5 @@
-//! A message as a chip: filled asks, hollow answers; letters name the request, the shape its family, a number its records.
+//! A message drawn as a chip: filled for a request, hollow for a response. The letters show the API, the shape its
+//! family, and the number its record count.
 
 use lab_core::wire::api::ApiKey;
 use yew::prelude::*;
@@ -10,7 +11,7 @@ pub struct ChipProps {
     pub api_key: i16,
     pub response: bool,
     pub records: u32,
-    /// On the path of what is being followed.
+    /// Whether this is the message being followed.
     #[prop_or_default]
     pub hot: bool,
     #[prop_or_default]
@@ -21,7 +22,7 @@ pub struct ChipProps {
     pub onclick: Callback<MouseEvent>,
 }
 
-/// Drawn around its centre.
+/// Draws the chip centred on its position.
 #[component]
 pub fn Chip(props: &ChipProps) -> Html {
     let (letters, family) = api_mark(props.api_key);

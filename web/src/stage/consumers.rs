@@ -1,4 +1,4 @@
-//! Consumers without a group: where each stands in every partition it reads, and how far the high watermark is ahead.
+//! Consumers without a group: each one's position and lag in every partition that it reads.
 
 use lab_core::{
     id::NodeId,
@@ -12,7 +12,7 @@ use crate::{context::use_lab, icon::Icon};
 #[derive(Properties, PartialEq)]
 pub struct ConsumersProps {
     pub consumers: Vec<ConsumerView>,
-    /// Where clients of one's own connect, if this cluster is real.
+    /// The bootstrap servers for the user's own clients, if the cluster is real.
     pub bootstrap: Option<String>,
     pub width: f64,
 }
@@ -53,7 +53,8 @@ struct AnotherProps {
     like: NodeId,
 }
 
-/// One more of them. A lesson says how many there are, and those of a real cluster are programs of one's own.
+/// The button that adds a consumer. It is hidden in lessons, which fix their consumers, and on real clusters, where
+/// users run their own.
 #[component]
 fn Another(props: &AnotherProps) -> Html {
     let lab = use_lab();
@@ -85,7 +86,7 @@ fn rows(consumer: &ConsumerView) -> Html {
     consumer.positions.iter().enumerate().take(4).map(row).collect()
 }
 
-/// The pin is the position, the flag the high watermark, the shade between them the lag.
+/// Renders a gauge: the pin is the position, the flag the high watermark, and the shading between them the lag.
 fn gauge(name: &str, p: &PositionView) -> Html {
     let lag = lag(p);
     let shown = lag.min(6);

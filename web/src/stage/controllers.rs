@@ -1,4 +1,4 @@
-//! The quorum: its voters as hexagons, its epoch, and the metadata log that all of them keep.
+//! The controller quorum: its voters as hexagons, its epoch, and the replicated metadata log.
 
 use std::rc::Rc;
 
@@ -55,7 +55,7 @@ pub fn epoch(view: &ClusterView) -> i32 {
     model::controllers(view).filter_map(|n| n.controller.as_ref()).map(|c| c.epoch).max().unwrap_or(0)
 }
 
-/// `cut: 102–104`, where the line between them runs behind the cards.
+/// Lists the cut links between voters, such as `cut: 102–104`, because their lines are hidden behind the cards.
 fn apart(view: &ClusterView) -> Option<String> {
     let is_voter = |id| model::controllers(view).any(|node| node.id == id);
     let cut = view.links.iter().filter(|link| link.cut && is_voter(link.a) && is_voter(link.b));
@@ -81,15 +81,15 @@ pub fn words(view: &ClusterView) -> String {
     format!("{active}, quorum epoch {}, {}{cut}", epoch(view), standing(view))
 }
 
-/// All that is drawn of a controller.
+/// The data needed to render a controller.
 #[derive(Clone, PartialEq)]
 pub struct HexFacts {
     pub id: NodeId,
     pub process: ProcessState,
     pub active: bool,
-    /// A word: `down`, `active`, `voter`, `candidate`.
+    /// The role label, such as `down`, `active`, `voter` or `candidate`.
     pub role: &'static str,
-    /// Granted votes of all votes, while it stands for election.
+    /// Granted votes and total voters, during its election.
     pub votes: Option<(usize, usize)>,
 }
 
@@ -146,7 +146,7 @@ pub struct HexMarkProps {
     pub width: f64,
 }
 
-/// The hexagon itself: thick with a crown when active, hatched when down, ballot dots while it stands for election.
+/// The hexagon: thick with a crown when active, hatched when down, and with ballot dots during its election.
 #[component]
 pub fn HexMark(props: &HexMarkProps) -> Html {
     let hex = &props.hex;

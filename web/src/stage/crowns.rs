@@ -1,4 +1,4 @@
-//! A crown travels from the old leader's replica to the new one's when a broker begins to lead: one real event each.
+//! Animates a crown from the old leader's replica to the new one's, once for each `BecameLeader` event.
 
 use std::rc::Rc;
 
@@ -11,7 +11,7 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Crown, lab::Snapshot, settings::less_motion};
 
-/// A jump longer than this is a seek, not a movement.
+/// A longer time jump counts as a seek and is not animated.
 const LONGEST_MS: u64 = 3000;
 
 #[derive(Properties, PartialEq)]
@@ -19,7 +19,7 @@ pub struct CrownsProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// From where to where, in pixels of the stage.
+/// The start and end of a crown's animation, in stage pixels.
 #[derive(Clone, PartialEq)]
 struct Flight {
     event: EventId,
@@ -69,7 +69,7 @@ pub fn Crowns(props: &CrownsProps) -> Html {
     }
 }
 
-/// The way of the crown, if this event moved one and both replicas are drawn.
+/// Returns the crown's path, if this event changed the leader and both replicas are drawn.
 fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     let EventKind::BecameLeader { partition, .. } = &event.kind else { return None };
     let previous = before.iter().rev().find_map(|earlier| match &earlier.kind {
@@ -83,7 +83,7 @@ fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     Some(Flight { event: event.id, from, to })
 }
 
-/// Where a replica's crown stands, from the upper left corner of the stage.
+/// Returns the position of a replica's crown, relative to the stage's top left corner.
 fn place_of(world: &Element, broker: NodeId, partition: &TopicPartition) -> Option<(f64, f64)> {
     let replica =
         world.query_selector(&format!("[data-node=\"{broker}\"] [data-partition=\"{partition}\"]")).ok()??;

@@ -41,7 +41,7 @@ pub(crate) fn use_editing() -> Editing {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct AddBrokerProps {
-    /// Without one, the broker joins the rack that has the fewest brokers.
+    /// The new broker's rack. By default it joins the rack with the fewest brokers.
     #[prop_or_default]
     pub rack: Option<String>,
 }

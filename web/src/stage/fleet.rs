@@ -1,4 +1,5 @@
-//! The Fleet layout: brokers down, partitions across, one cell a replica. It stays readable where cards do not fit.
+//! The Fleet layout: a matrix with a row per broker, a column per partition and a cell per replica. It stays readable
+//! where cards do not fit.
 
 use std::rc::Rc;
 
@@ -40,12 +41,12 @@ pub struct FleetProps {
     pub ui: Rc<Ui>,
 }
 
-/// How a replica is drawn in its cell.
+/// The state of a replica, as its cell shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cell {
     Leader,
     InSync,
-    /// In the ISR, but records behind the newest.
+    /// In the ISR, but behind the highest log end offset.
     Behind,
     Out,
     /// Its process is down.
@@ -82,7 +83,7 @@ impl Cell {
     }
 }
 
-/// All that is drawn of a broker; equal values draw nothing anew.
+/// The data needed to render a broker's row. Equal values skip rendering.
 #[derive(Clone, PartialEq)]
 struct Line {
     row: usize,
@@ -93,7 +94,7 @@ struct Line {
     description: String,
     leads: usize,
     holds: usize,
-    /// For each column its replica.
+    /// The broker's replica in each column, if any.
     cells: Vec<Option<Cell>>,
 }
 
@@ -175,7 +176,8 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
     nodes.filter_map(|node| Some((node, node.broker.as_ref()?))).enumerate().map(line).collect()
 }
 
-/// Which partitions have fewer in-sync replicas than replicas (1) or than the minimum, or no leader that lives (2).
+/// Returns each partition's severity: 0 if healthy, 1 if under-replicated, and 2 if below the minimum ISR or without a
+/// live leader.
 fn short(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
     let lives = |leader| view.node(NodeId(leader)).is_some_and(|node| node.process != ProcessState::Down);
     let degree = |h: &Headline| {
@@ -193,12 +195,12 @@ struct HeadsProps {
     short: Vec<u8>,
 }
 
-/// Whether another topic begins with this column.
+/// Whether this column starts a new topic.
 fn begins(names: &[TopicPartition], column: usize) -> bool {
     column > 0 && names[column - 1].topic != names[column].topic
 }
 
-/// The topics, the numbers of their partitions, and beside these whether replicas are missing.
+/// The column headers: topics, partition numbers, and a mark where replicas are missing.
 #[component]
 fn Heads(props: &HeadsProps) -> Html {
     let topics = props.names.chunk_by(|a, b| a.topic == b.topic).map(|run| {
@@ -248,7 +250,7 @@ fn Row(props: &RowProps) -> Html {
         let onclick = Callback::from(move |_: MouseEvent| {
             choose.dispatch(Choose::Select(Selection::Partition(name.clone())));
         });
-        // The first cell is the tab stop of the whole matrix; from there arrows go on.
+        // The first cell is the matrix's only tab stop. Arrow keys reach the others.
         let tabindex = if row == 0 && line.cells[..i].iter().all(Option::is_none) { "0" } else { "-1" };
         html! {
             <button key={i} class={classes!("cell", cell.class(), picked)} {onclick} {tabindex} data-cell={format!("{row},{i}")} data-replica={handle} aria-label={label.clone()} title={label}>
@@ -272,7 +274,8 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// How far consumers are behind, as bars under the columns: groups from what they have committed, as their cards say.
+/// Renders consumer lag as bars under the columns. A group's lag is measured from its committed offsets, as on its
+/// card.
 fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html {
     let alone = model::without_group(view);
     let of = |name: &TopicPartition| -> i64 {
@@ -308,7 +311,7 @@ fn waiting(view: &ClusterView) -> Html {
     }
 }
 
-/// What the cells mean.
+/// The legend for the cells.
 #[component]
 fn Key() -> Html {
     let sample = |cell: Cell, word: &'static str| {
@@ -324,7 +327,7 @@ fn Key() -> Html {
     }
 }
 
-/// The replicas of the partition that is inspected, on one axis.
+/// Renders the replicas of the selected partition on one offset axis.
 fn strips(view: &ClusterView, h: &Headline, editing: Editing) -> Html {
     let strips = h.partition.replicas.iter().filter_map(|id| model::strip(view, h, *id, Size::BIG.cells() as usize));
     html! {

@@ -1,4 +1,4 @@
-//! Messages under way: real frames, moved between the instants they were sent and will arrive.
+//! Messages in flight: real frames, animated between their send and arrival times.
 
 use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
 
@@ -15,16 +15,16 @@ use super::{
 };
 use crate::{context::use_choose, settings::less_motion, ui::Choose};
 
-/// From the middle of a chip to its words, in pixels, as all lengths here.
+/// Distance from the centre of a chip to its label. All lengths in this file are in pixels.
 const BESIDE: f64 = 24.0;
 const LETTER: f64 = 7.0;
-/// Chips whose middles are closer than this, across and down, hide each other's letters.
+/// Chips whose centres are closer than this, horizontally and vertically, hide each other's letters.
 const CHIP: (f64, f64) = (26.0, 14.0);
 
-/// So far a message comes on a link that is cut: the scissors stand in the middle.
+/// Fraction of a cut link that a message travels, so that it stops before the scissors in the middle.
 const BEFORE_CUT: f64 = 0.3;
 
-/// More than this many are not drawn one by one: then the newest of each kind stands for all on its lane.
+/// Maximum number of messages drawn. Above it, the newest of each kind represents all on its lane.
 const MOST: usize = 24;
 
 #[derive(Properties, PartialEq)]
@@ -33,7 +33,7 @@ pub struct FlightsProps {
     pub geometry: Rc<Geometry>,
     pub background: bool,
     pub picked: Option<EventId>,
-    /// What lies over the ways and under the chips.
+    /// Content drawn above the paths and below the chips.
     pub children: Html,
 }
 
@@ -65,7 +65,7 @@ pub fn Flights(props: &FlightsProps) -> Html {
     let chips = seen.iter().map(|&at| (shown[at].0, places[at])).map(|(frame, (x, y))| {
         let onclick = pick(frame);
         let facts = &frame.facts;
-        // Between controllers there is no room for words; the caption has them.
+        // There is no space for a label between controllers, so only the caption shows it.
         let words = (hot(frame) && y > BROKERS_TOP).then(|| short(&facts.label)).and_then(|words| {
             let y = props.geometry.word_at(y + 4.0);
             let right = free_side((x, y), &words, props.geometry.width, &places)?;
@@ -80,7 +80,8 @@ pub fn Flights(props: &FlightsProps) -> Html {
             </g>
         }
     });
-    // Nothing has a key: a message takes over the elements of one that has arrived, and the browser has none to collect.
+    // No element has a key, so a new message reuses the elements of one that has arrived, which avoids garbage
+    // collection.
     html! {
         <>
             { for ways }
@@ -92,12 +93,12 @@ pub fn Flights(props: &FlightsProps) -> Html {
     }
 }
 
-/// Frames that are drawn: background traffic only when asked for.
+/// Returns the frames to draw, including background traffic only if it is enabled.
 pub fn visible(view: &ClusterView, background: bool) -> impl Iterator<Item = &FrameView> {
     view.in_flight.iter().filter(move |frame| background || !frame.facts.background)
 }
 
-/// What is drawn, and how many messages that leaves out.
+/// Limits the messages to draw, and returns them with the number omitted.
 fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize) {
     if all.len() <= MOST {
         return (all, 0);
@@ -111,7 +112,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Which chips are read: the `first`, and all that no other covers. The rest lie behind them, without letters.
+/// Returns the chips to draw with letters: `first`, and all that no other covers. The rest are drawn behind them
+/// without letters.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -124,7 +126,7 @@ fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     seen
 }
 
-/// An answer takes the way of its question, back.
+/// Returns a frame's lane. A response follows its request's lane in reverse.
 fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     let facts = &frame.facts;
     if facts.response {
@@ -134,7 +136,8 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     }
 }
 
-/// How much of its way a frame has made. With less motion it stands at the end and the lane shows the rest.
+/// Returns the fraction of its lane that a frame has travelled. With reduced motion, it is drawn at the end and the
+/// lane shows its path.
 fn share(frame: &FrameView, view: &ClusterView) -> f64 {
     let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
     let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
@@ -144,11 +147,12 @@ fn share(frame: &FrameView, view: &ClusterView) -> f64 {
     }
     let (sent, arrives) = (frame.sent_at.0 as f64, frame.facts.arrives_at.0 as f64);
     let linear = if arrives > sent { ((now.0 as f64 - sent) / (arrives - sent)).clamp(0.0, 1.0) } else { 1.0 };
-    // Slow at both ends, as things that start and stop are.
+    // Ease in and out.
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Whether words at this height go to the right of their chip or to the left. Where other messages pass on both sides there is no place.
+/// Returns whether a label at this height goes to the right of its chip rather than the left, or `None` if neither side
+/// is free.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {
@@ -162,7 +166,7 @@ fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) 
 }
 
 fn short(label: &str) -> String {
-    // The chip itself says whether it asks or answers.
+    // The chip already shows whether it is a request or a response.
     let label = label.strip_prefix("answers ").unwrap_or(label);
     if label.chars().count() <= 44 { label.into() } else { label.chars().take(43).chain(['…']).collect() }
 }

@@ -1,4 +1,5 @@
-//! Where nodes stand on the stage, and which way a message takes between them. What is within a card or a row is its own.
+//! The positions of nodes on the stage and the paths of messages between them. Cards and rows lay out their own
+//! content.
 
 use lab_core::{
     id::NodeId,
@@ -56,31 +57,31 @@ fn card_spacing(count: f64, width: f64) -> (f64, f64) {
     }
 }
 
-/// How much is drawn of what there is.
+/// The level of detail at which the stage is drawn.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Density {
-    /// Replicas on a broker's card.
+    /// Number of replicas on a broker's card.
     pub replicas: usize,
-    /// All replicas but the large one are a line each.
+    /// Whether all replicas except the large one take a single line each.
     pub flat: bool,
-    /// Groups have one line a member.
+    /// Whether groups use one line per member.
     pub rows: bool,
-    /// Between brokers and clients, for the lanes.
+    /// Height of the space for lanes between brokers and clients.
     lanes: f64,
 }
 
-/// Replicas on a card that nobody asked for more.
+/// Default number of replicas on a card.
 const USUAL: usize = 3;
 
-/// From all that there is room for on a large screen to what a small one can show at one time. So many replicas as `wanted`
-/// are on a card, whatever the room.
+/// Returns the densities from the most detailed to the most compact. Each shows at least `wanted` replicas per card,
+/// regardless of space.
 fn densities(wanted: usize) -> [Density; 6] {
     let (replicas, lanes) = (wanted.max(USUAL), 94.0);
     [
         Density { replicas, flat: wanted > USUAL, rows: false, lanes },
         Density { replicas, flat: wanted > USUAL, rows: true, lanes },
         Density { replicas, flat: true, rows: true, lanes },
-        // What the rows of a first fork take is given up by the lanes: no partition folds away.
+        // Shrink the lanes by the height that the first fork adds to the timeline, so that no partition is hidden.
         Density { replicas, flat: true, rows: true, lanes: 76.0 },
         Density { replicas: wanted, flat: true, rows: true, lanes },
         Density { replicas: wanted, flat: true, rows: true, lanes: 76.0 },
@@ -113,14 +114,15 @@ pub struct Geometry {
     consumers: Vec<NodeId>,
 }
 
-/// One connection's way over the stage, from who opened it to who accepted it.
+/// The path of one connection across the stage, from the node that opened it to the one that accepted it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lane {
     pub points: Vec<Point>,
 }
 
 impl Geometry {
-    /// As much as fits into the width and height of `room`, and `wanted` replicas a card. What does not fit even so is scrolled to.
+    /// Lays out the stage at the most detailed density that fits `room`, with at least `wanted` replicas per card. If
+    /// none fits, the stage scrolls.
     pub fn new(view: &ClusterView, groups: &[Group], room: (f64, f64), wanted: usize) -> Self {
         let brokers: Vec<_> = model::rack::racks(view).into_iter().flat_map(|rack| rack.brokers).collect();
         let has_racks = view.nodes.iter().any(|node| node.rack.is_some());
@@ -172,7 +174,8 @@ impl Geometry {
         })
     }
 
-    /// Where a broker's line to the controllers runs. A narrow card leaves more space for the label on its right.
+    /// Returns the x position of a broker's line to the controllers. On a narrow card it moves left to leave space for
+    /// its label.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
         self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
@@ -181,7 +184,7 @@ impl Geometry {
         BROKERS_TOP + self.rack_header + self.density.brokers_height()
     }
 
-    /// Where a word beside a lane that comes by at `y` lies on no card.
+    /// Returns the vertical position nearest to `y` at which a lane's label overlaps no card.
     pub fn word_at(&self, y: f64) -> f64 {
         y.clamp(self.brokers_bottom() + 14.0, self.clients_top() - 8.0)
     }
@@ -190,7 +193,7 @@ impl Geometry {
         self.density.clients_top() + self.rack_header
     }
 
-    /// Fewer brokers than the picture has room for stand in its middle.
+    /// Returns a broker's left edge. Brokers that do not fill the width are centred.
     fn broker_left(&self, index: usize) -> f64 {
         let taken = self.brokers.len() as f64 * (self.card_width + self.card_gap) - self.card_gap;
         (self.width - taken).max(0.0) / 2.0 + index as f64 * (self.card_width + self.card_gap)
@@ -200,7 +203,7 @@ impl Geometry {
         self.brokers.iter().position(|b| *b == id)
     }
 
-    /// The way of the connection that `from` opened to `to`.
+    /// Returns the path of the connection that `from` opened to `to`.
     pub fn lane(&self, from: NodeId, to: NodeId) -> Option<Lane> {
         let controller = |id| self.controllers.iter().position(|c| *c == id);
         if let (Some(a), Some(b)) = (self.broker(from), self.broker(to)) {
@@ -226,7 +229,8 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Places along the lower edge of a broker: connections with brokers at the outside, clients in the middle.
+    /// Returns the x position of a slot on a broker's lower edge. Connections to brokers use the outer slots, and
+    /// clients the middle ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;
@@ -237,8 +241,8 @@ impl Geometry {
     fn between_brokers(&self, from: usize, to: usize) -> Lane {
         let clients = self.producers.len() + self.consumers.len();
         let (low, high) = (from.min(to), from.max(to));
-        // Left neighbours first, then the clients, then right neighbours; two places a pair, one each direction. The
-        // nearest neighbour is outermost, so that ways nest instead of crossing.
+        // Slots go to left neighbours, then clients, then right neighbours, with one per direction for each pair. The
+        // nearest neighbour is outermost, so that paths nest instead of crossing.
         let way = usize::from(from > to);
         let slot = |at: usize, other: usize| {
             if other < at {
@@ -262,7 +266,7 @@ impl Geometry {
         let x1 = match client.checked_sub(self.producers.len()) {
             None => 40.0 + client as f64 * 96.0 + broker as f64 * 20.0,
             Some(consumer) => {
-                // As far apart as there is room for.
+                // Spread the consumers as widely as space allows.
                 let room = self.width - CONSUMERS_LEFT - 60.0;
                 let pitch = (room / self.consumers.len() as f64).min(96.0);
                 let step = (pitch / (brokers as f64 + 0.8)).min(20.0);
@@ -272,7 +276,7 @@ impl Geometry {
         let all = (self.producers.len() + self.consumers.len()) * brokers;
         let level = (client * brokers + broker) as f64 / all.max(2) as f64;
         let top = self.clients_top();
-        // Above them, ways between brokers turn.
+        // Stay below the paths between brokers.
         let y = top - 8.0 - level * (self.density.lanes - 58.0);
         Lane { points: vec![(x1, top), (x1, y), (x2, y), (x2, self.brokers_bottom())] }
     }
@@ -288,7 +292,7 @@ impl Lane {
         self.points.windows(2).map(|p| distance(p[0], p[1])).sum()
     }
 
-    /// The point at this share of the way, and the points passed to get there.
+    /// Returns the point at this fraction of the path, and the points that lead to it.
     pub fn at(&self, share: f64) -> (Point, Vec<Point>) {
         let mut left = self.length() * share.clamp(0.0, 1.0);
         let mut passed = vec![self.points[0]];

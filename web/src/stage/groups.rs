@@ -1,5 +1,5 @@
-//! Consumer groups: members with what each reads, how far it is committed, and where a rebalance stands. As a card under
-//! the brokers, and as rows where there is less room.
+//! Consumer groups: the members with their partitions, the committed offsets, and the rebalance state. Drawn as a card
+//! under the brokers, or as rows where space is short.
 
 use std::rc::Rc;
 
@@ -17,24 +17,24 @@ use crate::{
     },
 };
 
-/// Heights of the card's parts, for whoever has to make room.
+/// Heights of the card's parts, used to compute the layout.
 const HEAD: f64 = 35.0;
 const STEP: f64 = 18.0;
 const NAMES: f64 = 16.0;
 const FIRST: f64 = 24.0;
 const NEXT: f64 = 17.0;
 const END: f64 = 6.0;
-/// A member's own part of its row, and what each of its partitions takes.
+/// Width of a member's name in its row, and of each of its partitions.
 const WHO: f64 = 164.0;
 const SHARE: f64 = 98.0;
-/// Between two cards.
+/// Gap between two cards.
 pub const GAP: f64 = 8.0;
 
-/// How high the card of a group becomes, `width` wide, with a line for a rebalance that may begin.
+/// Returns the height of a group's card at this width, including a line reserved for a rebalance.
 pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     let a_line = if row { ((width - WHO) / SHARE).floor().max(1.0) as usize } else { 1 };
     let lines = |shares: usize| shares.div_ceil(a_line).saturating_sub(1) as f64 * NEXT;
-    // Of one that is gone is said when it is missed.
+    // A member that is down or paused needs a line for its session timeout.
     let said = |m: &Member| if row && gone(m) && !m.shares.is_empty() { NEXT } else { 0.0 };
     let rows: f64 = group.members.iter().map(|m| FIRST + lines(m.shares.len()) + said(m)).sum();
     let unread = if row { group.unread.len().div_ceil(2) } else { group.unread.len() } as f64 * NEXT;
@@ -50,9 +50,9 @@ pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
 #[derive(Properties, PartialEq)]
 pub struct GroupProps {
     pub group: Group,
-    /// The first group's button is the one that is meant without a name.
+    /// Whether this is the first group, whose Add button does not name the group.
     pub first: bool,
-    /// One line a member: the Partitions and Fleet layouts, the phone, and where there are many.
+    /// Whether to use one line per member: in the Partitions and Fleet layouts, on phones, and with many members.
     #[prop_or_default]
     pub row: bool,
 }
@@ -96,7 +96,8 @@ pub fn GroupCard(props: &GroupProps) -> Html {
     }
 }
 
-/// `Stable, generation 7, coordinator broker 3, lag 5, 2 members, nobody reads orders-1`
+/// Returns the group's accessible description, such as `Stable, generation 7, coordinator broker 3, lag 5, 2 members,
+/// no consumer reads orders-1`.
 pub fn description(group: &Group) -> String {
     let mut words = vec![group.state.name().to_owned(), format!("generation {}", model::known(group.generation))];
     words.extend(group.coordinator.map(|broker| format!("coordinator broker {broker}")));
@@ -119,14 +120,14 @@ struct AddProps {
 fn Add(props: &AddProps) -> Html {
     let lab = use_lab();
     let live = lab.is_live();
-    // A group of somebody else's cluster grows where its consumers are started.
+    // On an attached cluster, consumers are started outside the lab.
     if lab.no_faults().is_some() {
         return Html::default();
     }
     let like = props.group.members.iter().find_map(|member| member.consumer);
     let another = match props.group.spare {
         Some(id) => Some(Action::AddConsumer { consumer: Some(id) }),
-        // A lesson says how many there are.
+        // A lesson fixes the number of consumers.
         None if live || lab.lesson().is_some() => None,
         None => like.map(|like| Action::AnotherConsumer { like }),
     };
