@@ -38,7 +38,7 @@ impl Storage {
         self.area().is_some() && UNSAVED.with_borrow(|unsaved| !unsaved.contains_key(&(self, key.into())))
     }
 
-    /// With site data blocked, even the window's getter throws.
+    /// Returns the storage area, if available. With site data blocked, even the window's getter throws.
     fn area(self) -> Option<web_sys::Storage> {
         let window = web_sys::window()?;
         match self {

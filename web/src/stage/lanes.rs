@@ -1,4 +1,5 @@
-//! Idle lanes: who pulls from whom, who produces where, and links that are cut, slow or lead to a dead node.
+//! The lanes that show connections: replica fetches, client traffic, and links that are cut, slow or lead to a dead
+//! node.
 
 use lab_core::id::NodeId;
 use lab_core::view::{Action, ClusterView, ConsumerView, LinkView, ProcessState};
@@ -8,13 +9,13 @@ use yew::prelude::*;
 use super::geometry::{BROKERS_TOP, CONTROLLERS_HEIGHT, Geometry, Lane, TOP, path};
 use crate::{context::use_lab, model};
 
-/// What the lanes depend on; equal values draw nothing anew.
+/// The data needed to render the lanes. Equal values skip rendering.
 #[derive(Properties, PartialEq, Clone)]
 pub struct LanesProps {
     pub geometry: Rc<Geometry>,
-    /// Opened from, to, and how it is.
+    /// The initiator, target and state of each connection.
     pub lanes: Vec<(NodeId, NodeId, State)>,
-    /// For each broker: what stands beside its line to the controllers.
+    /// For each broker: the label of its line to the controllers, and whether it shows a fault.
     pub sessions: Vec<(NodeId, AttrValue, bool)>,
 }
 
@@ -27,7 +28,8 @@ pub enum State {
     Slow(u64),
 }
 
-/// The connections that the cluster keeps: each goes to whom its opener takes for a leader, or will when it has asked.
+/// Returns the cluster's connections. Each goes to the broker that its initiator believes is the leader, or to the
+/// actual leader if the initiator has no metadata yet.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -59,7 +61,8 @@ pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     }
     for link in view.links.iter().filter(|link| link.cut || link.extra_ms > 0) {
         if !pairs.contains(&(link.a, link.b)) && !pairs.contains(&(link.b, link.a)) {
-            // A broker opens the connection to a controller, and a client that to a broker, whichever way the link was named.
+            // Brokers connect to controllers and clients to brokers, regardless of the order in which the link names
+            // them.
             let (low, high) = (link.a.min(link.b), link.a.max(link.b));
             pairs.push(if view.node(high).is_some() { (low, high) } else { (high, low) });
         }
@@ -81,7 +84,7 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// What each broker's line to the controllers says: the session that runs out, or how far it has replayed.
+/// Returns the label of each broker's line to the controllers: its expiring session, or its metadata offset.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -115,7 +118,7 @@ pub fn Lanes(props: &LanesProps) -> Html {
         Some(html! {
             <g key={format!("{from}-{to}")}>
                 { draw(&lane, state) }
-                // The inspector has buttons for the same.
+                // The inspector has buttons for the same actions.
                 if can_cut { <path class="grip" d={path(&lane.points)} {onclick}><title>{ grip }</title></path> }
             </g>
         })
@@ -133,14 +136,14 @@ pub fn Lanes(props: &LanesProps) -> Html {
     html! { <>{ for lanes }{ for sessions }</> }
 }
 
-/// What slow links take longer. It is drawn over the ways of messages.
+/// The labels that show the added latency of slow links, drawn above the message paths.
 #[component]
 pub fn Delays(props: &LanesProps) -> Html {
     let mut delays: Vec<(f64, f64, u64)> = Vec::new();
     for &(from, to, state) in &props.lanes {
         let State::Slow(ms) = state else { continue };
         let Some(((x, y), _)) = props.geometry.lane(from, to).map(|lane| lane.at(0.5)) else { continue };
-        // Above a broker, its session is told on the right.
+        // Above a broker, the session label occupies the right side.
         let broker = props.sessions.iter().find(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
         let (x, y) = broker.map_or((x, y - 4.0), |(id, ..)| (props.geometry.session_x(*id) - 40.0, BROKERS_TOP - 11.0));
         say_delay(&mut delays, x, y, ms);
@@ -151,7 +154,7 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Links that run beside each other say the same delay once, and another one below.
+/// Adds a delay label. Adjacent links with the same delay share a label, and a different delay goes below.
 fn say_delay(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

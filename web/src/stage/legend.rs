@@ -1,4 +1,4 @@
-//! The legend: what each way of drawing a record means.
+//! The legend, which explains the record symbols.
 
 use lab_core::view::{ClusterView, InTransaction, ProcessState};
 use yew::prelude::*;

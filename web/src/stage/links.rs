@@ -1,4 +1,4 @@
-//! Links that do not work as they should, in words: where no lines are drawn, these say what lines would.
+//! Lists faulty links as text, for layouts that draw no lanes.
 
 use lab_core::{
     trace::Names,

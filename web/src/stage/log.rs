@@ -1,4 +1,4 @@
-//! A log strip whose records can be pointed at: each tells what it is, and when it is picked, its journey.
+//! An interactive log strip: hovering over a record describes it, and selecting it shows its journey.
 
 use lab_core::goal::Mishap;
 use yew::prelude::*;
@@ -14,7 +14,7 @@ use crate::{
 pub struct LogProps {
     pub strip: Strip,
     pub size: Size,
-    /// A click beside the records.
+    /// Called for a click outside the records.
     #[prop_or_default]
     pub onclick: Callback<MouseEvent>,
 }
@@ -47,7 +47,7 @@ pub fn Log(props: &LogProps) -> Html {
             let choose = choose.clone();
             Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Record(id.clone()))))
         };
-        // One tab stop a log, at its end.
+        // Each log has one tab stop, at its last record.
         let tabindex = if record.offset + 1 == strip.log_end { "0" } else { "-1" };
         html! {
             <button key={record.offset} {style} {tabindex} aria-label={name} aria-pressed={if is_picked { "true" } else { "false" }}

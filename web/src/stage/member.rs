@@ -1,4 +1,4 @@
-//! A member of a consumer group: what it reads, how far each partition is committed, and its buttons.
+//! A member of a consumer group: its partitions, their committed offsets, and its buttons.
 
 use lab_core::view::{Action, ProcessState};
 use wasm_bindgen::JsCast;
@@ -54,7 +54,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     }
 }
 
-/// A phone has no columns for the numbers, and room for one of them.
+/// Renders the committed offset for phones, which have no columns and space for only one number.
 fn committed(member: &Member) -> Html {
     match &member.shares[..] {
         [share] if share.committed >= 0 && member.words.is_empty() => {
@@ -72,7 +72,7 @@ fn list(shares: &[Share]) -> String {
     shares.iter().map(|share| share.partition.to_string()).collect::<Vec<_>>().join(",")
 }
 
-/// `reads orders-0, orders-1, lag 4, has to join again`
+/// Returns the member's accessible description, such as `reads orders-0, orders-1, lag 4`.
 pub fn told(member: &Member) -> String {
     let lag = count(lag(&member.shares));
     let reads =
@@ -82,7 +82,7 @@ pub fn told(member: &Member) -> String {
     [reads, words, leads].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// A partition's cells: its numbers, and the way from the committed offset to the high watermark.
+/// Renders a partition's cells: its offsets, and a gauge from the committed offset to the high watermark.
 pub fn cells(share: &Share, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
@@ -108,7 +108,7 @@ fn PartitionName(props: &PartitionNameProps) -> Html {
     let partition = props.share.partition.clone();
     let name = partition.to_string();
     let onclick = Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Partition(partition.clone()))));
-    // The strips are the control for it; this one is for the pointer alone.
+    // This is for the pointer only. Keyboard users select the partition on its log strip.
     html! { <span class="pick" {onclick}>{ name }</span> }
 }
 
@@ -120,12 +120,12 @@ fn numbers(share: &Share) -> String {
     format!("{}: lag {}{committed}{position}{words}", share.partition, count(share.lag()))
 }
 
-/// `–` where nothing is committed, as Kafka's tools say it.
+/// Formats a lag, or `–` if no offset is committed, as Kafka's tools do.
 pub fn count(lag: Option<i64>) -> String {
     lag.map_or_else(|| "–".into(), |lag| lag.to_string())
 }
 
-/// The shade alone: from the committed offset to the high watermark.
+/// Renders only the lag shading, from the committed offset to the high watermark.
 fn little_gauge(share: &Share) -> Html {
     const RIGHT: f64 = 22.0;
     let stub = RIGHT - share.lag().unwrap_or(0).clamp(0, 8) as f64 * 2.5;
@@ -138,7 +138,8 @@ fn little_gauge(share: &Share) -> Html {
     }
 }
 
-/// The stub is the committed offset, the pin the position, the flag the high watermark, the shade between them the lag.
+/// Renders a gauge: the stub is the committed offset, the pin the position, the flag the high watermark, and the
+/// shading the lag.
 fn gauge(share: &Share) -> Html {
     const RECORDS: i64 = 6;
     const RIGHT: f64 = 104.0;
@@ -162,7 +163,7 @@ struct ActsProps {
     member: Member,
 }
 
-/// What can be done to a member's process. Somebody else's client has no buttons.
+/// The buttons that control a member's process. An external client has none.
 #[component]
 fn Acts(props: &ActsProps) -> Html {
     let lab = use_lab();
@@ -174,7 +175,7 @@ fn Acts(props: &ActsProps) -> Html {
         let lab = lab.clone();
         let onclick = Callback::from(move |event: MouseEvent| {
             event.stop_propagation();
-            // The button may go with its member; its group stays.
+            // The button may disappear with its member, so move the focus to the group.
             let group = event.target_dyn_into::<Element>().and_then(|button| button.closest("section").ok().flatten());
             let add = group.and_then(|group| group.query_selector("header .btn").ok().flatten());
             if let Some(add) = add.and_then(|add| add.dyn_into::<HtmlElement>().ok()) {
@@ -220,7 +221,7 @@ pub struct PatternProps {
     pub name: String,
 }
 
-/// A member's pattern, so that it is told apart without colour.
+/// A member's fill pattern, which distinguishes it without relying on colour.
 #[component]
 pub fn Pattern(props: &PatternProps) -> Html {
     let index = props.name.bytes().next().map_or(0, |letter| usize::from(letter.wrapping_sub(b'A')) % 6);

@@ -1,4 +1,4 @@
-//! The metadata log's newest records, as the active controller (or else the most advanced voter) holds them.
+//! The newest records of the metadata log on the active controller, or else on the most up-to-date voter.
 
 use std::rc::Rc;
 
@@ -10,7 +10,7 @@ use crate::model;
 /// Widths of a record with and without its letters.
 const WIDE: f64 = 28.0;
 const NARROW: f64 = 8.0;
-/// Records at the end that are drawn with letters.
+/// Number of newest records that are drawn with letters.
 const LETTERED: usize = 5;
 
 #[derive(Properties, PartialEq)]
@@ -26,7 +26,7 @@ pub fn MetadataLog(props: &MetadataLogProps) -> Html {
     if log.tail.is_empty() {
         return only_numbers(props, log);
     }
-    // Records that only mark the passing of time are ticks, whatever their place.
+    // No-op records are always drawn narrow.
     let notable: Vec<&MetadataRecordView> = log.tail.iter().filter(|r| r.mark != "NO").collect();
     let lettered_from = notable.iter().rev().nth(LETTERED - 1).or(notable.first()).map_or(i64::MAX, |r| r.offset);
     let room = (props.width - 14.0 - 118.0).max(60.0);
@@ -77,7 +77,7 @@ pub fn MetadataLog(props: &MetadataLogProps) -> Html {
     }
 }
 
-/// Of a cluster whose metadata log cannot be read from outside.
+/// Renders only the offsets, for a cluster whose metadata log cannot be read from outside.
 fn only_numbers(props: &MetadataLogProps, log: &ControllerView) -> Html {
     let style = format!("position:absolute;left:{}px;top:0", props.left);
     html! {
@@ -98,7 +98,7 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
         (true, false) => "rec",
     };
     let (dx, dw) = if committed { (0.0, 1.0) } else { (0.6, 2.2) };
-    // Without a key: the elements of each place stay, and the browser has none to collect.
+    // Without keys, the elements are reused by position, which avoids garbage collection.
     html! {
         <g data-tells={tells(record)}>
             <rect {class} x={(x + dx).to_string()} y="32" width={(width - dw).to_string()} height="14" />
@@ -109,7 +109,7 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
     }
 }
 
-/// Its card, which also says what its letters stand for.
+/// Returns a record's tooltip, which also explains its letters.
 fn tells(record: &MetadataRecordView) -> String {
     let what = if record.mark == "NO" {
         "NoOp: an empty record that advances the log while the cluster is idle"
@@ -121,7 +121,7 @@ fn tells(record: &MetadataRecordView) -> String {
 
 fn holder(view: &ClusterView) -> Option<&ControllerView> {
     let active = view.active_controller().and_then(|n| n.controller.as_ref());
-    // What only a dead one had may never come back.
+    // Prefer running voters, because records that only a dead one has may be lost.
     let furthest = |runs: bool| {
         let those = model::controllers(view).filter(|n| (n.process == ProcessState::Alive) == runs);
         those.filter_map(|n| n.controller.as_ref()).max_by_key(|c| (c.epoch, c.log_end_offset))
@@ -129,7 +129,7 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Which voters hold the whole log.
+/// Returns a label that lists the voters that have the whole log.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

@@ -1,5 +1,5 @@
-//! The same cluster for who does not see the picture: each partition as a group with its facts in words and attributes,
-//! and where the picture has made room, brokers and consumer groups as well.
+//! A text version of the cluster for screen readers: each partition as a group with a description and data attributes,
+//! plus brokers and consumer groups when the diagram is hidden.
 
 use std::rc::Rc;
 
@@ -38,7 +38,7 @@ pub struct WholeProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// What the picture would show as well.
+/// The text version that also includes the brokers and groups, which the diagram otherwise shows.
 #[component]
 pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;

@@ -1,4 +1,4 @@
-//! The Partitions layout: replicas of one partition stacked on one offset axis, so that lag is a gap to be seen.
+//! The Partitions layout: the replicas of one partition stacked on one offset axis, so that lag is visible as a gap.
 
 use std::rc::Rc;
 
@@ -132,7 +132,7 @@ struct StackedProps {
 const LEFT: f64 = 148.0;
 const ROW: f64 = 88.0;
 const ROWS_TOP: f64 = 56.0;
-/// Each reader of the partition has a line of its own above the offsets.
+/// Height of the line that each consumer of the partition gets above the offsets.
 const READER: f64 = 26.0;
 
 #[component]
@@ -177,9 +177,9 @@ fn Stacked(props: &StackedProps) -> Html {
     }
 }
 
-/// Offsets above the strips, and where the leader's high watermark stands for all.
+/// Renders the offsets above the strips, and the leader's high watermark across all of them.
 fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, PositionView)], height: f64) -> Html {
-    // Whoever is at the end of the axis: a replica far behind is drawn apart from it.
+    // Use the replica with the highest log end offset, because one far behind is drawn off the shared axis.
     let Some((_, any)) = strips.iter().max_by_key(|(_, strip)| strip.log_end) else { return Html::default() };
     let size = Size::KEYS;
     let x = |offset: i64| LEFT + size.x(any, offset);
@@ -225,14 +225,14 @@ fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, Posit
     }
 }
 
-/// Who reads the partition, and where each stands.
+/// Returns the consumers of the partition with their positions.
 fn readers(view: &ClusterView, name: &TopicPartition) -> Vec<(ConsumerView, PositionView)> {
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
     let here = |p: &&PositionView| p.name == *name && p.position >= 0;
     running.filter_map(|c| Some((c.clone(), c.positions.iter().find(here)?.clone()))).collect()
 }
 
-/// The bracket that joins the replicas in sync.
+/// Renders the bracket that joins the in-sync replicas.
 fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     let rows: Vec<usize> =
         strips.iter().enumerate().filter(|(_, (_, s))| s.role != Role::Out).map(|(row, _)| row).collect();
@@ -245,7 +245,7 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
         <>
             <path class={class.clone()} d={format!("M{} {top}H{}V{bottom}H{}", LEFT - 12.0, LEFT - 17.0, LEFT - 12.0)} />
             <path {class} d={ticks} />
-            // Between two rows: in the middle of the bracket there may be the words of one.
+            // Place the label between two rows, because the middle of the bracket may overlap a row's text.
             if rows.len() > 1 {
                 <text class="t b to-end" x={(LEFT - 22.0).to_string()} y={(y(*first) + 61.0).to_string()}>{ format!("ISR {}/{}", rows.len(), strips.len()) }</text>
             }
@@ -253,7 +253,7 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     }
 }
 
-/// Frames between two of these brokers, on their way from row to row.
+/// Renders the frames in flight between these brokers, moving from row to row.
 fn arriving(view: &ClusterView, row_of: &dyn Fn(NodeId) -> Option<usize>, background: bool, rows_top: f64) -> Html {
     let frames = flights::visible(view, background).filter_map(|frame| {
         let (a, b) = (row_of(frame.facts.from)?, row_of(frame.facts.to)?);
@@ -312,7 +312,7 @@ struct LittleProps {
     headline: Headline,
 }
 
-/// Another partition, small.
+/// A compact card for an unselected partition.
 #[component]
 fn Little(props: &LittleProps) -> Html {
     let choose = use_choose();

@@ -1,4 +1,4 @@
-//! The producers: what is acknowledged, what waits, and a form to produce a record with a key of one's own.
+//! The producers: their acknowledged and waiting records, and a form to produce a record with a chosen key.
 
 use lab_core::view::{Action, ClusterView, ProducerView};
 use web_sys::HtmlInputElement;
@@ -14,7 +14,7 @@ use crate::{
     model,
 };
 
-/// What those that write in transactions need beside the table's usual lines.
+/// Returns the extra height that transactional producers need in the table.
 pub fn more_height(view: &ClusterView) -> f64 {
     view.producers().filter(|producer| producer.transactional_id.is_some()).count() as f64 * 30.0
 }
@@ -33,7 +33,7 @@ pub fn Producers(props: &ProducersProps) -> Html {
     let mut acks: Vec<&str> = props.producers.iter().map(|p| p.acks.as_str()).filter(|acks| !acks.is_empty()).collect();
     acks.dedup();
     let acks = (!acks.is_empty()).then(|| format!("acks={}", acks.join(", ")));
-    // What somebody else's client waits for, only that client knows.
+    // An external client's counters are unknown.
     let number = |p: &ProducerView, n: u64| {
         html! { <td class="n">{ if p.acks.is_empty() { "–".to_owned() } else { n.to_string() } }</td> }
     };
@@ -70,7 +70,7 @@ pub struct ProduceFormProps {
     pub topic: String,
 }
 
-/// One record by one's own hand.
+/// The form for producing a single record by hand.
 #[component]
 pub fn ProduceForm(props: &ProduceFormProps) -> Html {
     let lab = use_lab();
@@ -82,7 +82,7 @@ pub fn ProduceForm(props: &ProduceFormProps) -> Html {
             event.prevent_default();
             let text = |node: &NodeRef| node.cast::<HtmlInputElement>().map(|input| input.value()).unwrap_or_default();
             let (key, mut said) = (text(&key), text(&value));
-            // The next record is another one; its key may be the same.
+            // Clear only the value, because the next record may use the same key.
             if let Some(field) = value.cast::<HtmlInputElement>() {
                 field.set_value("");
             }

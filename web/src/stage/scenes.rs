@@ -1,4 +1,4 @@
-//! The stage's choice of a scene, which draws any cluster the way that lessons do.
+//! The stage's scene selector. A scene draws any cluster the way that lessons do.
 
 use lab_lessons::Scene;
 use web_sys::HtmlSelectElement;

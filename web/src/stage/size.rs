@@ -1,26 +1,26 @@
-//! How large a log strip is drawn, and where on it an offset lies.
+//! The dimensions of log strips, and the position of an offset on one.
 
 use crate::model::Strip;
 
-/// Measures of a strip. The newest records are wide enough for words, older ones are not.
+/// The dimensions of a strip. Only the newest records are wide enough for labels.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Size {
-    /// How many records have words, and how wide one of them is.
+    /// Number of labelled records, and the width of each.
     pub wide: i64,
     pub wide_pitch: f64,
-    /// The same of the older ones.
+    /// Number of older, unlabelled records, and the width of each.
     pub narrow: i64,
     pub pitch: f64,
-    /// How many records of a replica that is far behind are drawn.
+    /// Number of records drawn for a replica that is far behind.
     pub tail: i64,
-    /// Where the frame begins and how high it is.
+    /// Top and height of the frame.
     pub top: f64,
     pub height: f64,
-    /// Cells leave this much of the frame free, above and below.
+    /// Vertical padding between the frame and the cells.
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// From this offset on the log end stands without its name: there is no room for both.
+    /// The log end offset has the "LEO" prefix only below this value, because larger numbers leave no space.
     pub word_below: i64,
 }
 
@@ -49,9 +49,9 @@ impl Size {
         word_below: 0,
         ..Self::BIG
     };
-    /// Under the name of its partition on a card: low, but its records say what they are.
+    /// A low strip with labelled records, drawn under the partition's name on a card.
     pub const LOW: Self = Self { top: 1.0, height: 14.0, inset: 1.0, labels: false, ..Self::BIG };
-    /// Beside the name of its partition.
+    /// A strip drawn beside the partition's name.
     pub const FLAT: Self = Self { narrow: 16, pitch: 6.0, ..Self::LITTLE };
     pub const KEYS: Self = Self {
         wide: 18,
@@ -91,8 +91,8 @@ impl Size {
         if self.apart(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
-    /// Whether a replica is so far behind that its end is not on the shared axis: then its own last records are drawn,
-    /// and a break that says how far away the others are.
+    /// Whether a replica is so far behind that its log end is off the shared axis. Its own last records are then drawn,
+    /// with a break that shows its lag.
     pub fn apart(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }
@@ -105,7 +105,7 @@ impl Size {
         (offset.min(widened) - first) as f64 * self.pitch + (offset - widened).max(0) as f64 * self.wide_pitch
     }
 
-    /// Width of an offset's cell, with the gap behind it.
+    /// Width of an offset's cell, including the gap after it.
     pub fn cell(&self, strip: &Strip, offset: i64) -> f64 {
         self.x(strip, offset + 1) - self.x(strip, offset)
     }

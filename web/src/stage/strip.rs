@@ -65,7 +65,7 @@ fn bands(strip: &Strip, size: Size) -> Html {
         return Html::default();
     }
     let from = visible_start(strip, size);
-    // Readers' names and the truncation label share the line.
+    // Consumer names and the truncation label share the line.
     let half = |names: &str| 2.0 + 3.5 * names.len() as f64;
     let mut taken: Vec<(f64, f64)> =
         pin_names(strip, size).iter().map(|(x, it)| (x - half(it), x + half(it))).collect();
@@ -138,7 +138,7 @@ fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
             let (x, width) = cell(mishap.offset);
             mishap_mark(mishap.is_done_again, (x, y), (width, height))
         });
-    // A thread holds together what is left.
+    // A dotted line bridges the gaps that compaction left.
     let middle = px(size.top + size.height / 2.0);
     let gaps = strip.gaps.iter().filter(|(_, to)| *to > from);
     let thread = gaps.map(|&(first, to)| {
@@ -155,7 +155,8 @@ fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     }
 }
 
-/// Done twice: a record that lies on a second one. Not done: one that has lost a corner. The legend draws them too.
+/// Draws the mark for a record processed twice (stacked on a second one) or skipped (missing a corner). The legend uses
+/// it too.
 pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let sign = match is_done_again {
         true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
@@ -170,7 +171,7 @@ pub(super) fn aborted_mark((x, y): (f64, f64), (width, height): (f64, f64)) -> H
     html! { <g class="rec-aborted"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={slash} /></g> }
 }
 
-/// What is not a plain record: of a transaction that is open or was aborted, and the markers that end them.
+/// Draws the records of open or aborted transactions, and the transaction markers.
 fn transactions(strip: &Strip, size: Size) -> Html {
     let from = visible_start(strip, size);
     let (y, height) = (size.top + size.inset, size.height - 2.0 * size.inset);
@@ -215,7 +216,7 @@ fn transactions(strip: &Strip, size: Size) -> Html {
     html! { <>{ for shown.map(one) }{ stable }</> }
 }
 
-/// What each of the newest records is called.
+/// Draws the labels of the newest records.
 fn words(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     let from = visible_start(strip, size);
     let y = size.top + size.height / 2.0 + 4.0;
@@ -226,7 +227,7 @@ fn words(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     };
     let word = |record: &Record| {
         let counts = matches!(record.transaction, InTransaction::None | InTransaction::Committed);
-        // The axis above a replica that is far behind is not its own.
+        // The shared axis does not apply to a replica that is far behind.
         let name = name(record, size.keys && !size.apart(strip));
         let is_long = name.chars().count() > 2;
         let squeezed = (name.chars().count() > 3).then(|| px(size.wide_pitch - 3.0));
@@ -238,15 +239,16 @@ fn words(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
         };
         let class = classes!("key", background, is_long.then_some("long"));
         let middle = size.x(strip, record.offset) + (size.wide_pitch - 1.0) / 2.0;
-        // Without a key: the elements of each place stay, and the browser has none to collect.
+        // Without keys, the elements are reused by position, which avoids garbage collection.
         html! { <text {class} x={px(middle)} y={px(y)} textLength={squeezed} lengthAdjust="spacingAndGlyphs">{ name }</text> }
     };
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Three letters of a record's key; where no axis says its offset, one letter and the offset, or its last digits as those of a year.
+/// Returns a record's label: three letters of its key. Without an offset axis, it is one letter and the offset, with a
+/// long offset shortened to its last digits, as in `a’04`.
 fn name(record: &Record, has_axis: bool) -> String {
-    // Keys of Kafka's own topics are no text.
+    // Keys of Kafka's internal topics are binary.
     let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
     let letters = |count| key.unwrap_or_default().chars().take(count).collect::<String>();
     match (has_axis, record.offset, key) {
@@ -261,7 +263,8 @@ fn name(record: &Record, has_axis: bool) -> String {
     }
 }
 
-/// Solid and two pixels: leader. Solid: in sync. Dashed: out, or down. Open at the left: there are older records.
+/// Draws the frame: thick for the leader, solid when in sync, and dashed when out of the ISR or down. It is open on the
+/// left if there are older records.
 fn frame(strip: &Strip, size: Size) -> Html {
     let class = match strip.role {
         Role::Leader => "frame leader",
@@ -277,7 +280,7 @@ fn frame(strip: &Strip, size: Size) -> Html {
     html! { <path {class} d={format!("M{left} {top}H{right}V{bottom}H{left}{close}")} /> }
 }
 
-/// Where one file of the log ends and the next begins, the strip is parted.
+/// Draws a divider at each segment boundary.
 fn segments(strip: &Strip, size: Size) -> Html {
     let drawn = visible_start(strip, size) + 1..strip.log_end;
     let part = |&base: &i64| format!("M{} {}v{}", px(size.x(strip, base) - 0.5), size.top - 2.0, size.height + 4.0);
@@ -285,7 +288,7 @@ fn segments(strip: &Strip, size: Size) -> Html {
     html! { if !parts.is_empty() { <path class="segment" data-word="segment" d={parts} /> } }
 }
 
-/// Records that were cut off lately stay beside the end, struck through.
+/// Draws recently truncated records after the log end, struck through.
 fn cut(strip: &Strip, size: Size) -> Html {
     let Some((first, last)) = strip.cut else { return Html::default() };
     let count = (last - first + 1).clamp(1, 4);
@@ -311,7 +314,7 @@ fn cut(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// A flag before this place has no room for its number on the left.
+/// A flag left of this position has no space for its number on its left.
 const NO_ROOM_LEFT: f64 = 24.0;
 
 fn flag_x(strip: &Strip, size: Size) -> f64 {
@@ -319,16 +322,16 @@ fn flag_x(strip: &Strip, size: Size) -> f64 {
     size.x(strip, strip.high_watermark.clamp(from, strip.log_end.max(from)))
 }
 
-/// The high watermark's flag hangs under the strip, between the cells.
+/// Draws the high watermark's flag under the strip, between two cells.
 fn flag(strip: &Strip, size: Size) -> Html {
     let x = flag_x(strip, size);
     let bottom = size.top + size.height;
     let (pole, cloth) = if size.labels { (13.0, 7.0) } else { (8.0, 5.5) };
     let half = cloth * 0.485;
     let text = if x > 44.0 { format!("HW {}", strip.high_watermark) } else { strip.high_watermark.to_string() };
-    // Beside it, where there is room for both.
+    // Show the last stable offset beside it if both fit.
     let stable = strip.stable_word().filter(|_| x > 100.0);
-    // Left of the first cells the card has ended.
+    // A label left of the first cells would be outside the card.
     let (class, at) = if x < NO_ROOM_LEFT { ("t b", "5") } else { ("t b to-end", "-10") };
     html! {
         <g class="flag" style={format!("transform: translateX({x}px)")}>
@@ -342,7 +345,7 @@ fn flag(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// Where a log begins whose oldest records were deleted: that is mostly far to the left of what is drawn.
+/// Draws the log start offset if the oldest records were deleted. It is usually far left of the visible records.
 fn log_start(strip: &Strip, size: Size) -> Html {
     let has_room = size.labels && flag_x(strip, size) > 130.0 && strip.stable_word().is_none();
     html! {
@@ -356,7 +359,7 @@ fn log_end(strip: &Strip, size: Size) -> Html {
     let x = size.x(strip, strip.log_end.max(visible_start(strip, size)));
     let bottom = size.top + size.height;
     let drop = if size.labels { 13.0 } else { 7.0 };
-    // Near the left edge the number of the flag stands on its right.
+    // Near the left edge, the flag's number is on its right, so leave space for it.
     let (flag, digits) = (flag_x(strip, size), strip.high_watermark.to_string().len() as f64);
     let word = if flag < NO_ROOM_LEFT { (flag + 10.0 + 7.0 * digits).max(x + 4.0) } else { x + 4.0 };
     html! {
@@ -371,12 +374,12 @@ fn log_end(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// Two names need so much between their middles.
+/// Minimum distance between the centres of two names.
 const LETTER: f64 = 10.0;
 
-/// Who reads here: a pin over the record that comes next, with the reader's letter; a stub where its offset is committed.
+/// Draws each consumer's position as a pin with its letter above the next record, and its committed offset as a stub.
 fn pins(strip: &Strip, size: Size) -> Html {
-    // Where keys are drawn, readers have lines of their own above the axis.
+    // In the layout that draws keys, consumers have their own lines above the axis.
     if !size.labels || size.keys {
         return Html::default();
     }
@@ -407,7 +410,7 @@ fn pin_names(strip: &Strip, size: Size) -> Vec<(f64, String)> {
     together(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
 }
 
-/// Names of readers, each over its pin. Those of pins that stand too close have one place together, in the middle.
+/// Places consumer names above their pins. Names whose pins are too close are merged at their midpoint.
 fn together<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)> {
     let mut pins: Vec<_> = pins.collect();
     pins.sort_by(|a, b| a.0.total_cmp(&b.0));
@@ -424,7 +427,7 @@ fn together<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)
     places.into_iter().map(|(first, last, names)| ((first + last) / 2.0, names)).collect()
 }
 
-/// The axis is broken between this replica's end and where the others are.
+/// Draws the break in the axis between this replica's log end and that of the others.
 fn gap(strip: &Strip, size: Size) -> Html {
     let (x, middle) = (size.x(strip, strip.log_end), size.top + size.height / 2.0);
     html! {
