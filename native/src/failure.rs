@@ -1,10 +1,10 @@
-//! What a command says when it cannot do what was asked: the cause, the next step, and the exit code.
+//! The error type of commands: a cause, a next step and an exit code.
 
 use std::fmt;
 
 use lab_core::printable::printable;
 
-/// Printed to stderr by `main`; never with a backtrace.
+/// A command's error, which `main` prints to stderr without a backtrace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     cause: String,
@@ -12,16 +12,16 @@ pub struct Failure {
     code: u8,
 }
 
-/// Done, or a [`Failure`].
+/// The result of a command.
 pub type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
-    /// Exit code 1.
+    /// Creates a failure with exit code 1.
     pub fn new(cause: impl Into<String>) -> Self {
         Self { cause: cause.into(), next: None, code: 1 }
     }
 
-    /// Exit code 2: the command was used wrongly.
+    /// Creates a usage error, with exit code 2.
     pub fn usage(cause: impl Into<String>) -> Self {
         Self { cause: cause.into(), next: None, code: 2 }
     }
@@ -44,7 +44,7 @@ impl Failure {
         Self { cause: escape(self.cause), next: self.next.map(escape), code: self.code }
     }
 
-    /// What to do about it, as a sentence.
+    /// Adds the suggested next step, as a sentence.
     #[must_use]
     pub fn next(mut self, step: impl Into<String>) -> Self {
         self.next = Some(step.into());
@@ -72,7 +72,7 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// Turns any error into a [`Failure`] that says what was being done.
+/// Converts any error into a [`Failure`], with context about the failed operation.
 pub trait While<T> {
     fn doing(self, what: impl FnOnce() -> String) -> Outcome<T>;
 }

@@ -1,7 +1,8 @@
-//! The native home of the lab: the same machines over TCP and files, as real processes. Read in this order.
+//! The native runtime of Kafka Lab: the simulator's state machines, run as real processes over TCP and files.
 //!
-//! `driver` runs one machine on one thread; `node` is a process of one or two machines; `supervisor` is a cluster of
-//! processes; `http` shows it; `attach` shows one that somebody else runs; `lesson` takes lessons on ours; `cli` is the command line.
+//! Suggested reading order: `driver` runs one state machine on one thread, `node` is a process with one or two state
+//! machines, `supervisor` manages a cluster of processes, `http` serves its page, `attach` shows an external cluster,
+//! `lesson` runs lessons on a real cluster, and `cli` is the command line.
 //!
 //! To use Kafka Lab in your own tests, see [`testing`].
 

@@ -1,5 +1,5 @@
-//! The `kafka-lab` binary: the library and the page's files. They meet only here, so that `cargo xtask lab` compiles both at
-//! the same time, and a changed page needs only a new link.
+//! The `kafka-lab` binary, which combines the library with the page's files. They meet only here, so that `cargo xtask
+//! lab` can compile both in parallel and a changed page only needs relinking.
 
 // Defines `Page`; see `build.rs`.
 #[cfg(feature = "page")]

@@ -1,4 +1,4 @@
-//! The driver against a toy machine and real sockets on loopback.
+//! Tests the driver with a toy state machine and real loopback sockets.
 
 use std::{
     collections::BTreeSet,
@@ -16,8 +16,8 @@ use tokio::{runtime::Builder, task::LocalSet};
 
 use super::*;
 
-/// Answers each frame with itself. A frame that begins with `!` is parked, its connection muted, until a wake 20 ms later.
-/// One of `*` is answered with 64 MiB; one of `i` says that the peer is node 2.
+/// Echoes each frame. A frame that starts with `!` is delayed by 20 ms, with its connection muted. `*` gets a 64 MiB
+/// response, and `i` identifies the peer as node 2.
 #[derive(Default)]
 struct Echo {
     parked: Vec<(Time, ConnId, Bytes)>,
@@ -82,7 +82,8 @@ impl Machine for Echo {
     }
 }
 
-/// Runs an echo server on this thread while `client` runs on another with its address and a way to change its links.
+/// Runs an echo server on this thread, and `client` on another with the server's address and a handle to its link
+/// faults.
 fn with_echo(
     limits: Limits,
     call: Option<Endpoint>,
@@ -117,7 +118,7 @@ fn with_echo(
     })
 }
 
-/// The client's way to the links; the server ends when it is dropped.
+/// The client's handle for setting link faults. The server stops when it is dropped.
 struct Links2(tokio::sync::mpsc::UnboundedSender<LinkTable>);
 
 fn no_jobs(_: Job) -> JobResult {
@@ -185,7 +186,7 @@ fn who_never_reads_is_closed_and_holds_up_nobody() {
         let mut good = TcpStream::connect(address).unwrap();
         send(&mut good, b"hello");
         assert_eq!(receive(&mut good).unwrap(), b"hello");
-        // The server gives up, which a reader who begins late sees as a stream that ends early.
+        // The server closes the stalled connection, which a late reader sees as a truncated stream.
         std::thread::park_timeout(Duration::from_millis(900));
         assert!(receive(&mut deaf).is_err(), "closed before 64 MiB came");
         send(&mut good, b"again");
@@ -216,7 +217,7 @@ fn a_cut_link_stalls_and_a_healed_one_delivers() {
         for (from, to) in [(1, 2), (2, 1)] {
             let fault = LinkFault { from: NodeId(from), to: NodeId(to), cut: true, delay_ms: 0 };
             links.0.send(LinkTable { faults: vec![fault], endpoints: Vec::new() }).unwrap();
-            // A cut takes effect while the frame is on its way or before: wait until an answer stays out.
+            // The cut takes effect asynchronously, so send frames until one gets no response.
             let mut waiting = 0;
             loop {
                 send(&mut stream, b"frame");
@@ -242,7 +243,8 @@ fn the_machine_connects_and_hears_the_answer() {
         let (mut stream, _) = server.accept().unwrap();
         assert_eq!(receive(&mut stream).unwrap(), b"hello");
         send(&mut stream, b"good day");
-        // Read to the end of the stream: the driver has taken the answer when it ends the connection with the process.
+        // The driver closes the connection only after reading to the end of the stream, so it has received the response
+        // by then.
         stream.shutdown(std::net::Shutdown::Write).unwrap();
         assert!(receive(&mut stream).is_err());
     });

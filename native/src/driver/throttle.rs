@@ -33,7 +33,7 @@ pub(crate) fn warn(category: Category, key: &str, line: &str) {
     }
 }
 
-/// Drops the problems whose key begins with `prefix`, so that no summary follows the report of their end.
+/// Drops the problems whose key starts with `prefix`, so that no summary is logged after their recovery.
 pub(super) fn resolved(category: Category, prefix: &str) {
     if let Some(problems) = throttle().0.get_mut(&category) {
         problems.retain(|key, _| !key.as_ref().is_some_and(|key| key.starts_with(prefix)));

@@ -12,7 +12,7 @@ pub(super) fn of_node(report: Option<&Report>) -> Health {
     match report.and_then(storage_error) {
         Some(error) => health(format!("unhealthy: {error}\n")),
         None if report.is_some_and(node::is_ready) => health(String::new()),
-        None => health("not ready: it is fenced, or knows no leader of the quorum\n".into()),
+        None => health("not ready: the node is fenced, or knows no quorum leader\n".into()),
     }
 }
 

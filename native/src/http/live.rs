@@ -1,4 +1,5 @@
-//! `/api/live`: views and events out, actions in. Whoever can open it can kill processes, so it wants the token of the run.
+//! `/api/live`: a WebSocket that sends views and events and receives actions. It can kill processes, so it requires the
+//! run's token.
 
 use std::time::Duration;
 
@@ -25,9 +26,9 @@ use tokio::{
 use super::{Server, same_origin};
 use crate::{supervisor::Handle, terminal::Terminal};
 
-/// A page that takes nothing for this long is gone.
+/// A page that accepts no data for this long is disconnected.
 const SEND_WITHIN: Duration = Duration::from_secs(10);
-/// Actions of one page that are being done at the same time.
+/// The capacity of one page's queue of action results.
 const ACTIONS: usize = 32;
 
 #[derive(Deserialize)]
@@ -43,11 +44,11 @@ pub(super) async fn upgrade(
     socket: WebSocketUpgrade,
 ) -> Response {
     let Some(cluster) = server.cluster else {
-        return (StatusCode::NOT_FOUND, "no cluster runs behind this page: start one with `kafka-lab up`\n")
+        return (StatusCode::NOT_FOUND, "this page has no cluster: start one with `kafka-lab up`\n")
             .into_response();
     };
     if !same_origin(&headers) || key.token != server.token {
-        return (StatusCode::FORBIDDEN, "the token of this run is wanted: reload the page\n").into_response();
+        return (StatusCode::FORBIDDEN, "missing or outdated session token: reload the page\n").into_response();
     }
     socket.max_message_size(1 << 20).on_upgrade(move |socket| talk(socket, cluster))
 }
@@ -107,7 +108,7 @@ async fn talk(mut socket: WebSocket, cluster: Handle) {
     }
 }
 
-/// Does what a page asks for. `None`: its answer comes later.
+/// Handles a message from the page. Returns `None` if the response is sent later.
 fn heard(
     text: &str,
     cluster: &Handle,
@@ -127,7 +128,7 @@ fn heard(
         }
         Err(error) => {
             let id = serde_json::from_str::<serde_json::Value>(text).ok().and_then(|v| v["id"].as_u64());
-            let error = Some(format!("not understood: {error}"));
+            let error = Some(format!("invalid request: {error}"));
             Some(ServerMessage::Done { id: id.unwrap_or_default(), error })
         }
     }
@@ -140,21 +141,21 @@ fn answer(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done: mpsc:
             Ask::Lesson { lesson } => ServerMessage::Done { id, error: begin(&cluster, &lesson).await.err() },
             Ask::Frame { frame } => match cluster.frame(frame).await {
                 Some(kept) => ServerMessage::Frame { id, frame, hex: kept.hex, len: kept.len },
-                None => ServerMessage::Done { id, error: Some("the bytes of this message are no longer kept".into()) },
+                None => ServerMessage::Done { id, error: Some("the bytes of this message are no longer available".into()) },
             },
         };
         let _ = done.send(message).await;
     });
 }
 
-/// The topics and clients of a lesson.
+/// Sets up a lesson's topics and clients.
 async fn begin(cluster: &Handle, name: &str) -> Result<(), String> {
     if let Some(cannot) = cluster.cannot.iter().find(|cannot| cannot.what == "lesson") {
         return Err(cannot.why.clone());
     }
     let lesson = lab_lessons::lesson(name)?;
     if !lesson.native {
-        return Err(format!("the lesson {name} asks for what a real cluster cannot do: take it in the simulator"));
+        return Err(format!("the lesson {name} needs features that a real cluster lacks: take it in the simulator"));
     }
     cluster.lesson(Scenario::parse(&lesson.scenario)?).await
 }

@@ -1,5 +1,5 @@
-//! `/metrics` for Prometheus, with the names that Kafka's JMX beans have behind the usual exporter: of a cluster one target
-//! for all nodes, each series with a `node` label; of a node its own.
+//! `/metrics` for Prometheus, with the names that the usual exporter gives Kafka's JMX beans. A cluster has one target
+//! for all nodes, with a `node` label on each series. A node serves only its own series.
 
 use axum::{
     extract::State,
@@ -19,7 +19,7 @@ use prometheus_client::{
 use super::Server;
 use crate::node::channel::Report;
 
-/// What one node's series say.
+/// The metrics of one node.
 #[derive(Clone, Debug, Default)]
 pub struct NodeFigures {
     pub node: NodeId,
@@ -53,7 +53,7 @@ pub(super) async fn answer(State(server): State<Server>) -> Response {
     response(&figures)
 }
 
-/// The figures in Prometheus' text format.
+/// Renders the metrics in Prometheus' text format.
 pub fn response(nodes: &[NodeFigures]) -> Response {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     ([(header::CONTENT_TYPE, content_type)], text(nodes)).into_response()
@@ -65,14 +65,14 @@ type Row<T> = (&'static str, &'static str, fn(&Report) -> Option<T>);
 const GAUGES: &[Row<i64>] = &[
     ("process_resident_memory_bytes", "Resident memory of the process", |r| Some(r.rss_bytes as i64)),
     ("kafka_server_socketserver_connections", "Open connections", |r| Some(r.counters.connections as i64)),
-    ("kafka_server_replicamanager_partitioncount", "Replicas that the broker holds", |r| count(r, |_| true)),
+    ("kafka_server_replicamanager_partitioncount", "Replicas hosted on the broker", |r| count(r, |_| true)),
     ("kafka_server_replicamanager_leadercount", "Partitions that the broker believes it leads", |r| {
         count(r, |p| p.is_leader)
     }),
-    ("kafka_server_replicamanager_underreplicatedpartitions", "Of these, with a follower out of sync", |r| {
+    ("kafka_server_replicamanager_underreplicatedpartitions", "Led partitions with a follower out of sync", |r| {
         count(r, |p| p.is_leader && p.followers.iter().any(|f| !f.in_sync))
     }),
-    ("kafka_server_replicafetchermanager_maxlag", "Records by which a follower is behind, at most", |r| {
+    ("kafka_server_replicafetchermanager_maxlag", "Maximum follower lag in records", |r| {
         // Kafka has only the follower's own lag. The leader's view also covers followers that have stopped fetching.
         let lag =
             |p: &ReplicaView| p.followers.iter().map(|f| p.log_end_offset - f.end_offset.max(0)).fold(p.lag, i64::max);
@@ -84,10 +84,10 @@ const GAUGES: &[Row<i64>] = &[
     ("kafka_server_kafkaserver_brokerstate", "3: running. 1: starting, or fenced", |r| {
         r.broker.as_ref().map(|b| if b.fenced { 1 } else { 3 })
     }),
-    ("kafka_server_brokermetadatametrics_lastappliedrecordoffset", "How far the metadata log was replayed", |r| {
+    ("kafka_server_brokermetadatametrics_lastappliedrecordoffset", "Offset of the last applied metadata record", |r| {
         r.broker.as_ref().map(|b| b.metadata_offset)
     }),
-    ("kafka_server_raftmetrics_currentepoch", "Quorum epoch as the controller knows it", |r| {
+    ("kafka_server_raftmetrics_currentepoch", "Current quorum epoch on this controller", |r| {
         quorum(r, |c| c.epoch.into())
     }),
     ("kafka_server_raftmetrics_currentleader", "Leader of the quorum; -1: unknown", |r| {
@@ -96,7 +96,7 @@ const GAUGES: &[Row<i64>] = &[
     ("kafka_server_raftmetrics_highwatermark", "High watermark of the metadata log", |r| {
         quorum(r, |c| c.high_watermark)
     }),
-    ("kafka_server_raftmetrics_logendoffset", "End of the metadata log", |r| quorum(r, |c| c.log_end_offset)),
+    ("kafka_server_raftmetrics_logendoffset", "End offset of the metadata log", |r| quorum(r, |c| c.log_end_offset)),
     ("kafka_controller_kafkacontroller_activecontrollercount", "1: this is the active controller", |r| {
         quorum(r, |c| i64::from(c.active.is_some()))
     }),
@@ -121,14 +121,14 @@ const COUNTERS: &[Row<u64>] = &[
     ("kafka_server_socketserver_framesin", "Frames read from connections", |r| Some(r.counters.frames_in)),
     ("kafka_server_socketserver_framesout", "Frames written to connections", |r| Some(r.counters.frames_out)),
     ("kafka_server_socketserver_connectionsaccepted", "Connections accepted", |r| Some(r.counters.accepted)),
-    ("kafka_log_logflushstats_logflush", "Waits for the disk", |r| Some(r.counters.syncs)),
-    ("kafka_server_replicamanager_isrshrinks", "Times that an ISR was asked to shrink", |r| {
+    ("kafka_log_logflushstats_logflush", "Disk syncs", |r| Some(r.counters.syncs)),
+    ("kafka_server_replicamanager_isrshrinks", "ISR shrinks requested", |r| {
         r.broker.as_ref().map(|_| r.isr_shrinks)
     }),
-    ("kafka_server_replicamanager_isrexpands", "Times that an ISR was asked to grow", |r| {
+    ("kafka_server_replicamanager_isrexpands", "ISR expansions requested", |r| {
         r.broker.as_ref().map(|_| r.isr_expands)
     }),
-    ("kafka_controller_controllerstats_leaderelections", "Elections of the quorum that this member won", |r| {
+    ("kafka_controller_controllerstats_leaderelections", "Quorum elections won by this node", |r| {
         r.controller.as_ref().map(|_| r.elections)
     }),
     ("process_cpu_milliseconds", "Processor time, user and system", |r| Some(r.cpu_ms)),
@@ -177,23 +177,23 @@ fn text(nodes: &[NodeFigures]) -> String {
     };
     let by = |node, request: &str| RequestLabel { node, request: request.into() };
     let counts = requests().into_iter().map(|(node, r)| (by(node, &r.request), ConstCounter::new(r.count)));
-    let help = "Requests answered";
+    let help = "Requests completed";
     registry.register("kafka_network_requestmetrics_requests", help, Series(MetricType::Counter, counts.collect()));
     let times = requests().into_iter().map(|(node, r)| (by(node, &r.request), ConstCounter::new(r.total_ms)));
-    let help = "Milliseconds from the arrival of requests to their answers, summed up";
+    let help = "Total milliseconds from request arrival to response";
     registry.register("kafka_network_requestmetrics_timems", help, Series(MetricType::Counter, times.collect()));
     let quantiles = requests().into_iter().flat_map(|(node, r)| {
         [("0.5", r.p50_ms), ("0.99", r.p99_ms), ("1", r.max_ms)]
             .map(|(quantile, ms)| (QuantileLabel { node, request: r.request.clone(), quantile }, ConstGauge::new(ms)))
     });
-    let help = "Milliseconds from a request's arrival to its answer, of the last half minute";
+    let help = "Milliseconds from request arrival to response, over the last half minute";
     registry.register("kafka_network_requestmetrics_totaltimems", help, Series(MetricType::Gauge, quantiles.collect()));
     let mut text = String::new();
-    encode(&mut text, &registry).expect("a string takes all");
+    encode(&mut text, &registry).expect("a string accepts writes");
     text
 }
 
-/// Values that were counted elsewhere.
+/// A metric family whose values were computed elsewhere.
 #[derive(Debug)]
 struct Series<L, M>(MetricType, Vec<(L, M)>);
 

@@ -1,4 +1,4 @@
-//! The web server of a cluster, or of the page alone: `/`, `/healthz`, `/metrics`, `/api/session`, `/api/live`.
+//! The web server for a cluster, or for the page alone: `/`, `/healthz`, `/metrics`, `/api/session`, `/api/live`.
 
 mod health;
 mod live;
@@ -30,22 +30,22 @@ use crate::{
     supervisor::Handle,
 };
 
-/// What the routes share.
+/// The state shared by all routes.
 #[derive(Clone)]
 pub(crate) struct Server {
-    /// The cluster behind it, if there is one.
+    /// The cluster that the page shows, if any.
     cluster: Option<Handle>,
     files: Files,
-    /// Proves that a page came from here. New for each run.
+    /// A token that proves that a page was served from here. Regenerated for each run.
     token: String,
 }
 
-/// Binds the address of the page, or says who is in the way.
+/// Binds the page's address.
 pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
     let resolved = address.to_socket_addrs().ok().and_then(|mut all| all.next());
     let Some(resolved) = resolved else {
         return Err(Failure::usage(format!(
-            "--http {address} is no address: HOST:PORT is wanted, as in 127.0.0.1:8080"
+            "invalid --http {address}: expected HOST:PORT, such as 127.0.0.1:8080"
         )));
     };
     let listener = StdListener::bind(resolved).map_err(|error| match error.kind() {
@@ -73,7 +73,7 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
         .route("/metrics", get(metrics::answer))
         .with_state(server);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the page".into())?;
-    axum::serve(listener, app).await.doing(|| "the page's server has failed".into())
+    axum::serve(listener, app).await.doing(|| "the web server failed".into())
 }
 
 /// Binds the port of one node's metrics on 127.0.0.1.
@@ -90,7 +90,7 @@ pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdList
     Ok((listener, address))
 }
 
-/// Serves `/metrics` and `/healthz` of one node, which answers on `reports`.
+/// Serves `/metrics` and `/healthz` for one node, requesting its metrics through `reports`.
 pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeFigures>>) -> Outcome {
     async fn figures(reports: &mpsc::Sender<oneshot::Sender<NodeFigures>>) -> Option<NodeFigures> {
         let (reply, answer) = oneshot::channel();
@@ -106,15 +106,16 @@ pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Se
         health::of_node(figures(&reports).await.and_then(|figures| figures.report).as_ref())
     };
     let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);
-    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the figures".into())?;
-    axum::serve(listener, app).await.doing(|| "the server of the figures has failed".into())
+    let listener = TcpListener::from_std(listener).doing(|| "cannot serve the metrics".into())?;
+    axum::serve(listener, app).await.doing(|| "the metrics server failed".into())
 }
 
 async fn page(State(server): State<Server>, uri: Uri, headers: HeaderMap) -> Response {
     page::answer(server.files, uri.path(), &headers)
 }
 
-/// Other sites cannot read this: it carries no CORS header, and their names are refused as `Host`.
+/// Returns the session token. Other sites cannot read it: the response has no CORS header, and their names are rejected
+/// as `Host`.
 async fn session(State(server): State<Server>, headers: HeaderMap) -> Response {
     if !same_origin(&headers) {
         return (StatusCode::FORBIDDEN, "another site's page may not use this cluster\n").into_response();
@@ -123,7 +124,7 @@ async fn session(State(server): State<Server>, headers: HeaderMap) -> Response {
     Json(SessionInfo { live: server.cluster.is_some(), token }).into_response()
 }
 
-/// A name that leads here by DNS rebinding is not one of ours: only numbers and localhost are.
+/// Guards against DNS rebinding by accepting only IP addresses and localhost as `Host`.
 async fn check_host(request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     if is_own_host(host) {
@@ -141,7 +142,8 @@ fn is_own_host(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || name.parse::<std::net::IpAddr>().is_ok()
 }
 
-/// Browsers send `Origin` with WebSockets and with requests across sites; what is no browser sends none.
+/// Whether the request is same-origin or has no `Origin`. Browsers send `Origin` with WebSockets and cross-site
+/// requests; other clients omit it.
 fn same_origin(headers: &HeaderMap) -> bool {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     match text(header::ORIGIN) {

@@ -1,4 +1,5 @@
-//! The page's files, as they are compiled into the binary. A binary without them says how to get them.
+//! Serves the page's files, which are compiled into the binary. A binary without them serves build instructions
+//! instead.
 
 use std::borrow::Cow;
 
@@ -7,7 +8,7 @@ use axum::{
     response::{Html, IntoResponse, Response},
 };
 
-/// The content of a file of the page, by its name.
+/// Looks up one of the page's files by name.
 pub type Files = fn(&str) -> Option<Cow<'static, [u8]>>;
 
 const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
@@ -15,7 +16,8 @@ const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
     <p>It was built with <code>--no-default-features</code>, or it is a debug build. Install it with its default features, \
     or run <code>cargo xtask lab</code> in a checkout.";
 
-/// The file at `path`; the page itself at `/`. Where the build left a compressed twin and the browser takes it, that.
+/// Serves the file at `path`, or the page itself at `/`. Prefers the precompressed Brotli version if the browser
+/// accepts it.
 pub(super) fn answer(files: Files, path: &str, request: &HeaderMap) -> Response {
     let name = match path.trim_start_matches('/') {
         "" => "index.html",
@@ -24,7 +26,7 @@ pub(super) fn answer(files: Files, path: &str, request: &HeaderMap) -> Response 
     let Some(file) = files(name) else {
         return match name {
             "index.html" => (StatusCode::SERVICE_UNAVAILABLE, Html(MISSING)).into_response(),
-            _ => (StatusCode::NOT_FOUND, format!("there is no {path} here\n")).into_response(),
+            _ => (StatusCode::NOT_FOUND, format!("not found: {path}\n")).into_response(),
         };
     };
     let accepted = request.get(header::ACCEPT_ENCODING).and_then(|accepted| accepted.to_str().ok()).unwrap_or_default();
@@ -38,7 +40,8 @@ pub(super) fn answer(files: Files, path: &str, request: &HeaderMap) -> Response 
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("br"));
     }
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type(name)));
-    // Names carry a hash of the content, but the page itself and the service worker are looked for anew.
+    // Asset names contain a content hash, so they can be cached forever. The page itself and the service worker must be
+    // revalidated.
     let cache =
         if name.contains('-') && !name.ends_with(".html") { "public, max-age=31536000, immutable" } else { "no-cache" };
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(cache));

@@ -1,7 +1,8 @@
-//! `lesson check --native`: a lesson's right scripts done to a real cluster, and its goals evaluated over the live view.
+//! `lesson check --native`: runs a lesson's right scripts against a real cluster, and evaluates its goals on the live
+//! view.
 //!
-//! Questions are not asked: they need a copy of the world, and there is one of a real cluster. What scripts answer is
-//! taken as answered.
+//! Questions are skipped because they need a fork, and a real cluster cannot be forked. A script's `answer` lines are
+//! taken at face value.
 
 use std::{
     path::{Path, PathBuf},
@@ -27,39 +28,39 @@ use crate::{
     },
 };
 
-/// How often goals are looked at.
+/// The interval between evaluations of the goals.
 const LOOK: Duration = Duration::from_millis(50);
-/// Events of several processes are put in order of time; so long is waited for the latest of them.
+/// The time that events are buffered, so that those of several processes can be merged in time order.
 const LATE_MS: u64 = 800;
-/// The cluster, its topics and its clients are there within this.
+/// The timeout for the cluster, its topics and its clients to come up.
 const READY_WITHIN: Duration = Duration::from_secs(60);
-/// What a script waits for comes within this, and so do its goals after its end.
+/// The timeout of an `until` line, and for meeting the goals after a script ends.
 const UNTIL: Duration = Duration::from_secs(60);
 
-/// What came of a lesson.
+/// The result of checking a lesson on a real cluster.
 #[derive(Debug, serde::Serialize)]
 pub struct Report {
     pub lesson: String,
     pub scripts: usize,
     pub goals: usize,
     pub seconds: u64,
-    /// Each names the script and what was missed. Empty: the goals are reached on a real cluster.
+    /// One message per failed script. Empty if the goals are met on a real cluster.
     pub troubles: Vec<String>,
 }
 
-/// Takes the lesson once for each of its right scripts, at the same time and each on a cluster of its own.
+/// Runs the lesson's right scripts concurrently, each on its own cluster.
 pub fn check(lesson: &Lesson) -> Outcome<Report> {
     let began = Instant::now();
     let scripts: Vec<&Script> = lesson.scripts.iter().filter(|script| script.fails.is_none()).collect();
     let scenario = Scenario::parse(&lesson.scenario).map_err(Failure::new)?;
     let first = free_ports(scenario.brokers.len() as u16, scenario.controllers.len() as u16, scripts.len() as u16)?;
-    // They mostly wait, for sessions and for rebalances, so they do it at the same time.
+    // Scripts mostly wait for session timeouts and rebalances, so they run concurrently.
     let ends: Vec<Outcome<Result<(), String>>> = thread::scope(|scope| {
         let ports = (0..).map(|i| first + i * PORT_RANGE);
         let scenario = &scenario;
         let take = |(&script, port)| scope.spawn(move || on_a_cluster(lesson, scenario, script, port));
         let taken: Vec<_> = scripts.iter().zip(ports).map(take).collect();
-        taken.into_iter().map(|taken| taken.join().expect("taking a lesson is total")).collect()
+        taken.into_iter().map(|taken| taken.join().expect("a lesson run must not panic")).collect()
     });
     let mut troubles = Vec::new();
     for (script, end) in scripts.iter().zip(ends) {
@@ -71,7 +72,7 @@ pub fn check(lesson: &Lesson) -> Outcome<Report> {
     Ok(Report { lesson: lesson.name.clone(), scripts, goals, seconds: began.elapsed().as_secs(), troubles })
 }
 
-/// A folder that goes with its owner.
+/// A temporary directory that is deleted on drop.
 pub(super) struct Folder(pub(super) PathBuf);
 
 impl Folder {
@@ -89,7 +90,7 @@ impl Drop for Folder {
     }
 }
 
-/// Starts a cluster as the lesson's scenario has it and does what the script says. The inner error is the lesson's.
+/// Starts a cluster for the lesson's scenario and runs the script. The inner error is a failure of the lesson itself.
 fn on_a_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
     let folder = Folder::new(&lesson.name)?;
     let layout = layout(&folder.0, scenario, port)?;
@@ -99,7 +100,7 @@ fn on_a_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16
         let (tell_ready, ready) = oneshot::channel();
         let (end, ended) = oneshot::channel::<()>();
         let pupil = async {
-            // Without the word the supervisor has failed, and says why itself.
+            // If no ready signal arrives, the supervisor has failed and reports its own error.
             let result = match ready.await {
                 Ok(()) => Pupil::take(lesson, scenario, script, handle).await,
                 Err(_) => Ok(()),
@@ -126,13 +127,13 @@ fn layout(dir: &Path, scenario: &Scenario, port: u16) -> Outcome<Layout> {
     Ok(layout)
 }
 
-/// Somebody who takes the lesson as the script says.
+/// Runs a script against a real cluster as a learner would.
 struct Pupil<'a> {
     lesson: &'a Lesson,
     handle: Handle,
     progress: Progress,
     events: mpsc::UnboundedReceiver<Vec<Event>>,
-    /// Not old enough yet to be put in order.
+    /// Events that are too recent to be put in order yet.
     late: Vec<Event>,
 }
 
@@ -160,7 +161,7 @@ impl<'a> Pupil<'a> {
             sleep(LOOK).await;
         };
         let mut pupil = Self { lesson, handle, progress, events, late: Vec::new() };
-        // What came before the lesson is no part of it.
+        // Ignore events from before the lesson started.
         let start = pupil.handle.view.borrow().at;
         pupil.late.retain(|event| event.at >= start);
         for text in &script.lines {
@@ -182,7 +183,7 @@ impl<'a> Pupil<'a> {
         let filled = if text.starts_with("until ") { text.to_owned() } else { variables.fill(text) };
         match read_line(&filled, &names)? {
             Line::Act(action) => self.handle.act(action).await?,
-            // What cannot be done now need not be.
+            // A `try` action may fail.
             Line::Try(action) => drop(self.handle.act(action).await),
             Line::Wait(ms) => {
                 let end = Instant::now() + Duration::from_millis(ms);
@@ -219,7 +220,7 @@ impl<'a> Pupil<'a> {
         }
     }
 
-    /// Takes in what happened, up to a moment ago.
+    /// Observes the current view and the events that are old enough to be in order.
     fn look(&mut self) {
         while let Ok(events) = self.events.try_recv() {
             self.late.extend(events);
@@ -233,7 +234,7 @@ impl<'a> Pupil<'a> {
     }
 }
 
-/// All events from now on: the supervisor keeps them only for a moment.
+/// Buffers all events from now on, because the supervisor's channel retains them only briefly.
 fn collect(handle: &Handle) -> mpsc::UnboundedReceiver<Vec<Event>> {
     let mut events = handle.events.subscribe();
     let (keep, kept) = mpsc::unbounded_channel();

@@ -1,5 +1,5 @@
-//! The clients of a lesson on a real cluster: producers, consumers and applications of its scenario, core's own over real sockets, on
-//! a thread of their own. What they do is told to the supervisor as nodes tell it, since goals speak of
+//! The clients of a lesson on a real cluster: its scenario's producers, consumers and applications, running core's code
+//! over real sockets on a dedicated thread. They report to the supervisor as nodes do, because goals refer to
 //! acknowledgements and deliveries.
 
 use std::{collections::BTreeMap, thread, time::Duration};
@@ -27,22 +27,22 @@ use crate::{
     node::random_u64,
 };
 
-/// How often traffic is made and events are told.
+/// The interval at which traffic is produced and events are reported.
 const TICK: Duration = Duration::from_millis(50);
 
-/// What the clients did since the last time, and how they are.
+/// The clients' events since the last report, and their current state.
 #[derive(Debug, Default)]
 pub struct Told {
     pub events: Vec<Event>,
-    /// What was done to them: started, killed, asked to end, ended.
+    /// Lifecycle events: started, killed, asked to stop, stopped.
     pub happened: Vec<(Time, NodeId, EventKind)>,
     pub clients: Vec<ClientView>,
 }
 
-/// Something for the clients to do, and who waits for the answer.
+/// An action for the clients, and the channel for its result.
 pub type Order = (Action, oneshot::Sender<Result<(), String>>);
 
-/// Starts the clients. They go on until the returned end is dropped; then members leave their groups.
+/// Starts the clients. They run until the returned sender is dropped, after which the consumers leave their groups.
 pub fn start(
     scenario: Scenario,
     bootstrap: String,
@@ -60,7 +60,7 @@ pub fn start(
             tracing::warn!("the clients of the lesson ended: {failure}");
         }
     };
-    thread::Builder::new().name("lesson".into()).spawn(body).expect("a process can have one more thread");
+    thread::Builder::new().name("lesson".into()).spawn(body).expect("a thread can be spawned");
     orders
 }
 
@@ -68,9 +68,9 @@ struct Class {
     scenario: Scenario,
     bootstrap: String,
     producers: BTreeMap<NodeId, RunningProducer>,
-    /// Applications too.
+    /// Consumers and applications.
     consumers: BTreeMap<NodeId, Member>,
-    /// When each traffic produces next, and how often it did.
+    /// For each traffic source, the time of its next record and the number sent.
     traffic: Vec<(Instant, usize)>,
     random: fastrand::Rng,
 }
@@ -109,7 +109,7 @@ impl Class {
             }
             tell(self.told());
         }
-        // Whoever comes next shall not wait for the sessions of these.
+        // Leave the groups cleanly, so that the next lesson need not wait for session timeouts.
         for member in self.consumers.values_mut().filter(|member| member.runs()) {
             let _ = member.stop();
         }
@@ -137,7 +137,7 @@ impl Class {
             }
             Action::AddConsumer { consumer: None } => {
                 let spare = consumers.values_mut().find(|member| !member.runs());
-                spare.ok_or("every consumer of this lesson runs already")?.start(bootstrap)
+                spare.ok_or("every consumer of this lesson is already running")?.start(bootstrap)
             }
             Action::AddConsumer { consumer: Some(node) } | Action::Start { node } => {
                 member(consumers, node)?.start(bootstrap)
@@ -146,14 +146,14 @@ impl Class {
             Action::Kill { node } => member(consumers, node)?.kill(),
             Action::TellConsumer { consumer, command } => member(consumers, consumer)?.tell(command),
             Action::Pause { .. } | Action::Resume { .. } => {
-                Err("the clients of a lesson run in one process, and one of them cannot be paused: kill it instead"
+                Err("a lesson's clients share one process, so a single client cannot be paused: kill it instead"
                     .into())
             }
-            _ => Err("no client of a lesson can do this".into()),
+            _ => Err("a lesson's clients cannot perform this action".into()),
         }
     }
 
-    /// Records as the scenario's traffic makes them: by each producer in turn.
+    /// Produces the scenario's traffic that is due, rotating over its producers.
     async fn make_traffic(&mut self) {
         for (i, traffic) in self.scenario.traffic.iter().enumerate() {
             let (due, count) = &mut self.traffic[i];
@@ -163,7 +163,7 @@ impl Class {
             *due = Instant::now() + Duration::from_millis(traffic.every_ms);
             *count += 1;
             if let Some(producer) = self.producers.get(&traffic.producers[*count % traffic.producers.len()]) {
-                // What cannot be sent is said in the producer's view.
+                // The producer's view reports send errors.
                 let _ = producer.send(record(traffic, *count, &mut self.random)).await;
             }
         }

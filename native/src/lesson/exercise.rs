@@ -25,7 +25,7 @@ const MARKER: &str = "\n[exit status of the step: ";
 /// The lines of output that are shown with a failure.
 const TAIL_LINES: usize = 15;
 
-/// Returns the first broken promise, if any. With `transcript`, prints every command and its output.
+/// Runs the exercise and returns its first failure, if any. With `transcript`, prints every command and its output.
 pub(crate) fn run(lesson: &str, exercise: &Exercise, transcript: bool) -> Outcome<Option<String>> {
     let home = Folder::new(lesson)?;
     let mut shell = Shell::start(&home.0).doing(|| "cannot start sh".into())?;
@@ -71,7 +71,8 @@ impl Shell {
         self.process.stdin.as_mut().expect("it is piped").write_all(text.as_bytes())
     }
 
-    /// The exit status or the reason that there is none, and all that the shell and its jobs printed meanwhile.
+    /// Runs a command. Returns its exit status, or the reason that there is none, and everything that the shell and its
+    /// jobs printed meanwhile.
     fn run(&mut self, command: &str) -> io::Result<(Result<i32, String>, String)> {
         self.send(&format!("{command}\nprintf '{MARKER}%s]' $?\n"))?;
         let began = Instant::now();

@@ -1,5 +1,5 @@
-//! A consumer or an application of a lesson on a real cluster. It is started, asked to end, killed and started again as if it
-//! were a process: whoever kills it ends its sockets and its timers, and nobody says goodbye for it.
+//! A consumer or application of a lesson on a real cluster. It can be started, stopped, killed and restarted like a
+//! process. A kill closes its sockets and cancels its timers without leaving the group.
 
 use lab_core::{
     client::ClientConfig,
@@ -19,12 +19,12 @@ use crate::{
 pub(super) struct Member {
     config: ClientConfig,
     client: Option<RunningClient>,
-    /// It was asked to end, and is ended at this time if it has not by then.
+    /// The deadline of a requested stop, after which the client is killed.
     ends: Option<Instant>,
-    /// What it last said; of one that does not run, what it said before.
+    /// The client's last known view, which is retained after it stops.
     view: ClientView,
     numbering: Numbering,
-    /// What it did, and what was done to it, that was not told yet.
+    /// Traced events and lifecycle events that have not been reported yet.
     events: Vec<Event>,
     happened: Vec<(Time, EventKind)>,
     clock: Clock,
@@ -43,24 +43,24 @@ impl Member {
 
     pub(super) fn start(&mut self, bootstrap: &str) -> Result<(), String> {
         if self.runs() {
-            return Err(format!("consumer {} runs already", self.config.id()));
+            return Err(format!("consumer {} is already running", self.config.id()));
         }
         self.happen(EventKind::Started);
         self.begin(bootstrap)
     }
 
-    /// As [`Self::start`], of one that runs when the lesson begins: nobody did that.
+    /// Like [`Self::start`], but records no `Started` event. Used for clients that run from the start of the lesson.
     pub(super) fn begin(&mut self, bootstrap: &str) -> Result<(), String> {
         let client = RunningClient::traced(bootstrap, self.config.clone(), self.clock, self.numbering);
         self.client = Some(client.map_err(|failure| failure.to_string())?);
         Ok(())
     }
 
-    /// It commits, leaves its group and ends; [`Self::attend`] sees to the end.
+    /// Requests a clean stop, in which the client commits and leaves its group. [`Self::attend`] completes the stop.
     pub(super) fn stop(&mut self) -> Result<(), String> {
         let client = running(self.client.as_ref(), &self.config)?;
         if self.ends.is_some() {
-            return Err(format!("consumer {} is stopping already", self.config.id()));
+            return Err(format!("consumer {} is already stopping", self.config.id()));
         }
         self.happened.push((self.clock.time(), EventKind::StopAsked));
         client.begin_close();
@@ -80,7 +80,7 @@ impl Member {
         Ok(())
     }
 
-    /// Tells what it did since the last time and how it is, and ends what was asked to end and has.
+    /// Adds the client's new events and current state to `told`, and completes a stop that has finished or timed out.
     pub(super) fn attend(&mut self, told: &mut Told) {
         if let Some(client) = &self.client {
             client.forget_results();
@@ -118,5 +118,5 @@ impl Member {
 }
 
 fn running<'a>(client: Option<&'a RunningClient>, config: &ClientConfig) -> Result<&'a RunningClient, String> {
-    client.ok_or_else(|| format!("consumer {} does not run", config.id()))
+    client.ok_or_else(|| format!("consumer {} is not running", config.id()))
 }

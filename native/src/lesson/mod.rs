@@ -1,5 +1,5 @@
-//! Lessons on a real cluster: `prepare` makes what a lesson's scenario starts from, `class` has its clients (`member` is one
-//! of its consumers), `check` takes a lesson as its right scripts say, and `exercise` runs its exercise.
+//! Lessons on a real cluster. `prepare` sets up a scenario's initial state, `class` runs its clients (`member` is one
+//! consumer), `check` runs a lesson's right scripts, and `exercise` runs its exercise.
 
 pub mod check;
 pub mod class;

@@ -1,4 +1,5 @@
-//! What a lesson needs on a real cluster before its clients start: the topics of its scenario, and groups without a past.
+//! Prepares a real cluster for a lesson before its clients start: creates the scenario's topics and deletes its old
+//! groups.
 
 use std::{
     collections::BTreeSet,
@@ -16,12 +17,12 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-/// A member that was killed in an earlier run of the lesson is missed within this: `session.timeout.ms` and a moment.
+/// The time to wait for a member killed in an earlier run of the lesson to expire: `session.timeout.ms` plus a margin.
 const LEFT_WITHIN: Duration = Duration::from_secs(50);
-/// How often it is looked whether they have left.
+/// The interval between checks for remaining members.
 const AGAIN: Duration = Duration::from_millis(200);
 
-/// Makes the topics of a scenario that are not there yet. It blocks.
+/// Creates the scenario's topics that do not exist yet. Blocks.
 pub fn create_topics(bootstrap: &str, scenario: &Scenario) -> Outcome {
     for topic in &scenario.topics {
         let action = Action::CreateTopic {
@@ -38,11 +39,11 @@ pub fn create_topics(bootstrap: &str, scenario: &Scenario) -> Outcome {
     Ok(())
 }
 
-/// Deletes what the groups of a scenario committed when the lesson was taken before: its consumers have committed nothing
-/// when they start. It blocks until earlier members are gone.
+/// Deletes the scenario's groups, so that its consumers start without offsets from an earlier run. Blocks until earlier
+/// members are gone.
 ///
 /// # Errors
-/// Somebody else is in such a group and stays.
+/// Fails if another consumer remains in one of the groups.
 pub fn forget_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
     let applications = scenario.applications().map(|application| &application.consumer);
     let readers = scenario.consumers().chain(applications);
@@ -55,14 +56,14 @@ pub fn forget_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
         let occupied = forget_empty(bootstrap, &ours)?;
         let Some(group) = occupied.first() else { return Ok(()) };
         if began.elapsed() > LEFT_WITHIN {
-            let cause = format!("the group {group} has members that are no part of this lesson");
-            return Err(Failure::new(cause).next("End them, or take the lesson on a cluster of its own."));
+            let cause = format!("group {group} has members that do not belong to this lesson");
+            return Err(Failure::new(cause).next("Stop them, or take the lesson on a separate cluster."));
         }
         std::thread::park_timeout(AGAIN);
     }
 }
 
-/// Each broker is asked for the groups that it coordinates. Returns those that have members.
+/// Deletes the empty groups among `ours` on every broker. Returns those that still have members.
 fn forget_empty(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
     let mut occupied = Vec::new();
     for broker in Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers {
@@ -74,7 +75,7 @@ fn forget_empty(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> 
                 0 => {}
                 code if code == ErrorCode::GroupIdNotFound.code() => {}
                 code if code == ErrorCode::NonEmptyGroup.code() => occupied.push(group),
-                code => return Err(refused(&format!("cannot delete what group {group} committed"), code, None)),
+                code => return Err(refused(&format!("cannot delete group {group}"), code, None)),
             }
         }
     }

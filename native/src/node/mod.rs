@@ -57,32 +57,32 @@ use crate::{
     properties::ServerConfig,
 };
 
-/// A broker that cannot hand over its partitions ends without, after this. The whole process ends within 10 s.
+/// The time limit for a broker's controlled shutdown, after which it stops anyway. The whole process exits within 10 s.
 const BROKER_STOPS_WITHIN: Duration = Duration::from_millis(6000);
 const CONTROLLER_STOPS_WITHIN: Duration = Duration::from_millis(1500);
-/// How often a node reports while it starts, while somebody watches, and otherwise.
+/// A node's report intervals: during startup, while a viewer is connected, and otherwise.
 const REPORT_STARTING: Duration = Duration::from_millis(50);
 const REPORT_WATCHED: Duration = Duration::from_millis(200);
 const REPORT_IDLE: Duration = Duration::from_millis(2000);
 
-/// How a node is run.
+/// Options for running a node.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Standard input is the socket to a supervisor.
+    /// Whether standard input is a socket to a supervisor.
     pub supervised: bool,
-    /// Time zero of the cluster on the machine's monotonic clock.
+    /// The cluster's time origin on the host's monotonic clock.
     pub origin_us: Option<u64>,
-    /// The data folder has to be of this cluster.
+    /// The cluster ID that the data directory must have.
     pub cluster_id: Option<String>,
-    /// Where to record the node.
+    /// The file to record the node's input to.
     pub record: Option<PathBuf>,
-    /// Where to serve `/metrics` and `/healthz` of this node.
+    /// The port for this node's `/metrics` and `/healthz`.
     pub metrics_port: Option<u16>,
     /// The address that `metrics_port` binds. The default is 127.0.0.1.
     pub metrics_host: Option<String>,
 }
 
-/// Writes `meta.properties` and the first records of the metadata log into the node's data folder.
+/// Writes `meta.properties` and the bootstrap metadata records into the node's data directory.
 pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProperties> {
     let mut disk = open_disk(&config.data_dir)?;
     let mut node = config.node.clone();
@@ -99,19 +99,19 @@ pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProp
     Ok(meta)
 }
 
-/// Random bytes of the system.
+/// Returns a random number from the operating system.
 pub fn random_u64() -> u64 {
-    // The kernel's generator is always there once a machine has booted.
+    // The kernel's generator is always available after boot.
     getrandom::u64().expect("the system has random bytes")
 }
 
-/// A random id as Kafka's tools print them.
+/// Returns a random ID in the format of Kafka's tools.
 pub fn random_uuid() -> Uuid {
     Uuid::random(&mut fastrand::Rng::with_seed(random_u64()))
 }
 
 fn open_disk(path: &Path) -> Outcome<FileDisk> {
-    FileDisk::new(path).doing(|| format!("cannot use the data folder {}", path.display()))
+    FileDisk::new(path).doing(|| format!("cannot use the data directory {}", path.display()))
 }
 
 /// Runs a node until it is asked to stop.
@@ -150,13 +150,13 @@ async fn run_async(
     let mut stop = StopSignals::new()?;
     let clock = options.origin_us.map_or_else(Clock::start, Clock::with_origin);
     let (tell_events, mut events) = mpsc::channel(256);
-    // All ports are bound before a machine starts: a port in use must not leave half a node behind.
+    // Bind all ports before any state machine starts, so that a port conflict cannot leave a half-started node.
     let metrics = options.metrics_port.map(|port| http::bind_metrics_on(options.metrics_host.as_deref(), port));
     let (metrics, ports) = (metrics.transpose()?, Ports::reserve(&mut config)?);
     let mut machines = start(&config, ports, options, clock, &tell_events, Some(lock))?;
     for machine in &mut machines {
         let started = machine.started.take().expect("taken once").await;
-        let started = started.map_err(|_| Failure::new(format!("the {} ended while it started", machine.name)))?;
+        let started = started.map_err(|_| Failure::new(format!("the {} exited during startup", machine.name)))?;
         started.map_err(|error| Failure::new(format!("{}: {error}", config.data_dir.display())))?;
     }
     let addresses: Vec<String> =
@@ -171,7 +171,7 @@ async fn run_async(
         }
         None => (None, None),
     };
-    // Its own figures, for whoever asks at the port. Kept open by us, so that it never ends.
+    // Requests from the metrics server. This task holds a sender, so the channel never closes.
     let (ask_report, mut asked_reports) = mpsc::channel::<oneshot::Sender<NodeFigures>>(4);
     if let Some((listener, address)) = metrics {
         info!("metrics of node {} are at http://{address}/metrics", config.node.node_id);
@@ -198,7 +198,7 @@ async fn run_async(
             }
             Some(events) = events.recv() => node.tell(&News::Events { events }).await,
             name = ended(&mut node.machines) => {
-                return Err(Failure::new(format!("the {name} ended by itself")).next("The lines above say why."));
+                return Err(Failure::new(format!("the {name} exited unexpectedly")).next("See the log above for the cause."));
             }
         }
     }
@@ -207,15 +207,15 @@ async fn run_async(
     Ok(())
 }
 
-/// The machines, and what their supervisor hears of them.
+/// A node's state machines, and the state of its reporting to the supervisor.
 struct Supervised {
     machines: Vec<Running>,
-    /// `None`: nobody listens.
+    /// `None` if there is no supervisor to report to.
     writer: Option<LineWriter>,
     next_report: Instant,
-    /// Somebody looks at the page.
+    /// Whether a viewer has the page open.
     watched: bool,
-    /// Somebody wants to know what there is.
+    /// Whether the supervisor has requested a report that includes partitions.
     asked: bool,
     ready: bool,
     began: Instant,
@@ -266,7 +266,7 @@ impl Supervised {
 
     async fn tell(&mut self, news: &News) {
         if let Some(line) = &mut self.writer {
-            // A supervisor that hangs must not hang its nodes; one that is gone shows as the end of its orders.
+            // A hung supervisor must not hang its nodes. A dead one is detected when its order stream ends.
             match timeout(Duration::from_secs(1), line.send(news)).await {
                 Ok(Ok(())) => {}
                 _ => self.writer = None,
@@ -277,7 +277,7 @@ impl Supervised {
 
 type UnixStreamStd = std::os::unix::net::UnixStream;
 
-/// Starts the machines that the roles name.
+/// Starts the state machines for the node's roles.
 fn start(
     config: &ServerConfig,
     ports: Ports,
@@ -294,7 +294,7 @@ fn start(
     let mut node = config.node.clone();
     node.incarnation_id = random_uuid();
     node.seed = random_u64();
-    // The cluster id is the one the folder was formatted with, unless the configuration insists on another.
+    // Use the cluster ID that the directory was formatted with, unless one is configured.
     if let Some(meta) = meta_properties(&config.data_dir)
         && node.cluster_id.is_empty()
     {
@@ -308,7 +308,7 @@ fn start(
     let plan = |program: Program, salt: u8, ports| -> Outcome<Plan> {
         let disk = open_disk(&config.data_dir)?;
         let record = options.record.as_ref().map(|path| {
-            // Two machines, two recordings.
+            // A combined node writes one recording per state machine.
             let mut path = path.clone().into_os_string();
             path.push(if combined && salt == Controller::SALT { "-controller" } else { "" });
             tape::begin(path.as_ref(), program.clone(), salt, &disk)
@@ -333,7 +333,7 @@ fn start(
     // A recording starts by reading every file, the lock file included.
     lock.map_or(Ok(()), DirLock::renew)?;
     let mut machines = Vec::new();
-    // The broker comes first: it stops first, while there is a quorum to hand over to.
+    // The broker comes first so that it stops first, while there is still a quorum to hand over to.
     if let Some(plan) = broker_plan {
         machines.push(machine::spawn(plan, move |ctx| Broker::start(node, ctx)));
     }
@@ -343,7 +343,7 @@ fn start(
     Ok(machines)
 }
 
-/// Whichever machine has it.
+/// Fetches a captured frame from whichever state machine has it.
 async fn kept_frame(machines: &[Running], frame: EventId) -> Option<KeptFrame> {
     for machine in machines {
         let (reply, answer) = oneshot::channel();
@@ -356,7 +356,8 @@ async fn kept_frame(machines: &[Running], frame: EventId) -> Option<KeptFrame> {
     None
 }
 
-/// Records and clients only while somebody watches, and partitions when somebody asks: nobody else looks at them.
+/// Merges the reports of the state machines. `detail` omits what has no reader: records and clients without a viewer,
+/// and partitions unless requested.
 async fn report(machines: &[Running], detail: Detail) -> Report {
     let mut whole =
         Report { whole: detail != Detail::Bare, rss_bytes: resident_bytes(), cpu_ms: cpu_ms(), ..Report::default() };
@@ -378,7 +379,7 @@ async fn report(machines: &[Running], detail: Detail) -> Report {
     whole
 }
 
-/// It serves, or follows or leads the quorum.
+/// Whether the node is ready: its broker is unfenced and has metadata, and its controller knows the quorum leader.
 pub fn is_ready(report: &Report) -> bool {
     report.broker.as_ref().is_none_or(|broker| !broker.fenced && broker.metadata_offset > 0)
         && report.controller.as_ref().is_none_or(|controller| controller.leader.is_some())
@@ -390,13 +391,13 @@ async fn next_order(orders: &mut Option<Lines>) -> Option<Order> {
         Some(lines) => loop {
             match lines.next().await? {
                 Ok(order) => return Some(order),
-                Err(error) => warn!("the supervisor said something that cannot be read: {error}"),
+                Err(error) => warn!("cannot parse a message from the supervisor: {error}"),
             }
         },
     }
 }
 
-/// Waits until one of the machines has ended.
+/// Waits until one of the state machines has exited, and returns its name.
 async fn ended(machines: &mut [Running]) -> &'static str {
     match machines {
         [one] => {
@@ -411,7 +412,7 @@ async fn ended(machines: &mut [Running]) -> &'static str {
     }
 }
 
-/// The broker first, then the controller; neither may take forever.
+/// Stops the broker, then the controller, each with a timeout.
 async fn stop_all(machines: &mut [Running]) {
     for machine in machines {
         let _ = machine.asks.send(Ask::Stop);
@@ -445,18 +446,18 @@ impl StopSignals {
     }
 }
 
-/// The socket pair that the supervisor gave us as standard input.
+/// Returns the socket that the supervisor passed as standard input.
 fn supervisor_socket() -> Outcome<UnixStreamStd> {
-    let socket = rustix::io::dup(rustix::stdio::stdin()).doing(|| "standard input is no socket".into())?;
-    // A paused node whose supervisor dies must wake up to see that it is alone.
+    let socket = rustix::io::dup(rustix::stdio::stdin()).doing(|| "standard input is not a socket".into())?;
+    // If the supervisor dies, a paused node must resume in order to notice.
     #[cfg(target_os = "linux")]
     let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::CONT));
     let stream = UnixStreamStd::from(socket);
-    stream.set_nonblocking(true).doing(|| "standard input is no socket".into())?;
+    stream.set_nonblocking(true).doing(|| "standard input is not a socket".into())?;
     Ok(stream)
 }
 
-/// Every connection and every segment is an open file.
+/// Raises the open file limit, because every connection and segment needs a descriptor.
 pub(crate) fn raise_file_limit() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);
@@ -465,7 +466,8 @@ pub(crate) fn raise_file_limit() {
     let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum: limit.maximum });
 }
 
-/// A panic is a bug: it is logged where node.log keeps it, and the process ends at once rather than go on half.
+/// Installs a panic hook that logs the panic, so that it reaches node.log, and exits immediately instead of running
+/// half broken.
 fn log_panics() {
     std::panic::set_hook(Box::new(|panic| {
         error!("BUG: {panic}");
