@@ -1,5 +1,5 @@
-//! A node's data folder: formatting it, and refusing to start on one that belongs to somebody else
-//! (Kafka: `StorageTool`, `Formatter`, `MetaPropertiesEnsemble`, `BootstrapDirectory`).
+//! Formats a node's data directory, and prevents startup on a directory that belongs to another node or cluster (Kafka:
+//! `StorageTool`, `Formatter`, `MetaPropertiesEnsemble`, `BootstrapDirectory`).
 
 use std::fmt::Write;
 
@@ -23,41 +23,41 @@ use crate::{
 pub const META_PROPERTIES: &str = "meta.properties";
 pub const BOOTSTRAP_CHECKPOINT: &str = "bootstrap.checkpoint";
 
-/// Why a node does not start. Each names the cause and the next step.
+/// The reason that a node cannot start. Each message names the cause and the next step.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum StartError {
     #[error(
-        "the data folder is not formatted (it has no {META_PROPERTIES}). Run `kafka-lab format --config FILE` on it first"
+        "the data directory is not formatted (it has no {META_PROPERTIES}). Run `kafka-lab format --config FILE` on it first"
     )]
     NotFormatted,
     #[error(
-        "the data folder is already formatted, for node {node} of cluster {cluster_id}. \
-         Start the node as it is, or choose an empty folder"
+        "the data directory is already formatted for node {node} of cluster {cluster_id}. \
+         Start the node as it is, or choose an empty directory"
     )]
     AlreadyFormatted { node: String, cluster_id: String },
     #[error(
-        "the data folder belongs to cluster {found}, and this node is configured for cluster {wanted}. \
-         Give it the folder of its own cluster, or set the cluster id to {found}"
+        "the data directory belongs to cluster {found}, but this node is configured for cluster {wanted}. \
+         Use a directory of this node's cluster, or set the cluster id to {found}"
     )]
     WrongCluster { found: String, wanted: String },
     #[error(
-        "the data folder belongs to node {found}, and this node is configured as node.id={wanted}. \
-         Give it its own folder, or set node.id={found}"
+        "the data directory belongs to node {found}, but this node is configured as node.id={wanted}. \
+         Use this node's own directory, or set node.id={found}"
     )]
     WrongNode { found: String, wanted: NodeId },
     #[error(
-        "{META_PROPERTIES} cannot be read: {what}. Restore the file, or format an empty folder and let the node replicate"
+        "{META_PROPERTIES} cannot be read: {what}. Restore the file, or format an empty directory and let the node replicate"
     )]
     BadMetaProperties { what: String },
     #[error("configuration {key}={value} is not allowed: {why}")]
     BadConfig { key: String, value: String, why: String },
-    #[error("{file} is damaged: {what}. Restore it from a copy; a voter with an intact majority may be formatted anew")]
+    #[error("{file} is damaged: {what}. Restore it from a backup, or reformat this voter if a majority of voters is intact")]
     Damaged { file: String, what: String },
     #[error("disk: {0}. Free or repair the disk and start again")]
     Disk(#[from] DiskError),
 }
 
-/// What `meta.properties` says.
+/// The contents of `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
     pub cluster_id: String,
@@ -66,7 +66,7 @@ pub struct MetaProperties {
 }
 
 impl MetaProperties {
-    /// Java's property file as Kafka writes it: version 1 (KRaft), order free.
+    /// Parses the Java properties file that Kafka writes: version 1 (KRaft), with keys in any order.
     pub fn parse(text: &str) -> Result<Self, String> {
         let value = |key: &str| {
             let lines = text.lines().map(str::trim).filter(|l| !l.starts_with(['#', '!']));
@@ -76,7 +76,7 @@ impl MetaProperties {
         let need = |key: &str| value(key).ok_or_else(|| format!("it has no {key}"));
         let version = need("version")?;
         if version != "1" {
-            return Err(format!("it has version {version}, and only version 1 (KRaft) is understood"));
+            return Err(format!("it has version {version}, and only version 1 (KRaft) is supported"));
         }
         let directory = need("directory.id")?;
         let directory_id =
@@ -93,7 +93,7 @@ impl MetaProperties {
         text
     }
 
-    /// `None`: the folder was never formatted.
+    /// Reads `meta.properties`. Returns `None` if the directory is not formatted.
     pub fn read(disk: &dyn Disk) -> Result<Option<Self>, StartError> {
         let bytes = match disk.read(META_PROPERTIES) {
             Ok(bytes) => bytes,
@@ -106,8 +106,8 @@ impl MetaProperties {
     }
 }
 
-/// Writes `meta.properties` (durably, last) and the bootstrap checkpoint. The directory id is the configured one, or a
-/// new one drawn from the node's seed.
+/// Formats the directory: durably writes the bootstrap checkpoint, then `meta.properties`. The directory id is the
+/// configured one, or is generated from the node's seed.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
     if let Some(there) = MetaProperties::read(disk)? {
         return Err(StartError::AlreadyFormatted { node: there.node_id, cluster_id: there.cluster_id });
@@ -122,8 +122,8 @@ pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties
     Ok(meta)
 }
 
-/// Makes sure that the folder is this node's, and takes the directory id from it (and the cluster id, when the
-/// configuration names none).
+/// Checks that the directory belongs to this node and cluster. Copies its directory id into `config`, and its cluster
+/// id if none is configured.
 pub fn check_formatted(disk: &dyn Disk, config: &mut NodeConfig) -> Result<(), StartError> {
     let meta = MetaProperties::read(disk)?.ok_or(StartError::NotFormatted)?;
     if config.cluster_id.is_empty() {
@@ -151,8 +151,8 @@ fn check_config(config: &NodeConfig) -> Result<(), StartError> {
     Ok(())
 }
 
-/// The features that a new cluster begins with: those of Kafka 4.3 that the lab has built. Kafka's own checkpoint
-/// also finalizes group, share and streams versions.
+/// Returns the initial feature levels of a new cluster: the Kafka 4.3 features that the lab implements. Kafka's own
+/// checkpoint also finalizes the group, share and streams versions.
 pub fn bootstrap_records() -> Vec<MetadataRecord> {
     let level = |name: &str, feature_level| FeatureLevelRecord { name: name.into(), feature_level }.into();
     vec![
@@ -182,8 +182,8 @@ fn bootstrap_checkpoint(records: &[MetadataRecord]) -> Bytes {
     file.into()
 }
 
-/// The records of the folder's bootstrap checkpoint, or the lab's own when it has none, as Kafka falls back to its
-/// defaults (`BootstrapDirectory`).
+/// Reads the records of the bootstrap checkpoint. Like Kafka, falls back to the defaults if the file is missing
+/// (`BootstrapDirectory`).
 pub fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError> {
     let bytes = match disk.read(BOOTSTRAP_CHECKPOINT) {
         Ok(bytes) => bytes,

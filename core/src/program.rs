@@ -1,4 +1,4 @@
-//! The programs there are: what each is started from, and what runs once it is.
+//! The runnable programs: `Program` holds the configuration to start one, and `Process` is a running instance.
 
 #[cfg(test)]
 pub mod toy;
@@ -19,7 +19,8 @@ use crate::{
     tool::{Tool, ToolConfig},
 };
 
-/// Which machine, and its configuration: with a disk and a list of inputs, all that decides what it does.
+/// A kind of state machine and its configuration. Together with a disk and a sequence of inputs, it fully determines
+/// the behavior.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Program {
@@ -35,7 +36,7 @@ pub enum Program {
 }
 
 impl Program {
-    /// "broker", "controller", ...
+    /// Returns the program's name, such as "broker" or "controller".
     pub fn name(&self) -> &'static str {
         match self {
             Self::Controller(_) => "controller",
@@ -50,7 +51,7 @@ impl Program {
         }
     }
 
-    /// Who runs it.
+    /// Returns the id of the node or client that runs the program.
     pub fn node(&self) -> NodeId {
         match self {
             Self::Controller(config) | Self::Broker(config) => config.node_id,
@@ -64,7 +65,7 @@ impl Program {
         }
     }
 
-    /// Starts it. Servers want a formatted disk.
+    /// Starts the program. Servers require a formatted disk.
     pub fn start(self, ctx: &mut Ctx<'_>) -> Result<Process, StartError> {
         Ok(match self {
             Self::Controller(config) => Process::Controller(Box::new(Controller::start(*config, ctx)?)),
@@ -90,7 +91,7 @@ impl From<ClientConfig> for Program {
     }
 }
 
-/// A program that runs.
+/// A running program.
 #[derive(Clone)]
 pub enum Process {
     Controller(Box<Controller>),
@@ -133,7 +134,7 @@ impl Process {
         }
     }
 
-    /// As a client of an application, if it is one.
+    /// Returns the process as a client, if it is a producer, consumer or application.
     pub fn client(&self) -> Option<&dyn Client> {
         match self {
             Self::Producer(m) => Some(&**m),
@@ -143,7 +144,7 @@ impl Process {
         }
     }
 
-    /// What a client did for its application since the last call; of others nothing.
+    /// Takes a client's results since the last call. Empty for other processes.
     pub fn take_results(&mut self) -> Results {
         match self {
             Self::Producer(m) => m.take_results(),

@@ -1,6 +1,6 @@
-//! Connections that others opened to us, and who they are. One request at a time each, as in Kafka: while one is worked on or
-//! parked, the connection is muted, and what had already been read waits here, within a bound (`RequestChannel`,
-//! `KafkaChannel`).
+//! Inbound connections and their sessions. As in Kafka, each has one request in progress at a time. While that request
+//! is being handled or delayed, the connection is muted, and frames that were already read wait in a bounded queue
+//! (`RequestChannel`, `KafkaChannel`).
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,17 +18,17 @@ use crate::{
     wire::api::Request,
 };
 
-/// Frames that may wait behind the one that is worked on. A driver stops reading when it is told to mute, so only what
-/// it had in its hands arrives after that.
+/// Maximum number of frames queued behind the current request. A driver stops reading when it is muted, so only frames
+/// that it had already read can arrive after that.
 const WAITING_MAX: usize = 128;
 
-/// `C`: what the machine keeps of each, beside what stands here.
+/// A server's inbound connections. `C` is the server's own per-connection state.
 #[derive(Clone, Debug, Default)]
 pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
     /// Idle connections that have a frame waiting.
     ready: VecDeque<ConnId>,
-    /// Connections whose request was begun in this input.
+    /// Connections whose request started during the current input.
     begun: Vec<ConnId>,
     quotas: Quotas,
     /// Connections that wait for admission, oldest first. They are busy and muted.
@@ -42,7 +42,7 @@ pub struct Connection<C> {
     pub node: Option<NodeId>,
     pub client: C,
     last_active: Time,
-    /// A request is worked on or parked.
+    /// Whether a request is being handled or is delayed.
     busy: bool,
     muted: bool,
     /// Counted against the connection limits.
@@ -156,7 +156,8 @@ impl<C: Default> Connections<C> {
         self.conns.get(&conn)
     }
 
-    /// Takes a frame in. Returns false when more is waiting than may: the connection has to be closed.
+    /// Queues a received frame. Returns `false` if the queue exceeds its limits, in which case the caller must close
+    /// the connection.
     #[must_use]
     pub fn received(
         &mut self,
@@ -176,12 +177,12 @@ impl<C: Default> Connections<C> {
         c.waiting.len() <= WAITING_MAX && c.waiting_bytes <= max_bytes
     }
 
-    /// Whether there may be a frame to work on.
+    /// Whether a frame may be ready to handle.
     pub fn has_ready(&self) -> bool {
         !self.ready.is_empty()
     }
 
-    /// The next frame to work on, and from where; its connection is busy from now on.
+    /// Returns the next frame to handle and its connection, which becomes busy.
     pub fn next_frame(&mut self) -> Option<(ConnId, Bytes, Option<EventId>)> {
         while let Some(conn) = self.ready.pop_front() {
             let Some(c) = self.conns.get_mut(&conn) else { continue };
@@ -198,7 +199,7 @@ impl<C: Default> Connections<C> {
         None
     }
 
-    /// Requests that could not be answered at once: nothing more is read from their connections until they are.
+    /// Mutes the connections whose request did not complete immediately, until the response is sent.
     pub fn mute_busy(&mut self, ctx: &mut Ctx) {
         while let Some(conn) = self.begun.pop() {
             if let Some(c) = self.conns.get_mut(&conn)
@@ -211,14 +212,14 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Answers a request of type `R`.
+    /// Sends the response to a request of type `R`.
     pub fn answer<R: Request>(&mut self, ctx: &mut Ctx, reply: &Reply, response: &R::Response) {
         if self.conns.contains_key(&reply.conn) {
             self.answer_frame(ctx, reply, reply.frame::<R>(response));
         }
     }
 
-    /// Answers with a whole frame. Nobody is left to answer when the connection is gone.
+    /// Sends an encoded response frame. Does nothing if the connection has closed.
     pub fn answer_frame(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.because(reply.cause);
@@ -226,7 +227,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// The same, caused by what happens now: that was waited for.
+    /// Like `answer_frame`, but traces the current event as the response's cause. For requests that waited for that
+    /// event.
     pub fn answer_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
@@ -234,10 +236,10 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// The request is over, with or without an answer.
+    /// Completes the connection's current request, with or without a response.
     pub fn done(&mut self, ctx: &mut Ctx, conn: ConnId) {
         let Some(c) = self.conns.get_mut(&conn) else { return };
-        debug_assert!(c.busy, "a request is answered once");
+        debug_assert!(c.busy, "a request must complete exactly once");
         c.busy = false;
         c.last_active = ctx.now.mono;
         if c.muted {
@@ -249,7 +251,7 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// The other end is that node: said once, so that links can be cut by identity.
+    /// Reports the peer's node id to the driver, once, so that links can be cut by node.
     pub fn identify(&mut self, ctx: &mut Ctx, conn: ConnId, node: NodeId) {
         if let Some(c) = self.conns.get_mut(&conn)
             && c.node != Some(node)

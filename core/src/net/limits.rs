@@ -10,7 +10,7 @@ use crate::{
 /// Kafka measures the creation rate over ten seconds, so this much of the allowance can be spent in one burst.
 const RATE_WINDOW_US: u64 = 10_000_000;
 
-/// The limits in force on one server.
+/// The effective connection limits of one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Limits {
     /// `max.connections` of the whole server. Connections above it are closed when it is lowered.
@@ -23,7 +23,7 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
-    /// Reads the limits of a broker or a controller. `value` returns the value in force of a broker's key.
+    /// Reads the limits of a broker or a controller. `value` returns the effective value of a broker key.
     pub(crate) fn read(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Self {
         let number = |key: &str| value(key)?.trim().parse::<u64>().ok().filter(|&n| n < i32::MAX as u64);
         let listener = only_listener(kind, &value);
@@ -63,7 +63,7 @@ fn overrides(text: &str) -> BTreeMap<String, u64> {
     limits
 }
 
-/// One spelling for each address: a dual-stack socket reports an IPv4 peer as `[::ffff:a.b.c.d]`.
+/// Returns the canonical form of an address, because a dual-stack socket reports an IPv4 peer as `[::ffff:a.b.c.d]`.
 fn canonical(host: &str) -> String {
     let bare = host.trim_start_matches('[').trim_end_matches(']');
     bare.parse::<IpAddr>().map_or_else(|_| bare.to_owned(), |ip| ip.to_canonical().to_string())

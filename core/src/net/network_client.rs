@@ -1,9 +1,9 @@
-//! What a machine asks of other nodes, over connections that it opens (Kafka: `NetworkClient`).
+//! Sends requests to other nodes over outbound connections (Kafka: `NetworkClient`).
 //!
-//! Its user says whom it wants to speak to ([`NetworkClient::ready`]) and sends each request with a tag of its own. It hands
-//! over every input that tells of connections ([`NetworkClient::handle`]), calls [`NetworkClient::expire`] when
-//! [`NetworkClient::deadline`] has come, and takes what there is to know ([`NetworkClient::take_events`]): the tag comes back
-//! with the answer, or with the news that there will be none.
+//! The caller connects to a node with [`NetworkClient::ready`] and sends each request with its own tag. It passes every
+//! connection input to [`NetworkClient::handle`], calls [`NetworkClient::expire`] at [`NetworkClient::deadline`], and
+//! collects the results with [`NetworkClient::take_events`]. Each tag is returned with either the response or an event
+//! that reports the request as lost.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ use crate::{
 /// requests do; that keeps the hashes of links and recordings valid across releases.
 pub(crate) const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
-/// How a client behaves, by the names of Kafka's keys.
+/// Network client settings, named after Kafka's config keys.
 #[derive(Clone, Debug)]
 pub struct NetworkSettings {
     pub client_id: String,
@@ -41,7 +41,7 @@ pub struct NetworkSettings {
     pub discover_broker_versions: bool,
 }
 
-/// What its user wants to know. `T` is what was attached to the request.
+/// An event for the caller. `T` is the tag that was attached to the request.
 #[derive(Clone, Debug, PartialEq)]
 pub enum NetworkEvent<T> {
     Answer {
@@ -50,24 +50,24 @@ pub enum NetworkEvent<T> {
         version: i16,
         frame: Bytes,
     },
-    /// The connection ended before the answer came. Whether the request was carried out is unknown.
+    /// The connection closed before the response arrived. The request may or may not have been processed.
     Lost {
         node: NodeId,
         tag: T,
     },
-    /// A connection ended, or (`refused`) could not be had.
+    /// A connection closed or, if `refused`, could not be established.
     Disconnected {
         node: NodeId,
         refused: bool,
     },
 }
 
-/// A request that was written, and can be sent more than once.
+/// An encoded request, which can be sent more than once.
 #[derive(Clone, Debug)]
 pub struct ClientRequest {
     correlation_id: i32,
     version: i16,
-    /// Empty: the version cannot say this.
+    /// The encoded frame, or empty if the request cannot be encoded at this version.
     parts: Vec<Part>,
 }
 
@@ -82,15 +82,16 @@ pub struct NetworkClient<T> {
 }
 
 impl<T> NetworkClient<T> {
-    /// `rng` spreads the attempts to connect again.
+    /// Creates a client. `rng` adds jitter to the reconnect backoff.
     pub fn new(settings: NetworkSettings, rng: fastrand::Rng) -> Self {
         Self { settings, nodes: BTreeMap::new(), next_correlation_id: 0, rng, events: Vec::new(), encode_error: None }
     }
 }
 
-/// What is asked.
+/// Sending requests.
 impl<T> NetworkClient<T> {
-    /// The highest version of `R` that both sides speak, at most `limit`. `None`: there is none, or the node is not ready.
+    /// Returns the highest version of `R` that both sides support, at most `limit`. `None` if there is none or the node
+    /// is not ready.
     pub fn version<R: Request>(&self, node: NodeId, limit: i16) -> Option<i16> {
         match &self.connection(node)?.state {
             ConnectionState::Ready(Some(versions)) => versions.latest_usable::<R>(limit),
@@ -99,17 +100,17 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// What is in flight to `node`, the oldest first.
+    /// Returns the tags of the requests in flight to `node`, oldest first.
     pub fn in_flight(&self, node: NodeId) -> impl Iterator<Item = &T> {
         self.connection(node).into_iter().flat_map(|c| &c.in_flight).filter_map(|request| request.tag.as_ref())
     }
 
-    /// Sends to a node that is ready. The answer, or its loss, comes back with `tag`.
+    /// Sends a request to a node that is ready. The response, or its loss, is reported with `tag`.
     pub fn send<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R, tag: T) {
         self.send_patiently(ctx, node, version, request, tag, self.settings.request_timeout_ms);
     }
 
-    /// As [`Self::send`], for a request that is parked for long: its answer may take `timeout_ms`.
+    /// Like [`Self::send`], but with a custom timeout, for a request that the server may delay for a long time.
     pub fn send_patiently<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -123,7 +124,7 @@ impl<T> NetworkClient<T> {
         self.transmit(ctx, node, request, Some(tag), timeout_ms);
     }
 
-    /// Sends a request that is never answered (acks=0).
+    /// Sends a request that gets no response (acks=0).
     pub fn send_quietly<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R) {
         let request = self.new_request(version, request);
         if let Some(connection) = self.connection(node).filter(|_| !request.parts.is_empty()) {
@@ -131,24 +132,24 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// Writes a request that is sent later, with [`Self::send_request`].
+    /// Encodes a request to be sent later with [`Self::send_request`].
     pub fn new_request<R: Request>(&mut self, version: i16, request: &R) -> ClientRequest {
         let correlation_id = self.next_correlation_id();
         let parts = frame::try_request_parts(version, correlation_id, &self.settings.client_id, request);
-        // Only a node that said so may have none that can say this.
-        assert!(parts.is_ok() || self.settings.discover_broker_versions, "version {version} cannot say {request:?}");
+        // Encoding can fail only at an older version that was negotiated with the node.
+        assert!(parts.is_ok() || self.settings.discover_broker_versions, "version {version} cannot encode {request:?}");
         if let Err(error) = &parts {
             self.encode_error = Some(frame::encode_error_text::<R>(version, error));
         }
         ClientRequest { correlation_id, version, parts: parts.unwrap_or_default() }
     }
 
-    /// Why the last request that could not be encoded was not sent.
+    /// Returns the most recent request encoding error.
     pub(crate) fn encode_error(&self) -> Option<&str> {
         self.encode_error.as_deref()
     }
 
-    /// The same of a frame that `write` writes for the given correlation id.
+    /// Like `new_request`, for a frame that `write` encodes with the given correlation id.
     pub fn new_raw_request(&mut self, version: i16, write: impl FnOnce(i32) -> Vec<Part>) -> ClientRequest {
         let correlation_id = self.next_correlation_id();
         ClientRequest { correlation_id, version, parts: write(correlation_id) }
@@ -166,7 +167,7 @@ impl<T> NetworkClient<T> {
     fn transmit(&mut self, ctx: &mut Ctx<'_>, node: NodeId, request: ClientRequest, tag: Option<T>, timeout_ms: u64) {
         let Some(connection) = self.nodes.get_mut(&node).and_then(|node| node.connection.as_mut()) else { return };
         let ClientRequest { correlation_id, version, parts } = request;
-        // What all versions that the node has cannot say is never sent, so it is lost when its time is over.
+        // A request that could not be encoded is never sent, and is reported as lost when it times out.
         if !parts.is_empty() {
             ctx.out.send(connection.conn, parts);
         }
@@ -175,9 +176,9 @@ impl<T> NetworkClient<T> {
     }
 }
 
-/// What happens.
+/// Handling inputs and timeouts.
 impl<T> NetworkClient<T> {
-    /// Takes inputs that tell of connections; those of others are ignored.
+    /// Handles the inputs for this client's connections and ignores all others.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { conn, .. } => self.opened(ctx, *conn),
@@ -191,7 +192,8 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// Gives up what took too long: with its connection, since answers come in order.
+    /// Closes connections whose setup or in-flight request has timed out. Responses arrive in order, so a request
+    /// cannot time out on its own.
     pub fn expire(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now.mono;
         let late: Vec<NodeId> = self.connections().filter(|(_, c)| c.deadline() <= now).map(|(node, _)| node).collect();
@@ -200,12 +202,12 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// When [`Self::expire`] has work.
+    /// Returns the time at which [`Self::expire`] must next be called.
     pub fn deadline(&self) -> Option<Time> {
         self.connections().map(|(_, connection)| connection.deadline()).min().filter(|&at| at < Time::MAX)
     }
 
-    /// What happened since the last call, in order.
+    /// Takes the events since the last call, in order.
     pub fn take_events(&mut self) -> Vec<NetworkEvent<T>> {
         std::mem::take(&mut self.events)
     }
@@ -225,10 +227,10 @@ impl<T> NetworkClient<T> {
         let connection = self.nodes.get_mut(&node).and_then(|node| node.connection.as_mut()).expect("just found");
         let answered = frame::peek_correlation_id(bytes);
         if connection.in_flight.front().is_none_or(|oldest| Some(oldest.correlation_id) != answered) {
-            // Not an answer to what was asked: nothing on this connection can be trusted any more.
+            // The correlation id is unexpected, so nothing more on this connection can be trusted.
             return self.disconnect(ctx, node);
         }
-        let InFlight { version, tag, .. } = connection.in_flight.pop_front().expect("looked at above");
+        let InFlight { version, tag, .. } = connection.in_flight.pop_front().expect("checked above");
         match tag {
             Some(tag) => self.events.push(NetworkEvent::Answer { node, tag, version, frame: bytes.clone() }),
             None => self.versions_told(ctx, node, version, bytes),
@@ -244,7 +246,8 @@ impl<T> NetworkClient<T> {
         self.transmit(ctx, node, request, None, self.settings.request_timeout_ms);
     }
 
-    /// A node that does not know the version of the question answers in version 0 and says so (KIP-511).
+    /// Handles an ApiVersions response. A node that does not support the request's version responds in version 0 with
+    /// `UNSUPPORTED_VERSION` (KIP-511).
     fn versions_told(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, bytes: &Bytes) {
         let read = |version| frame::parse_response::<ApiVersionsRequest>(version, bytes).map(|(_, response)| response);
         match read(version).or_else(|_| read(0)) {

@@ -1,4 +1,4 @@
-//! Whom a client is connected to, and whom it leaves alone for a while (Kafka: `ClusterConnectionStates`).
+//! The client's connection state and reconnect backoff for each node (Kafka: `ClusterConnectionStates`).
 
 use std::collections::VecDeque;
 
@@ -12,7 +12,8 @@ use crate::{
 };
 
 impl<T> NetworkClient<T> {
-    /// Whether requests can be sent to `node` now. If not, it is being connected to, unless it must rest first.
+    /// Returns whether requests can be sent to `node` now. If there is no connection, starts one unless the node is in
+    /// backoff.
     pub fn ready(&mut self, ctx: &mut Ctx<'_>, node: NodeId, endpoint: &Endpoint) -> bool {
         let now = ctx.now.mono;
         let known = self.nodes.entry(node).or_default();
@@ -22,7 +23,7 @@ impl<T> NetworkClient<T> {
         if known.retry_at <= now {
             let conn = ctx.out.open(endpoint.clone());
             if node.0 >= 0 {
-                // Said at once, so that a cut link also cuts the attempt to connect.
+                // Identify the peer immediately, so that a cut link also blocks the connection attempt.
                 ctx.out.push(Output::Identified { conn, peer: node });
             }
             known.connection = Some(Connection {
@@ -41,22 +42,22 @@ impl<T> NetworkClient<T> {
         self.connection(node).is_some_and(Connection::is_ready)
     }
 
-    /// Whether there is a connection to `node`, or one on its way.
+    /// Whether a connection to `node` is open or being opened.
     pub fn is_connected(&self, node: NodeId) -> bool {
         self.connection(node).is_some()
     }
 
-    /// Whether `node` is being connected to.
+    /// Whether a connection to `node` is being set up and is not ready yet.
     pub fn is_connecting(&self, node: NodeId) -> bool {
         self.connection(node).is_some_and(|connection| !connection.is_ready())
     }
 
-    /// Whether `node` is being connected to, or has not answered all it was asked.
+    /// Whether the connection to `node` is being set up or has requests in flight.
     pub fn is_busy(&self, node: NodeId) -> bool {
         self.connection(node).is_some_and(|connection| !connection.is_ready() || !connection.in_flight.is_empty())
     }
 
-    /// Whom there is a connection to, or one on its way, with nothing in flight.
+    /// Returns the nodes whose connection, open or being opened, has no requests in flight.
     pub fn idle(&self) -> impl Iterator<Item = NodeId> {
         self.connections().filter(|(_, connection)| connection.in_flight.is_empty()).map(|(node, _)| node)
     }
@@ -66,18 +67,18 @@ impl<T> NetworkClient<T> {
         self.node_of(conn).is_some()
     }
 
-    /// Of the nodes that can be sent to, the one with the fewest requests in flight (`leastLoadedNode`).
+    /// Returns the ready node with the fewest requests in flight (`leastLoadedNode`).
     pub fn least_loaded(&self) -> Option<NodeId> {
         let ready = self.connections().filter(|(_, connection)| connection.is_ready());
         ready.min_by_key(|(_, connection)| (connection.in_flight.len(), connection.conn)).map(|(node, _)| node)
     }
 
-    /// Whether some connection was begun less than `ms` ago.
+    /// Whether any current connection was started less than `ms` ago.
     pub fn has_connected_within(&self, now: Time, ms: u64) -> bool {
         self.connections().any(|(_, connection)| now.ms_since(connection.opened_at) < ms)
     }
 
-    /// One of `nodes` that could be connected to now, each as likely.
+    /// Picks, uniformly at random, one of `nodes` that is neither connected nor in backoff.
     pub fn draw_connectable(&mut self, now: Time, nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
         let can_connect =
             |id: &NodeId| self.nodes.get(id).is_none_or(|node| node.connection.is_none() && node.retry_at <= now);
@@ -85,24 +86,25 @@ impl<T> NetworkClient<T> {
         (!nodes.is_empty()).then(|| nodes[crate::random::index(&mut self.rng, nodes.len())])
     }
 
-    /// When `node` may be connected to again.
+    /// Returns the time at which the reconnect backoff of `node` ends.
     pub fn retry_at(&self, node: NodeId) -> Time {
         self.nodes.get(&node).map_or(Time::ZERO, |node| node.retry_at)
     }
 
-    /// When the next node that rests may be connected to again.
+    /// Returns the earliest future time at which a node's reconnect backoff ends.
     pub fn next_retry_at(&self, now: Time) -> Option<Time> {
         self.nodes.values().map(|node| node.retry_at).filter(|&at| at > now).min()
     }
 
-    /// Forgets the node: its connection, what was asked over it, and that it had to rest.
+    /// Closes the connection and discards the node's in-flight requests and backoff, without emitting events.
     pub fn close(&mut self, ctx: &mut Ctx<'_>, node: NodeId) {
         if let Some(connection) = self.nodes.remove(&node).and_then(|node| node.connection) {
             ctx.out.push(Output::Close { conn: connection.conn });
         }
     }
 
-    /// What came over the connection cannot be trusted, or it took too long.
+    /// Closes the connection after an invalid response or a timeout. Reports its in-flight requests as lost and starts
+    /// the backoff.
     pub fn disconnect(&mut self, ctx: &mut Ctx<'_>, node: NodeId) {
         if let Some(connection) = self.connection(node) {
             ctx.out.push(Output::Close { conn: connection.conn });

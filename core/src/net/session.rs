@@ -1,10 +1,10 @@
-//! What a server knows about one accepted connection (Kafka: `Session` and `RequestContext`).
+//! The server-side state of one accepted connection (Kafka: `Session` and `RequestContext`).
 
 use std::sync::Arc;
 
 use crate::seam::Time;
 
-/// Lasts as long as its connection.
+/// State that lasts for the lifetime of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Session {
     /// The name of the listener that accepted the connection (KIP-103). `None`: the node's default listener.

@@ -1,4 +1,5 @@
-//! Behaviour of a client as text files: `core/testdata/net/*.txt` hold commands, `----`, and what it does then.
+//! Scripted network client tests. Each file in `core/testdata/net/*.txt` holds commands, `----`, and the expected
+//! output.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -28,14 +29,14 @@ fn text_files() {
     });
 }
 
-/// A client, and all the nodes that it speaks to.
+/// A client and the simulated nodes that it connects to.
 struct World {
     client: NetworkClient<String>,
     disk: MemDisk,
     out: Outbox,
     now: Time,
     conns: BTreeMap<NodeId, ConnId>,
-    /// Correlation id and version of what each node was asked and has not answered.
+    /// The correlation id and version of each node's outstanding requests.
     asked: BTreeMap<NodeId, VecDeque<(i32, i16)>>,
 }
 
@@ -87,14 +88,15 @@ impl World {
                     None => client.send(ctx, node, version, &request, tag),
                 });
             }
-            // To the oldest request, or to another one.
+            // Responds to the oldest request, or to a later one with `behind`.
             "answer" => {
                 let at = words.number("behind").unwrap_or(0);
                 let (id, version) = self.asked.get_mut(&node).unwrap().remove(at).expect("it was asked");
                 let answer = FindCoordinatorResponse::default();
                 self.receive(node, response_parts::<FindCoordinatorRequest>(version, id, &answer));
             }
-            // What the node says of its versions: `NAME=lowest-highest`. ApiVersions itself it answers as far as it can.
+            // Sends the node's supported versions, given as `NAME=lowest-highest`. An unsupported ApiVersions version
+            // gets an error.
             "versions" => self.tell_versions(node, &words),
             "after" => {
                 let until = self.now.plus_ms(words.0[0].parse().unwrap());
@@ -139,7 +141,7 @@ impl World {
         act(&mut self.client, &mut Ctx { now, disk: &mut self.disk, out: &mut self.out })
     }
 
-    /// What the client did, and what it has to tell.
+    /// Returns the client's outputs and events as lines of text.
     fn happened(&mut self) -> Vec<String> {
         let at = self.now.as_ms();
         let outputs: Vec<Output> = self.out.drain().collect();

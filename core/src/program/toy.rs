@@ -1,4 +1,4 @@
-//! A machine for testing the world itself: it says "ping" to its neighbour once a second and answers pings.
+//! A state machine for testing the simulator itself. It pings its neighbor once a second and responds to pings.
 
 use bytes::Bytes;
 
@@ -24,7 +24,8 @@ impl Toy {
         Self { id, conn: None, usable: false, next_ms: ctx.ms() + 1000, sent: 0, answers: Vec::new(), closed: 0 }
     }
 
-    /// A BrokerHeartbeat header in version 0, without a body: enough for the world to know what it is.
+    /// Builds a version 0 BrokerHeartbeat header without a body, which is enough for the simulator to classify the
+    /// frame.
     fn request(correlation_id: i32) -> Vec<Part> {
         let mut frame = vec![0, 63, 0, 0];
         frame.extend(correlation_id.to_be_bytes());

@@ -1,4 +1,5 @@
-//! BeginQuorumEpoch and EndQuorumEpoch: a leader says that it leads, and that it leaves. Both sides of both.
+//! BeginQuorumEpoch and EndQuorumEpoch, with which a leader announces its election and its resignation. Covers both
+//! sending and handling.
 
 use super::{
     Raft, Role,
@@ -18,7 +19,7 @@ use crate::{
 };
 
 impl Raft {
-    /// BeginQuorumEpoch to every voter that has not fetched lately: the substitute for Raft's heartbeat.
+    /// Sends BeginQuorumEpoch to every voter that has not fetched recently. It takes the place of Raft's heartbeat.
     pub(super) fn announce_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let due = leader.voters.iter().filter(|(_, progress)| progress.begin_at <= self.now);
@@ -115,7 +116,7 @@ impl Raft {
         self.respond::<BeginQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// EndQuorumEpoch to every voter that has not acknowledged it.
+    /// Sends EndQuorumEpoch to every voter that has not acknowledged it.
     pub(super) fn announce_end(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Resigned { successors, unacked, .. } = &self.role else { return };
         let (successors, unacked) = (successors.clone(), unacked.clone());
@@ -163,7 +164,8 @@ impl Raft {
         }
     }
 
-    /// `KafkaRaftClient.handleEndQuorumEpochRequest`: the leader leaves, and says who should be first to campaign.
+    /// Handles a leader's resignation, which lists its preferred successors
+    /// (`KafkaRaftClient.handleEndQuorumEpochRequest`).
     pub(super) fn handle_end_quorum_epoch(&mut self, ctx: &mut Ctx<'_>, to: &Reply, request: &EndQuorumEpochRequest) {
         let partition = match request.topics.as_slice() {
             [end::TopicData { topic_name, partitions }] if topic_name == TOPIC => partitions.first(),
@@ -206,7 +208,8 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// What both announcements make of an answer (epoch, leader, error): true when the voter has taken the news in.
+    /// Handles the leader epoch, leader id and error code of a BeginQuorumEpoch or EndQuorumEpoch response. Returns
+    /// whether the voter acknowledged the request.
     fn is_taken_in(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -230,7 +233,8 @@ impl Raft {
         true
     }
 
-    /// The first successor campaigns at once, each later one twice as late as the one before it.
+    /// Sets the election backoff from this voter's rank among the preferred successors: none for the first, then
+    /// doubling with each position.
     fn prepare_succession(&mut self, request: &end::PartitionData) {
         let local = self.local_key();
         let leader = self.election.leader;

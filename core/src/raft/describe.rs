@@ -1,4 +1,4 @@
-//! DescribeQuorum: what the leader knows of every replica (`LeaderState.describeQuorum`).
+//! DescribeQuorum: the leader's view of every replica's progress (`LeaderState.describeQuorum`).
 
 use super::{
     Raft, Role,
@@ -95,7 +95,8 @@ impl Raft {
     }
 }
 
-/// Voters that stand in the configuration have no directory (`kraft.version` 0): Apache Kafka 4.3.1 shows zeros for them.
+/// Builds one replica's state. Static voters have no directory id (`kraft.version` 0), so Apache Kafka 4.3.1 reports
+/// zeros for them.
 fn state(id: NodeId, directory_id: Uuid, progress: &Progress) -> ReplicaState {
     ReplicaState {
         replica_id: id.0,

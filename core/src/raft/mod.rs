@@ -1,19 +1,19 @@
-//! KRaft (KIP-595, KIP-996, KIP-630): the log of all metadata, replicated by pulling, and the election of who writes it.
+//! KRaft (KIP-595, KIP-996, KIP-630): pull-based replication of the metadata log, and election of its leader.
 //!
-//! A [`Raft`] is a part of a machine, not a machine: the controller holds one as a voter, the broker one as an
-//! observer. Its owner hands it the requests of the quorum's APIs ([`Raft::handle_request`]) and every input that
-//! concerns its own connections and tokens ([`Raft::handle_input`]), wakes it at [`Raft::deadline`], and after each of
-//! these takes what there is to know ([`Raft::take_events`]).
+//! A [`Raft`] is a component of a state machine: the controller has one as a voter, and the broker has one as an
+//! observer. Its owner passes it quorum requests ([`Raft::handle_request`]) and the inputs for its connections and
+//! tokens ([`Raft::handle_input`]), wakes it at [`Raft::deadline`], and collects its events after each call
+//! ([`Raft::take_events`]).
 //!
-//! The design in four sentences. What must survive is in two places, `quorum-state` (epoch, leader, vote) and the log,
-//! and nothing that promises either leaves before the disk has confirmed it. A [`Role`] is a phase with its own timers
-//! and nothing durable. Requests to other voters are not queued: after every input [`Raft::drive`] asks the role what
-//! it wants to say and says it where a connection is free. So a lost connection, a refused write or a new epoch needs
-//! no clean-up; what is still wanted is simply said again.
+//! Design: the durable state is `quorum-state` (epoch, leader, vote) and the log, and no message that depends on either
+//! is sent until the disk has confirmed the write. A [`Role`] has its own timers and no durable state. Requests to
+//! other voters are not queued: after every input, [`Raft::drive`] determines which requests the role needs and sends
+//! them on the free connections. A lost connection, a failed write or a new epoch therefore needs no cleanup, because
+//! any request that is still needed is sent again.
 //!
-//! Simplifications, beside Kafka: the voters are static (`controller.quorum.voters`, kraft.version 0); API versions
-//! between the members are fixed instead of negotiated; an append is one batch and one write, so
-//! `controller.quorum.append.linger.ms` has no effect; back-off after errors grows from
+//! Differences from Kafka: the voters are static (`controller.quorum.voters`, kraft.version 0); API versions between
+//! members are fixed instead of negotiated; an append is one batch and one write, so
+//! `controller.quorum.append.linger.ms` has no effect; and the backoff after errors grows from
 //! `controller.quorum.retry.backoff.ms` to half a second instead of being constant.
 
 mod announce;
@@ -63,7 +63,7 @@ use requests::{InFlight, Peer};
 use respond::HeldResponse;
 use state::Role;
 
-/// One replica of the metadata quorum, voting or observing.
+/// One replica of the metadata quorum: a voter or an observer.
 #[derive(Clone, Debug)]
 pub struct Raft {
     config: Arc<NodeConfig>,
@@ -71,15 +71,15 @@ pub struct Raft {
     is_voter: bool,
     rng: fastrand::Rng,
 
-    /// Durable, both of them.
+    /// The durable election state; `store` persists it.
     election: ElectionState,
     store: Store,
     log: MetadataLog,
 
     role: Role,
-    /// Counts phases: an answer to a request of an earlier phase may teach an epoch, and nothing else.
+    /// Counts role transitions. A response to a request from an earlier round can only reveal a newer epoch or leader.
     round: u64,
-    /// Never goes back while the process lives, and is forgotten when it dies (as in Kafka).
+    /// Never decreases while the process runs. As in Kafka, it is not persisted.
     high_watermark: Option<i64>,
 
     /// The other voters.
@@ -89,19 +89,19 @@ pub struct Raft {
     held: Vec<HeldResponse>,
     download: Option<SnapshotDownload>,
 
-    /// First offset that has not been given to the owner.
+    /// First offset that has not been delivered to the owner.
     delivered: i64,
-    /// Append time of the last record before it.
+    /// Append time of the last delivered record.
     delivered_timestamp: i64,
-    /// The last delivery stopped at its limit; wake at once for the rest.
+    /// Whether the last delivery hit its limit, so that an immediate wakeup is needed for the rest.
     has_more_to_deliver: bool,
-    /// The owner was told that this node leads.
+    /// Whether the owner has been notified that this node is the leader.
     announced: bool,
     events: Vec<RaftEvent>,
-    /// A clean shutdown was asked for; given up waiting for a successor then.
+    /// During a graceful shutdown, the time at which to stop waiting for a successor.
     shutdown: Option<Time>,
     shutdown_complete: bool,
-    /// The log's disk failed to keep what it took. This replica takes no further part.
+    /// The fatal error, such as a failed sync of the log, after which this replica no longer participates.
     failure: Option<String>,
     /// Whether the disk was full when `drive` last ran.
     was_full: bool,
@@ -109,9 +109,10 @@ pub struct Raft {
     now: Time,
 }
 
-/// What the machine that owns a quorum member does with it.
+/// The interface for the state machine that owns this replica.
 impl Raft {
-    /// A member of `controller.quorum.voters`. `dir` holds its log and `quorum-state` (`__cluster_metadata-0`).
+    /// Starts a voter, which must be in `controller.quorum.voters`. `dir` holds its log and `quorum-state`
+    /// (`__cluster_metadata-0`).
     pub fn voter(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         if !config.voters.iter().any(|v| v.id == config.node_id) {
             return Err(StartError::BadConfig {
@@ -123,20 +124,20 @@ impl Raft {
         Self::start(config, dir, true, ctx)
     }
 
-    /// A broker's replica: it follows, and neither votes nor leads.
+    /// Starts an observer: a broker's replica, which fetches the log but neither votes nor leads.
     pub fn observer(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let mut config = config.clone();
         if config.voters.iter().any(|voter| voter.id == config.node_id) {
-            // A node that is broker and controller keeps the log twice. What this copy holds must not count for the
-            // voter of the same id, so it reads without a name.
+            // A combined node has two replicas of the log. The observer's progress must not count for the voter with
+            // the same id, so it fetches without a replica id.
             config.node_id = NodeId(-1);
         }
         Self::start(&config, dir, false, ctx)
     }
 
-    /// Handles Fetch and FetchSnapshot of the metadata log, Vote, BeginQuorumEpoch, EndQuorumEpoch, DescribeQuorum.
-    /// Answers exactly once, now or later; while it is later, the connection is muted here, and unmuted with the answer.
-    /// `None`: the body cannot be read, and the connection is to be closed, as in Kafka.
+    /// Handles Fetch and FetchSnapshot for the metadata log, Vote, BeginQuorumEpoch, EndQuorumEpoch and DescribeQuorum.
+    /// Responds exactly once, now or later; the connection stays muted until a delayed response is sent. Returns `None`
+    /// if the body cannot be decoded, and the caller must then close the connection, as Kafka does.
     pub fn handle_request(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         self.now = ctx.now.mono;
         let understood = match to.api_key {
@@ -153,18 +154,18 @@ impl Raft {
         understood
     }
 
-    /// Whether this connection was opened by the quorum member.
+    /// Whether this replica opened the connection.
     pub fn owns(&self, conn: ConnId) -> bool {
         self.network.owns(conn)
     }
 
-    /// Whether this answer from the disk is the quorum member's.
+    /// Whether this replica issued the disk sync with this token.
     pub fn owns_token(&self, token: Token) -> bool {
         self.store.owns(token) || self.log.owns(token)
     }
 
-    /// Takes `Wake` always, `Closed` of every connection, `Opened` and `Frame` of connections it owns, and `Synced` of
-    /// tokens it owns. Others are ignored.
+    /// Handles `Wake`, `Closed` for any connection, `Opened` and `Frame` for its own connections, and `Synced` for its
+    /// own tokens. Ignores other inputs.
     pub fn handle_input(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { .. } | Input::Closed { .. } | Input::Frame { .. } => self.handle_connection(ctx, input),
@@ -180,38 +181,40 @@ impl Raft {
         self.drive(ctx);
     }
 
-    /// When it wants to be woken if nothing else happens before.
+    /// Returns the time at which it must next be woken.
     pub fn deadline(&self) -> Option<Time> {
         self.next_deadline()
     }
 
-    /// Appends the records as one atomic batch and returns the offset of the last. They are committed when they come
-    /// back as [`RaftEvent::Committed`], and lost if [`RaftEvent::LostLeadership`] comes first.
+    /// Appends the records as one atomic batch and returns the offset of the last. They are committed once delivered in
+    /// [`RaftEvent::Committed`], and must be treated as lost if [`RaftEvent::LostLeadership`] comes first.
     ///
     /// # Errors
-    /// [`NotLeader`] when this node does not lead `epoch`, or when its disk refuses (it has then resigned).
+    /// [`NotLeader`] if this node is not the leader of `epoch`, or if the disk write fails, in which case it has
+    /// resigned.
     pub fn append(&mut self, ctx: &mut Ctx<'_>, epoch: i32, records: Vec<Bytes>) -> Result<i64, NotLeader> {
         let result = self.append_as_leader(ctx, epoch, &records);
         self.drive(ctx);
         result
     }
 
-    /// What happened since the last call, in order.
+    /// Takes the events since the last call, in order.
     pub fn take_events(&mut self) -> Vec<RaftEvent> {
         std::mem::take(&mut self.events)
     }
 
-    /// Keeps the state below `end_offset` (which must be delivered: every record below it came as
-    /// [`RaftEvent::Committed`]) as a snapshot, and once it is durable drops the log below it.
+    /// Writes a snapshot of the state before `end_offset`, and deletes the log before that offset once the snapshot is
+    /// durable. All earlier records must have been delivered as [`RaftEvent::Committed`].
     pub fn create_snapshot(&mut self, ctx: &mut Ctx<'_>, end_offset: i64, epoch: i32, records: &[Bytes]) {
         self.write_snapshot(ctx, end_offset, epoch, records);
         self.drive(ctx);
     }
 
-    /// Begins a clean end: a leader resigns and names its successors. Done when [`Self::shutdown_complete`].
+    /// Starts a graceful shutdown: a leader resigns and names its preferred successors. Poll
+    /// [`Self::shutdown_complete`] for completion.
     pub fn shutdown(&mut self, ctx: &mut Ctx<'_>) {
         if self.shutdown.is_none() {
-            // Kafka waits here for a new leader for as long as it takes, and hangs when the quorum is gone.
+            // Use a timeout. Kafka waits indefinitely for a new leader, and hangs if the quorum is lost.
             self.shutdown = Some(ctx.now.mono.plus_ms(self.config.controller_quorum_fetch_timeout_ms));
             if self.is_leader() {
                 self.resign(ctx);
@@ -220,12 +223,13 @@ impl Raft {
         }
     }
 
-    /// After [`Self::shutdown`]: somebody else leads, nobody is waited for, or it took too long.
+    /// Whether [`Self::shutdown`] has finished: another node leads, there is nothing to wait for, or the wait timed
+    /// out.
     pub fn shutdown_complete(&self) -> bool {
         self.shutdown_complete
     }
 
-    /// The leader as this replica knows it.
+    /// Returns the current leader, if this replica knows it.
     pub fn leader(&self) -> Option<(NodeId, Endpoint)> {
         self.election.leader.and_then(|id| self.endpoint_of(id))
     }
@@ -234,12 +238,12 @@ impl Raft {
         self.election.epoch
     }
 
-    /// This node leads its epoch (though [`RaftEvent::BecameLeader`] may still be to come).
+    /// Whether this node is the leader of its epoch. [`RaftEvent::BecameLeader`] may not have been emitted yet.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// `None`: not known since this process started (or since this node was elected).
+    /// Returns the high watermark, or `None` if it is not yet known after startup or after this node's election.
     pub fn high_watermark(&self) -> Option<i64> {
         self.high_watermark
     }
@@ -252,12 +256,13 @@ impl Raft {
         self.log.start_offset()
     }
 
-    /// Its epoch and its vote in it. `None` while they are on their way to the disk, and nobody has heard of them.
+    /// Returns the epoch and this node's vote in it, or `None` while they are not yet durable and so have not been sent
+    /// to any node.
     pub fn durable_vote(&self) -> Option<(i32, Option<ReplicaKey>)> {
         self.store.is_durable().then_some((self.election.epoch, self.election.voted))
     }
 
-    /// Batches of the log from `offset` on, about `max_bytes` of them; empty when the disk cannot be read.
+    /// Returns about `max_bytes` of batches from `offset` on, or none if the disk cannot be read.
     pub fn batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         self.log.batches(disk, offset, max_bytes)
     }
@@ -267,8 +272,8 @@ impl Raft {
         self.log.is_full() || self.store.is_full()
     }
 
-    /// Why this replica takes no part any more: its disk lost what it had taken, or its leader asked it to forget
-    /// committed records. A new start reads the disk again.
+    /// Returns the reason that this replica stopped participating: its disk lost written data, or the leader required
+    /// it to truncate committed records. A restart reloads the state from disk.
     pub fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }
