@@ -1,10 +1,10 @@
-//! DeleteGroups: a group without members goes, with its offsets (KIP-229; `GroupCoordinatorShard.deleteGroups`).
+//! DeleteGroups: deletes empty groups and their offsets (KIP-229; `GroupCoordinatorShard.deleteGroups`).
 
 use super::{Env, Part, Then, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 use crate::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, group_records::GroupMetadataKey};
 
 impl Shard {
-    /// Those of the groups that live here.
+    /// Deletes `groups`, which all belong to this shard.
     pub(super) fn delete_groups(&mut self, env: &mut Env, groups: Vec<String>, gather: u64) {
         let mut records = Vec::new();
         let results = groups.into_iter().map(|group_id| {

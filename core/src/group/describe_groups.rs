@@ -1,4 +1,4 @@
-//! DescribeGroups: state and members of a group (`GroupMetadataManager.describeGroups`).
+//! DescribeGroups: a group's state and members (`GroupMetadataManager.describeGroups`).
 
 use super::{
     classic::{ClassicGroup, State},
@@ -6,7 +6,7 @@ use super::{
 };
 use crate::wire::{describe_groups::DescribedGroup, error::ErrorCode};
 
-/// From this version on a group that is not there is an error (KIP-1043); before, it is dead.
+/// First version in which an unknown group is an error (KIP-1043). Earlier versions report it as `Dead`.
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 6;
 
 impl Shard {
@@ -30,7 +30,7 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// What members said of themselves is shown only while it is in force.
+    /// Describes the group. The protocol and member metadata are included only while it is stable.
     pub(super) fn describe(&self) -> DescribedGroup {
         let protocol = self.protocol.as_deref().filter(|_| self.is_in(State::Stable));
         DescribedGroup {

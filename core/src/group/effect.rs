@@ -1,4 +1,4 @@
-//! What groups want of their broker: answers to send. And how they go on when their records are safe.
+//! The group coordinator's effects (responses for the broker to send) and its continuations for completed writes.
 
 use std::collections::BTreeMap;
 
@@ -24,13 +24,13 @@ use crate::{
 #[derive(Clone, Debug)]
 pub enum Effect {
     Answer(Reply, Answer),
-    /// A part of an answer about several groups is there.
+    /// One part of a multi-group response is ready.
     Gathered(u64, Part),
-    /// A transaction has ended in a partition of `__consumer_offsets`, or why not.
+    /// The result of writing a transaction marker to a `__consumer_offsets` partition.
     Marked(MarkerPart, Result<(), ErrorCode>),
 }
 
-/// A whole answer, by its API.
+/// A complete response to one of the group APIs.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Answer {
     Join(JoinGroupResponse),
@@ -44,22 +44,22 @@ pub enum Answer {
     DeleteGroups(DeleteGroupsResponse),
 }
 
-/// How to go on when records are on every in-sync replica, or cannot be.
+/// The action to take once a write is replicated to all in-sync replicas, or has failed.
 #[derive(Clone, Debug)]
 pub enum Then {
-    /// Nobody waits.
+    /// No request is waiting.
     Nothing,
-    /// The answer; if the write failed, the same answer with an error everywhere.
+    /// Send the response, with the error set throughout if the write failed.
     Answer(Reply, Answer),
-    /// A join made a group: if the write fails it never was.
+    /// A JoinGroup created this group. Remove it if the write fails.
     NewGroup { group: String },
-    /// The leader's assignment: members may have it now.
+    /// Distribute the leader's assignment to the members.
     Assignment { group: String, generation: i32, assignments: BTreeMap<String, Bytes> },
-    /// A static member came back under a new id without a rebalance (KIP-345).
+    /// Complete the rejoin of a static member that got a new id without a rebalance (KIP-345).
     StaticRejoin(Box<StaticRejoin>),
-    /// One part of an answer that is collected from several groups.
+    /// Deliver one part of a multi-group response.
     Part { gather: u64, part: Part },
-    /// The end of a transaction.
+    /// Report the result of writing a transaction marker.
     Marked(MarkerPart),
 }
 
@@ -75,7 +75,7 @@ pub struct StaticRejoin {
     pub old_session_timeout_ms: i32,
 }
 
-/// A group's part in an answer about several.
+/// One shard's or group's part of a multi-group response.
 #[derive(Clone, Debug)]
 pub enum Part {
     Deleted(Vec<DeletableGroupResult>),
@@ -105,7 +105,7 @@ answers! {
 }
 
 impl Answer {
-    /// The answer to the same request after its write failed.
+    /// Converts the response into an error response to the same request.
     pub fn with_error(self, error: ErrorCode) -> Self {
         let error_code = error.code();
         match self {
@@ -115,7 +115,7 @@ impl Answer {
             Self::Leave(_) => LeaveGroupResponse { error_code, ..Default::default() }.into(),
             Self::OffsetCommit(mut response) => {
                 for part in response.topics.iter_mut().flat_map(|t| &mut t.partitions) {
-                    // What was refused for its own reasons keeps them.
+                    // A partition that was already rejected keeps its own error.
                     if part.error_code == 0 {
                         part.error_code = error_code;
                     }

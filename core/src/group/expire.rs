@@ -1,5 +1,5 @@
-//! Forgetting offsets that nobody has used for `offsets.retention.minutes`, and groups that have neither members nor
-//! offsets (KIP-211; `OffsetMetadataManager.cleanupExpiredOffsets`, `ClassicGroup.offsetExpirationCondition`).
+//! Expires offsets that have been unused for `offsets.retention.minutes`, and groups with neither members nor offsets
+//! (KIP-211; `OffsetMetadataManager.cleanupExpiredOffsets`, `ClassicGroup.offsetExpirationCondition`).
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use super::{
 };
 use crate::id::Uuid;
 
-/// One write holds at most so many tombstones; the rest goes with the next.
+/// Maximum number of tombstones per write.
 const RECORDS_MAX: usize = 1000;
 
 impl Shard {
@@ -45,9 +45,9 @@ impl Shard {
         }
     }
 
-    /// A topic was deleted: what was read of it is of no more use (`onTopicsDeleted`).
+    /// Deletes the offsets of a deleted topic (`onTopicsDeleted`).
     pub(super) fn topic_deleted(&mut self, env: &mut Env, topic: &str, topic_id: Uuid) {
-        assert!(env.image.topic_by_id(topic_id).is_none(), "offsets of {topic} are still of use");
+        assert!(env.image.topic_by_id(topic_id).is_none(), "cannot delete the offsets of {topic}: the topic still exists");
         let gone = self.offsets.deletable().filter(|(_, p, id)| p.topic == topic && (id.is_zero() || *id == topic_id));
         let gone: BTreeSet<_> = gone.map(|(group, partition, _)| (group, partition)).collect();
         let records: Vec<_> = gone.into_iter().map(|(group, partition)| tombstone(group, partition)).collect();
@@ -57,21 +57,21 @@ impl Shard {
     }
 }
 
-/// From when on an offset's retention counts.
+/// Returns the time from which an offset's retention period is measured.
 type Since = fn(&ClassicGroup, &OffsetAndMetadata) -> i64;
 
 impl ClassicGroup {
-    /// `None`: nothing of this group expires now.
+    /// Returns the group's expiration rule, or `None` if its offsets cannot expire in the current state.
     fn expiration(&self) -> Option<Since> {
         match (&self.protocol_type, self.state) {
-            // Simple: since each was committed.
+            // A simple group: measure from each offset's commit.
             (None, _) => Some(|_, offset| offset.commit_timestamp_ms),
-            // Since the last member left.
+            // An empty group: measure from when the last member left.
             (Some(_), State::Empty) => Some(|group, offset| match group.state_since_ms {
                 -1 => offset.commit_timestamp_ms,
                 since => since,
             }),
-            // Of topics that it no longer reads: since each was committed.
+            // A stable consumer group: offsets of unsubscribed topics expire, measured from each commit.
             (Some(_), State::Stable) if self.uses_consumer_protocol() && self.subscribed_topics.is_some() => {
                 Some(|_, offset| offset.commit_timestamp_ms)
             }

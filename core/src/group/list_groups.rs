@@ -6,7 +6,8 @@ use crate::wire::list_groups::{ListGroupsRequest, ListedGroup};
 
 impl Shard {
     pub(super) fn list<'a>(&'a self, request: &'a ListGroupsRequest) -> impl Iterator<Item = ListedGroup> + 'a {
-        // Kafka trims the states as Java does, and not the types (`GroupMetadataManager.listGroups`).
+        // Kafka applies Java's `trim` to the state filters but not to the type filters
+        // (`GroupMetadataManager.listGroups`).
         let state = |asked: &str, state: &str| asked.trim_matches(|c| c <= ' ').eq_ignore_ascii_case(state);
         let kind = |asked: &str, kind: &str| asked.eq_ignore_ascii_case(kind);
         self.groups.values().map(super::classic::ClassicGroup::listed).filter(move |group| {

@@ -1,4 +1,4 @@
-//! OffsetCommit: a group stores how far it has read (`OffsetMetadataManager.commitOffset`).
+//! OffsetCommit: stores a group's consumed offsets (`OffsetMetadataManager.commitOffset`).
 
 use super::{
     Env, Then,
@@ -18,11 +18,12 @@ use crate::{
     },
 };
 
-/// From this version on a group that is not there is called by its own error (KIP-848).
+/// First version that returns `GROUP_ID_NOT_FOUND` for an unknown group (KIP-848).
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 9;
 
 impl Shard {
-    /// `response` has the partitions of `request` in the same order; those with an error were refused before.
+    /// Handles OffsetCommit. `response` lists the request's partitions in the same order; those that already have an
+    /// error are skipped.
     pub(super) fn offset_commit(
         &mut self,
         env: &mut Env,
@@ -81,7 +82,7 @@ impl Shard {
         let generation = request.generation_id_or_member_epoch;
         let Some(group) = self.groups.get_mut(&request.group_id) else {
             return match generation {
-                // Offsets alone, of somebody who assigns partitions by hand.
+                // A consumer with manual assignment commits offsets without joining a group.
                 ..0 => Ok(()),
                 _ if version >= GROUP_ID_NOT_FOUND_SINCE => Err(ErrorCode::GroupIdNotFound),
                 _ => Err(ErrorCode::IllegalGeneration),
@@ -106,7 +107,7 @@ impl ClassicGroup {
         if self.is_in(State::Dead) {
             return Err(ErrorCode::CoordinatorNotAvailable);
         }
-        // Nobody is in the group whose offsets could be trampled on.
+        // An empty group has no members whose offsets this commit could overwrite.
         if generation < 0 && self.is_in(State::Empty) {
             return Ok(());
         }
@@ -118,12 +119,12 @@ impl ClassicGroup {
         } else if !self.is_in(State::Empty) {
             return Err(ErrorCode::UnknownMemberId);
         }
-        // The next generation has begun for this member, which does not know yet what it will own.
+        // The member is in the new generation, but has not received its assignment yet.
         if self.is_in(State::CompletingRebalance) { Err(ErrorCode::RebalanceInProgress) } else { Ok(()) }
     }
 }
 
-/// Kafka counts as Java does, in UTF-16 units.
+/// Whether `metadata` exceeds `offset.metadata.max.bytes`. Like Kafka, counts UTF-16 code units.
 pub(super) fn is_too_large(config: &NodeConfig, metadata: Option<&str>) -> bool {
     metadata.map_or(0, |metadata| metadata.encode_utf16().count()) as u64 > config.offset_metadata_max_bytes
 }

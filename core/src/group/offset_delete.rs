@@ -1,4 +1,5 @@
-//! OffsetDelete: forgets offsets of topics that nobody in the group reads (KIP-496; `OffsetMetadataManager.deleteOffsets`).
+//! OffsetDelete: deletes the offsets of topics that the group does not subscribe to (KIP-496;
+//! `OffsetMetadataManager.deleteOffsets`).
 
 use super::{Env, Then, classic::State, record::GroupRecord, shard::Shard};
 use crate::{
@@ -12,7 +13,8 @@ use crate::{
 };
 
 impl Shard {
-    /// `response` has the partitions of `request` in the same order; those with an error were refused before.
+    /// Handles OffsetDelete. `response` lists the request's partitions in the same order; those that already have an
+    /// error are skipped.
     pub(super) fn offset_delete(
         &mut self,
         env: &mut Env,
@@ -25,7 +27,7 @@ impl Shard {
             Some(group) => match group.state {
                 State::Dead => Err(ErrorCode::GroupIdNotFound),
                 State::Empty => Ok(group),
-                // What members of another protocol read cannot be told.
+                // The subscriptions of members that use another protocol type are unknown.
                 _ if !group.uses_consumer_protocol() => Err(ErrorCode::NonEmptyGroup),
                 _ => Ok(group),
             },

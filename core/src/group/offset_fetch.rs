@@ -1,4 +1,4 @@
-//! OffsetFetch: how far a group has read (`OffsetMetadataManager.fetchOffsets`, `fetchAllOffsets`).
+//! OffsetFetch: returns a group's committed offsets (`OffsetMetadataManager.fetchOffsets`, `fetchAllOffsets`).
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,8 @@ use crate::{
 };
 
 impl Shard {
-    /// The group's offsets of those partitions, or of all it has that may be told. `latest`: with those that are not safe yet.
+    /// Returns the group's offsets for `topics`, or for all authorized topics if it is `None`. With `latest`, includes
+    /// offsets that are not yet replicated.
     pub(super) fn offset_fetch(
         &self,
         group_id: &str,
@@ -44,12 +45,13 @@ impl Shard {
     fn fetch_topic(&self, group: &str, topic: &OffsetFetchRequestTopics, latest: bool) -> OffsetFetchResponseTopics {
         let partitions = topic.partition_indexes.iter().map(|&partition_index| {
             let partition = TopicPartition::new(topic.name.as_str(), partition_index);
-            // Whoever asks for what is stable does not begin where a transaction may yet move it (KIP-447).
+            // A consumer that requires stable offsets must not start from one that an open transaction may change
+            // (KIP-447).
             if latest && self.offsets.is_unstable(group, &partition) && !bug!(UnstableOffsetsTold) {
                 return no_offset(partition_index, ErrorCode::UnstableOffsetCommit.code());
             }
             let found = self.offsets.get(group, &partition, latest || bug!(UnsafeOffsetsTold));
-            // An offset of a topic that had this name before is none of this one.
+            // Ignore an offset of an earlier topic with the same name.
             let another = |id: Uuid| !id.is_zero() && !topic.topic_id.is_zero() && id != topic.topic_id;
             match found.filter(|o| !another(o.topic_id)) {
                 Some(o) => OffsetFetchResponsePartitions {
@@ -78,7 +80,7 @@ impl Shard {
     }
 }
 
-/// Nothing of what was asked for, because of `error`. Only version 1 has room for the partitions then.
+/// Builds a group-level error response. Only version 1 serializes the per-partition errors.
 pub(super) fn refused(group: &OffsetFetchRequestGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
     let topics = group.topics.iter().flatten().map(|topic| refused_topic(topic, error)).collect();
     OffsetFetchResponseGroup { group_id: group.group_id.clone(), topics, error_code: error.code() }
@@ -92,7 +94,7 @@ fn refused_topic(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFe
     }
 }
 
-/// How "nothing" is said.
+/// Builds the response entry for a partition that has no offset.
 pub(super) fn no_offset(partition_index: i32, error_code: i16) -> OffsetFetchResponsePartitions {
     OffsetFetchResponsePartitions {
         partition_index,

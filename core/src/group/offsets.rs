@@ -1,5 +1,5 @@
-//! How far groups have read (`OffsetMetadataManager.Offsets`). Writers see what was appended last, readers only what is on
-//! every in-sync replica: an offset that a failover could take back is told to nobody.
+//! The offsets that groups have committed (`OffsetMetadataManager.Offsets`). Writers see the latest appended state.
+//! Readers see only what all in-sync replicas have, so an offset that a failover could lose is never returned.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,14 +12,14 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetAndMetadata {
     pub offset: i64,
-    /// Of the last record read; -1: not known.
+    /// Leader epoch of the last record consumed, or -1 if unknown.
     pub leader_epoch: i32,
     pub metadata: String,
     pub commit_timestamp_ms: i64,
-    /// Only clients of old may say when an offset is to be forgotten.
+    /// An explicit expiration time, which only old clients can set.
     pub expire_timestamp_ms: Option<i64>,
     pub topic_id: Uuid,
-    /// Where its record stands in the log.
+    /// Offset of this commit's record in `__consumer_offsets`.
     pub at: i64,
 }
 
@@ -29,9 +29,9 @@ type OfGroup = BTreeMap<TopicPartition, OffsetAndMetadata>;
 pub struct Offsets {
     latest: BTreeMap<String, OfGroup>,
     committed: BTreeMap<String, OfGroup>,
-    /// Written and not yet on every in-sync replica, by place in the log.
+    /// Changes that are written but not yet replicated to all in-sync replicas, in log order.
     pending: VecDeque<Pending>,
-    /// By producer, those whose transaction is open.
+    /// Offsets in open transactions, by producer id.
     transactional: BTreeMap<i64, Waiting>,
 }
 
@@ -44,7 +44,7 @@ struct Pending {
 }
 
 impl Offsets {
-    /// A record at offset `at` of the log; without a value it is a tombstone.
+    /// Applies the record at log offset `at`. A record without a value is a tombstone.
     pub fn replay(&mut self, at: i64, key: &OffsetCommitKey, value: Option<&OffsetCommitValue>) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         let value = value.map(|value| OffsetAndMetadata::of_record(at, value));
@@ -66,13 +66,14 @@ impl Offsets {
         });
     }
 
-    /// An offset that counts when the transaction of `producer_id` is committed.
+    /// Adds a pending offset, which takes effect when the transaction of `producer_id` commits.
     pub fn wait(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
     }
 
-    /// The marker at `at` ends it. An offset that was committed since without a transaction stays.
+    /// Applies the transaction marker at log offset `at`. An offset whose record is later in the log than the
+    /// transaction's takes precedence.
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
         for ((group, partition), (recorded_at, value)) in waited.filter(|_| committed || bug!(AbortedOffsetsCount)) {
@@ -84,7 +85,7 @@ impl Offsets {
         }
     }
 
-    /// Whether an open transaction may yet change it.
+    /// Whether an open transaction has a pending offset for this group and partition.
     pub fn is_unstable(&self, group: &str, partition: &TopicPartition) -> bool {
         !self.transactional.is_empty() && {
             let key = (group.to_owned(), partition.clone());
@@ -92,7 +93,7 @@ impl Offsets {
         }
     }
 
-    /// Whether an open transaction may yet change any of the group's.
+    /// Whether an open transaction has any pending offset for this group.
     pub fn has_unstable(&self, group: &str) -> bool {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
     }
@@ -116,7 +117,7 @@ impl Offsets {
         waiting.map(|((group, partition), (_, value))| (group.as_str(), partition, value.topic_id))
     }
 
-    /// Every in-sync replica has what is before `high_watermark`.
+    /// Makes the changes before `high_watermark` visible to readers.
     pub fn commit(&mut self, high_watermark: i64) {
         while let Some(pending) = self.pending.pop_front_if(|p| p.at < high_watermark) {
             set(&mut self.committed, &pending.group, pending.partition, pending.value);
@@ -127,7 +128,7 @@ impl Offsets {
         !self.pending.is_empty()
     }
 
-    /// A group's offsets: what was written last, or what readers may know.
+    /// Returns a group's offsets: the latest written if `latest` is set, otherwise only the replicated ones.
     pub fn of(&self, group: &str, latest: bool) -> impl Iterator<Item = (&TopicPartition, &OffsetAndMetadata)> {
         if latest { &self.latest } else { &self.committed }.get(group).into_iter().flatten()
     }

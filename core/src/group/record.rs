@@ -1,4 +1,4 @@
-//! A record of `__consumer_offsets`: its key, its value or tombstone, as bytes and back
+//! Encodes and decodes the records of `__consumer_offsets`: keys, values and tombstones
 //! (`GroupCoordinatorRecordHelpers`, `GroupCoordinatorRecordSerde`).
 
 use bytes::Bytes;
@@ -13,11 +13,11 @@ use crate::{
 };
 
 const OFFSET_COMMIT: i16 = 1;
-/// How Kafka up to 0.8.2 numbered the same.
+/// The key type that Kafka used for offset commits up to 0.8.2.
 const LEGACY_OFFSET_COMMIT: i16 = 0;
 const GROUP_METADATA: i16 = 2;
 
-/// What Kafka 4.3.1 writes. Version 1 of an offset is the only one that can carry when it expires.
+/// The value versions that Kafka 4.3.1 writes. Only version 1 of an offset commit has an expiration time.
 const OFFSET_VERSION: i16 = 4;
 const EXPIRING_OFFSET_VERSION: i16 = 1;
 const GROUP_VERSION: i16 = 3;
@@ -26,7 +26,7 @@ const GROUP_VERSION: i16 = 3;
 pub enum GroupRecord {
     Offset(OffsetCommitKey, Option<OffsetCommitValue>),
     Group(GroupMetadataKey, Option<GroupMetadataValue>),
-    /// Of a kind of group that the lab does not have; kept in the log, otherwise left alone.
+    /// A record type that the lab does not implement. It stays in the log and is otherwise ignored.
     Unknown(i16),
 }
 
@@ -49,7 +49,7 @@ impl CoordinatorRecord for GroupRecord {
         fn value(version: i16, message: &impl Message) -> Bytes {
             let mut writer = Writer::new();
             writer.i16(version);
-            message.encode(version, &mut writer).expect("what does not fit is ignorable");
+            message.encode(version, &mut writer).expect("fields missing from this version are ignorable");
             writer.into_bytes()
         }
         match self {

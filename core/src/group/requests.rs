@@ -1,4 +1,5 @@
-//! Requests about one group: checked for what the group need not be known for, then handed to its partition.
+//! Single-group requests: runs the checks that need no group state, then dispatches each request to its group's
+//! partition.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -85,7 +86,7 @@ impl GroupCoordinator {
         });
         match served {
             Ok(()) => {}
-            // While the groups are being loaded nobody loses their membership.
+            // Report success while loading, so that members stay in the group.
             Err(ErrorCode::CoordinatorLoadInProgress) => self.answer(ctx, again, response(ErrorCode::None)),
             Err(error) => self.answer(ctx, again, response(error)),
         }
@@ -107,7 +108,7 @@ impl GroupCoordinator {
         let served = self.runtime.serve(ctx, image, partition, |shard, env| match shard.groups.get_mut(&group_id) {
             Some(group) => {
                 let response = group.leave(env, version, members);
-                // What the group wrote because of it goes before.
+                // Respond only after the records that the leave caused are committed.
                 env.append(Vec::new(), Then::Answer(reply, response.into()));
             }
             None => {
@@ -120,7 +121,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// `response`: the same partitions in the same order; what has an error was refused before.
+    /// Handles OffsetCommit. `response` lists the request's partitions in the same order; those that already have an
+    /// error are skipped.
     pub fn offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -161,13 +163,13 @@ impl GroupCoordinator {
 }
 
 impl Shard {
-    /// A join may make the group it is for.
+    /// Handles JoinGroup, creating the group if it does not exist.
     fn join(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest) {
         let id = request.group_id.as_str();
         if let Some(group) = self.groups.get_mut(id) {
             return group.join(env, caller, request);
         }
-        // Only who has no id yet can be the first.
+        // Only a member without an id can create a group.
         if request.member_id != UNKNOWN_MEMBER_ID {
             return env.answer(caller.reply, refuse_join(&request.member_id, ErrorCode::UnknownMemberId));
         }

@@ -1,5 +1,5 @@
-//! The service that groups' clients are answered by (`GroupCoordinatorService`): requests go to the group's partition
-//! (`requests`, `several`), where the [`Shard`] decides. The runtime does the rest.
+//! The group coordinator (`GroupCoordinatorService`). It routes each request to its group's partition, where the
+//! [`Shard`] handles it. The coordinator runtime handles loading, writes and timers.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -39,7 +39,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// The partitions of this broker, also those that are being loaded.
+    /// Returns the partitions that this broker coordinates, including those still loading.
     pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<Shard>)> {
         self.runtime.contexts()
     }
@@ -49,13 +49,13 @@ impl GroupCoordinator {
         self.runtime.partition_for(image, group)
     }
 
-    /// When the session of a member ends if nothing is heard of it.
+    /// Returns the time at which the member's session expires without another heartbeat.
     pub fn session_ends(&self, partition: i32, group: &str, member: &str) -> Option<Time> {
         let what = What::Session { member: member.to_owned() };
         self.runtime.timer(partition, &GroupTimer { group: group.to_owned(), what })
     }
 
-    /// Topics were deleted, by name and id: groups forget what they read of them (`onMetadataUpdate`).
+    /// Deletes all groups' offsets for the deleted topics, given by name and id (`onMetadataUpdate`).
     pub fn topics_deleted(&mut self, ctx: &mut Ctx, image: &MetadataImage, deleted: &[(String, Uuid)]) {
         for (name, id) in deleted {
             self.runtime.serve_all(ctx, image, |shard, env| shard.topic_deleted(env, name, *id));
@@ -74,7 +74,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Answers at once, without a group.
+    /// Responds immediately, without going through a shard.
     pub(super) fn answer(&mut self, ctx: &mut Ctx, mut reply: Reply, answer: impl Into<Answer>) {
         reply.cause = ctx.out.cause();
         self.runtime.tell(Effect::Answer(reply, answer.into()));

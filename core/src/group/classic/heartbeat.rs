@@ -1,4 +1,5 @@
-//! Heartbeat: a member is alive, and learns of a rebalance (`GroupMetadataManager.classicGroupHeartbeatToClassicGroup`).
+//! Heartbeat: keeps a member's session alive and notifies it of a rebalance
+//! (`GroupMetadataManager.classicGroupHeartbeatToClassicGroup`).
 
 use super::{ClassicGroup, State};
 use crate::{
@@ -25,7 +26,7 @@ impl ClassicGroup {
                 }
                 ErrorCode::RebalanceInProgress
             }
-            // While the assignment is worked out there is nothing to tell.
+            // A member that is waiting for the assignment need not rejoin, so there is no error.
             State::CompletingRebalance | State::Stable => {
                 self.refresh_session(env, &request.member_id);
                 ErrorCode::None

@@ -1,4 +1,5 @@
-//! JoinGroup: into the group, or into its next generation (`GroupMetadataManager.classicGroupJoinToClassicGroup`).
+//! JoinGroup: adds a member to the group or to its next generation
+//! (`GroupMetadataManager.classicGroupJoinToClassicGroup`).
 
 use super::{ClassicGroup, State, Unreadable, member::Member, rebalance::refuse_join};
 use crate::{
@@ -10,11 +11,11 @@ use crate::{
     },
 };
 
-/// From this version on a new member gets its id first and joins with it (KIP-394).
+/// First version in which a new member must get its id and then rejoin with it (KIP-394).
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;
-/// From this version on a leader can be told that nothing is to be shared out (KIP-814).
+/// First version in which the response can instruct the leader to skip the assignment (KIP-814).
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
-/// How long a new member's join is parked before the member is given up; its session timeout would be too short.
+/// Timeout for a new member's pending JoinGroup. Its session timeout would be too short.
 const NEW_MEMBER_JOIN_TIMEOUT_MS: u64 = 5 * 60 * 1000;
 
 impl ClassicGroup {
@@ -33,7 +34,8 @@ impl ClassicGroup {
         }
     }
 
-    /// `group.max.size` (KIP-389); while members join, those count that did already.
+    /// Whether `group.max.size` allows this member (KIP-389). During a rebalance, only members that have rejoined
+    /// count.
     fn accepts(&self, env: &Env, member_id: &str) -> bool {
         let max = usize::try_from(env.config.group_max_size).unwrap_or(usize::MAX);
         match self.state {
@@ -68,7 +70,7 @@ impl ClassicGroup {
     fn join_known(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest) {
         let member_id = request.member_id.as_str();
         let instance_id = request.group_instance_id.as_deref();
-        // Kafka takes a pending member that names an instance for a bug of its own, and answers as with any of those.
+        // Kafka treats a pending member with an instance id as an internal error.
         if self.pending_join.contains(member_id) && instance_id.is_some() {
             return env.answer(caller.reply, refuse_join(UNKNOWN_MEMBER_ID, ErrorCode::UnknownServerError));
         }
@@ -83,13 +85,13 @@ impl ClassicGroup {
             State::PreparingRebalance => {
                 self.update_and_rebalance(env, caller, request, "a member rejoined");
             }
-            // The answer got lost: it is given once more.
+            // The member probably missed the response, so send it again.
             State::CompletingRebalance if unchanged => {
                 let members = if self.is_leader(member_id) { self.join_members() } else { Vec::new() };
                 let response = JoinGroupResponse { members, ..self.join_response(member_id) };
                 env.answer(caller.reply, response);
             }
-            // The leader joins again when the topics changed: there is something new to share out.
+            // The leader rejoins when topic metadata changes, which requires a new assignment.
             State::Stable if self.is_leader(member_id) => {
                 self.update_and_rebalance(env, caller, request, "the group leader rejoined");
             }
@@ -142,34 +144,34 @@ impl ClassicGroup {
         self.tell_if_in_vain(env, &request.member_id, begun);
     }
 
-    /// No generation could begin, and this join was the last that it waited for.
+    /// Fails the member's JoinGroup if it completed the join phase but the new generation could not start.
     fn tell_if_in_vain(&mut self, env: &mut Env, member_id: &str, begun: Result<(), Unreadable>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
         {
-            self.members.get_mut(member_id).expect("it has just joined").joined_in_vain = true;
+            self.members.get_mut(member_id).expect("the member has just joined").joined_in_vain = true;
             let error_code = ErrorCode::UnknownServerError.code();
             env.answer(reply, JoinGroupResponse { error_code, ..Default::default() });
         }
     }
 
-    /// Takes over what the member says of itself now, and parks its join.
+    /// Updates the member's protocols and timeouts from the request, and holds its JoinGroup until the join phase ends.
     fn update_member(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, member_id: &str) {
-        let member = self.members.get_mut(member_id).expect("it was found before");
+        let member = self.members.get_mut(member_id).expect("the member was validated");
         member.protocols = request.protocols.iter().map(|p| (p.name.clone(), p.metadata.clone())).collect();
         member.rebalance_timeout_ms = rebalance_timeout_ms(&caller.reply, request);
         member.session_timeout_ms = request.session_timeout_ms;
-        // The client gave up on its earlier request, or it would not be here. Kafka leaves that one without an answer.
+        // A new JoinGroup means that the client abandoned any earlier one, to which Kafka never responds.
         member.joined_in_vain = false;
         if let Some(earlier) = member.awaiting_join.replace(caller.reply) {
             env.answer(earlier, refuse_join(member_id, ErrorCode::RebalanceInProgress));
         }
     }
 
-    /// A static member came back without its id: it takes the place of who it was (KIP-345,
+    /// Handles a static member that rejoins without a member id: it replaces its previous incarnation (KIP-345,
     /// `updateStaticMemberThenRebalanceOrCompleteJoin`).
     fn rejoin_static(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, old: &str, new: &str) {
-        let instance_id = request.group_instance_id.clone().expect("only static members come here");
+        let instance_id = request.group_instance_id.clone().expect("a static member has an instance id");
         let rejoin = self.replace_static(env, &instance_id, old, new);
         let version = caller.reply.version;
         self.refresh_session(env, new);
@@ -183,7 +185,7 @@ impl ClassicGroup {
         });
         let begun = match self.state {
             State::Stable if self.select_protocol() == self.protocol => {
-                // The generation goes on as if nothing had happened, but the log must know the new id first.
+                // No rebalance is needed, but the new member id must be persisted before the response is sent.
                 let (key, value) = self.to_record(&self.assignments());
                 debug_assert!(version >= 5, "instance ids came with version 5");
                 env.append(vec![GroupRecord::Group(key, Some(value))], Then::StaticRejoin(Box::new(rejoin)));
@@ -197,7 +199,7 @@ impl ClassicGroup {
         self.tell_if_in_vain(env, new, begun);
     }
 
-    /// Puts the member under its new id; whoever still waits under the old one is fenced.
+    /// Moves a static member to its new id, and fences any requests still pending under the old one.
     fn replace_static(&mut self, env: &mut Env, instance_id: &str, old: &str, new: &str) -> StaticRejoin {
         let old_leader = self.leader.clone();
         if let Some(reply) = self.take_join(old) {
@@ -230,7 +232,7 @@ impl ClassicGroup {
         rejoin
     }
 
-    /// The log knows the new id of a static member, or never will.
+    /// Completes a static member's rejoin once its new id is persisted, or rolls it back if the write failed.
     pub(in crate::group) fn static_rejoined(
         &mut self,
         env: &mut Env,
@@ -248,14 +250,15 @@ impl ClassicGroup {
                     response.skip_assignment = is_leader;
                     response.members = if is_leader { self.join_members() } else { Vec::new() };
                 } else {
-                    // It must not take itself for the leader, or it would share out what is shared out.
+                    // Report the old leader id, so that the member does not consider itself the leader and compute a
+                    // new assignment.
                     response.leader = old_leader;
                 }
                 env.answer(reply, response);
             }
             Err(error) if self.members.contains_key(new) => {
                 let reply = self.take_join(new);
-                let member = self.members.get_mut(new).expect("it was just seen");
+                let member = self.members.get_mut(new).expect("checked by the match guard");
                 member.protocols.clone_from(&rejoin.old_protocols);
                 member.rebalance_timeout_ms = rejoin.old_rebalance_timeout_ms;
                 member.session_timeout_ms = rejoin.old_session_timeout_ms;
@@ -275,7 +278,7 @@ impl ClassicGroup {
     }
 }
 
-/// Version 0 had one timeout for both.
+/// Returns the request's rebalance timeout. Version 0 has none and uses the session timeout.
 fn rebalance_timeout_ms(reply: &crate::reply::Reply, request: &JoinGroupRequest) -> i32 {
     if reply.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms }
 }

@@ -1,4 +1,4 @@
-//! LeaveGroup: out of the group without waiting for a session to end, several at a time since version 3 (KIP-345;
+//! LeaveGroup: removes members without waiting for their sessions to expire, in batches since version 3 (KIP-345;
 //! `GroupMetadataManager.classicGroupLeaveToClassicGroup`).
 
 use super::{ClassicGroup, State};
@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// Before, one member at a time, whose error is the answer's own.
+/// First version with a list of members. Earlier versions have one member, whose error is the top-level error.
 const BATCHED_SINCE: i16 = 3;
 
 impl ClassicGroup {
@@ -48,7 +48,7 @@ impl ClassicGroup {
     fn leave_one(&mut self, env: &mut Env, member: &MemberIdentity) -> Result<(), ErrorCode> {
         let why = member.reason.as_deref().filter(|r| !r.is_empty()).unwrap_or("LeaveGroup request");
         if member.member_id == UNKNOWN_MEMBER_ID {
-            // An administrator sends static members away by their instance id alone.
+            // An administrator can remove a static member by instance id alone.
             let known = member.group_instance_id.as_ref().and_then(|i| self.static_members.get(i)).cloned();
             let member_id = known.ok_or(ErrorCode::UnknownMemberId)?;
             self.expel(env, &member_id, why);

@@ -18,16 +18,18 @@ pub struct Member {
     pub client_host: String,
     pub rebalance_timeout_ms: i32,
     pub session_timeout_ms: i32,
-    /// How it can share partitions out, the one it likes best first, each with its own metadata.
+    /// The supported protocols (assignors) with their metadata, in order of preference.
     pub protocols: Vec<(String, Bytes)>,
     pub assignment: Bytes,
-    /// Its JoinGroup, parked until the join phase ends.
+    /// The member's JoinGroup request, held until the join phase ends.
     pub awaiting_join: Option<Reply>,
-    /// It came to the join phase, which failed with its JoinGroup: it was told so, and counts as there.
+    /// Whether the member's JoinGroup failed because the generation could not start. It received an error, but still
+    /// counts as joined.
     pub joined_in_vain: bool,
-    /// Its SyncGroup, parked until the assignment is stored.
+    /// The member's SyncGroup request, held until the assignment is stored.
     pub awaiting_sync: Option<Reply>,
-    /// It has not been through a join phase yet; then no heartbeat is expected and its parked join does not count as one.
+    /// Whether the member has yet to complete a join phase. If so, no heartbeat is expected, and its pending JoinGroup
+    /// does not count as one.
     pub is_new: bool,
 }
 
@@ -40,23 +42,23 @@ impl Member {
         self.awaiting_join.is_some() || self.joined_in_vain
     }
 
-    /// Whoever waits for us need not send heartbeats.
+    /// Whether a pending JoinGroup or SyncGroup exempts the member from sending heartbeats.
     pub fn has_satisfied_heartbeat(&self) -> bool {
         !self.is_new && (self.is_awaiting_join() || self.awaiting_sync.is_some())
     }
 
-    /// Same protocols in the same order with the same metadata: nothing to rebalance for.
+    /// Whether `protocols` equal the member's in names, order and metadata, so that no rebalance is needed.
     pub fn matches(&self, protocols: &[JoinGroupRequestProtocol]) -> bool {
         self.protocols.len() == protocols.len()
             && self.protocols.iter().zip(protocols).all(|((name, data), p)| *name == p.name && *data == p.metadata)
     }
 
-    /// Its metadata under that protocol.
+    /// Returns the member's metadata for `protocol`.
     pub fn metadata(&self, protocol: &str) -> Bytes {
         self.protocols.iter().find(|(name, _)| name == protocol).map(|(_, data)| data.clone()).unwrap_or_default()
     }
 
-    /// The first of its protocols that everybody supports.
+    /// Returns the member's most preferred protocol among `candidates`.
     pub fn vote<'a>(&self, candidates: &[&'a str]) -> Option<&'a str> {
         self.protocols.iter().find_map(|(name, _)| candidates.iter().find(|c| **c == name).copied())
     }
@@ -72,7 +74,7 @@ impl Member {
         }
     }
 
-    /// As the group's record has it.
+    /// Builds the member's entry in the group metadata record.
     pub fn to_record(&self, protocol: &str, assignment: Bytes) -> MemberMetadata {
         MemberMetadata {
             member_id: self.id.clone(),
@@ -87,7 +89,7 @@ impl Member {
     }
 
     pub fn from_record(record: &MemberMetadata, protocol: &str) -> Self {
-        // Version 0 of the record had no timeout for rebalances.
+        // Version 0 of the record has no rebalance timeout.
         let rebalance_timeout_ms =
             if record.rebalance_timeout == -1 { record.session_timeout } else { record.rebalance_timeout };
         Self {

@@ -1,5 +1,5 @@
-//! A group of the classic protocol: members, states, generations (`ClassicGroup`). What it does over time is in
-//! `rebalance`; what it answers is in one file per API.
+//! A group that uses the classic protocol: its members, state and generation (`ClassicGroup`). State transitions are in
+//! `rebalance`, and each API has its own file.
 
 pub mod member;
 
@@ -27,24 +27,24 @@ use crate::{
     },
 };
 
-/// The protocol type of consumers: only theirs is understood by brokers.
+/// The protocol type of consumers, the only one whose metadata brokers parse.
 pub const CONSUMER: &str = "consumer";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// No members; perhaps offsets.
+    /// The group has no members, but may have offsets.
     Empty,
-    /// A rebalance began: members are to join.
+    /// A rebalance has started, and the group is waiting for members to join.
     PreparingRebalance,
-    /// Everybody joined: the leader is to hand in the assignment.
+    /// All members have joined, and the group is waiting for the leader's assignment.
     CompletingRebalance,
     Stable,
-    /// Gone from here.
+    /// The group was removed or unloaded from this coordinator.
     Dead,
 }
 
 impl State {
-    /// As Kafka's tools print it.
+    /// Returns the name that Kafka's tools print.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
@@ -56,11 +56,11 @@ impl State {
     }
 }
 
-/// A group that is new waits for more members before its first generation (KIP-134).
+/// The initial rebalance delay, during which a new group waits for more members (KIP-134).
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InitialDelay {
     pub delay_ms: u64,
-    /// How much longer it may wait after that.
+    /// The remaining time by which the delay can be extended.
     pub remaining_ms: u64,
 }
 
@@ -69,25 +69,25 @@ pub struct ClassicGroup {
     pub id: String,
     pub(super) state: State,
     pub(super) previous_state: State,
-    /// When it came into its state; -1: its record does not say.
+    /// Time of the last state transition, or -1 if the group's record does not have it.
     pub(super) state_since_ms: i64,
     pub(super) generation: i32,
-    /// `None`: a simple group, which only keeps offsets.
+    /// `None` for a simple group, which only stores offsets.
     pub(super) protocol_type: Option<String>,
     pub(super) protocol: Option<String>,
     pub(super) leader: Option<String>,
     pub(super) members: BTreeMap<String, Member>,
     /// Instance id to member id.
     pub(super) static_members: BTreeMap<String, String>,
-    /// They were given an id and are to join with it (KIP-394).
+    /// Members that received an id and have yet to rejoin with it (KIP-394).
     pub(super) pending_join: BTreeSet<String>,
-    /// They joined and have not asked for their assignment yet.
+    /// Members that have joined but not yet sent SyncGroup.
     pub(super) pending_sync: BTreeSet<String>,
-    /// A new group waits for more members.
+    /// Set while a new group waits for more members.
     pub(super) initial_delay: Option<InitialDelay>,
-    /// Somebody came while it does.
+    /// Whether a member joined during the current initial delay.
     pub(super) new_member_added: bool,
-    /// Topics that its consumers subscribe to; `None`: it cannot be told.
+    /// The topics that the members subscribe to, or `None` if unknown.
     pub(super) subscribed_topics: Option<BTreeSet<String>>,
 }
 
@@ -163,7 +163,7 @@ impl ClassicGroup {
     pub(super) fn add(&mut self, member: Member, protocol_type: &str) {
         if let Some(instance_id) = &member.instance_id {
             let before = self.static_members.insert(instance_id.clone(), member.id.clone());
-            assert!(before.is_none(), "static member {instance_id} is in group {} already", self.id);
+            assert!(before.is_none(), "static member {instance_id} is already in group {}", self.id);
         }
         if self.members.is_empty() {
             self.protocol_type = Some(protocol_type.to_owned());
@@ -173,7 +173,7 @@ impl ClassicGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Takes out a member, pending or not.
+    /// Removes a member or a pending member.
     pub(super) fn remove(&mut self, member_id: &str) -> Option<Member> {
         let removed = self.members.remove(member_id);
         if let Some(instance_id) = removed.as_ref().and_then(|m| m.instance_id.as_ref()) {
@@ -187,7 +187,8 @@ impl ClassicGroup {
         removed
     }
 
-    /// A leader that did not join in time is followed by one that did. `false`: nobody did (`maybeElectNewJoinedLeader`).
+    /// Replaces a leader that has not rejoined with a member that has. Returns `false` if no member has rejoined
+    /// (`maybeElectNewJoinedLeader`).
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let Some(leader) = &self.leader else { return false };
         if self.members.get(leader).is_some_and(Member::is_awaiting_join) {
@@ -202,7 +203,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Whether the member may act, in the order in which Kafka looks (`ClassicGroup.validateMember`).
+    /// Validates the instance id and the member id, in Kafka's order (`ClassicGroup.validateMember`).
     pub(super) fn validate_member(&self, member_id: &str, instance_id: Option<&str>) -> Result<(), ErrorCode> {
         if let Some(instance_id) = instance_id {
             match self.static_members.get(instance_id) {
@@ -218,13 +219,13 @@ impl ClassicGroup {
         self.pending_join.is_empty() && self.members.values().all(Member::is_awaiting_join)
     }
 
-    /// The longest of its members'.
+    /// Returns the longest rebalance timeout of any member.
     pub(super) fn rebalance_timeout_ms(&self) -> u64 {
         self.members.values().map(|m| m.rebalance_timeout_ms).max().map_or(0, |ms| u64::try_from(ms).unwrap_or(0))
     }
 
-    /// How often the members name each protocol. One named as often as there are members is one that all support
-    /// (`incrementSupportedProtocols`), so one that a member names twice is not.
+    /// Counts how often the members list each protocol (`incrementSupportedProtocols`). A protocol is supported by all
+    /// if its count equals the number of members, so a duplicate entry disqualifies it.
     fn supported_protocols(&self) -> BTreeMap<&str, usize> {
         let mut times = BTreeMap::new();
         let names = self.members.values().flat_map(|m| &m.protocols).map(|(name, _)| name.as_str());
@@ -232,8 +233,8 @@ impl ClassicGroup {
         times
     }
 
-    /// Protocols that every member supports. Where there are none for having been named twice, Kafka fails and never answers;
-    /// here they count once.
+    /// Returns the protocols that every member supports. If duplicate entries leave none, Kafka fails and never
+    /// responds; here duplicates then count once.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -245,7 +246,7 @@ impl ClassicGroup {
         self.members.values().all(|m| m.protocols.iter().any(|(name, _)| name == protocol))
     }
 
-    /// Whether a member with these may be in the group (`supportsProtocols`).
+    /// Whether a member with this protocol type and these protocols may join (`supportsProtocols`).
     pub(super) fn supports(&self, protocol_type: &str, protocols: &[JoinGroupRequestProtocol]) -> bool {
         if self.is_in(State::Empty) {
             return !protocol_type.is_empty() && !protocols.is_empty();
@@ -255,12 +256,13 @@ impl ClassicGroup {
         self.protocol_type.as_deref() == Some(protocol_type) && protocols.iter().any(by_all)
     }
 
-    /// Each member votes for the first of its own that everybody supports; most votes win (`selectProtocol`).
+    /// Selects the protocol by vote: each member votes for its first protocol that all members support
+    /// (`selectProtocol`).
     pub(super) fn select_protocol(&self) -> Option<String> {
         let candidates = self.candidates();
         let mut votes: BTreeMap<&str, i32> = BTreeMap::new();
         self.members.values().filter_map(|m| m.vote(&candidates)).for_each(|p| *votes.entry(p).or_default() += 1);
-        // Of several with as many votes Kafka takes the first in the order of a Java map.
+        // Kafka breaks ties by Java `HashMap` iteration order.
         votes.into_iter().min_by_key(|&(p, n)| (-n, hash_map_slot(p))).map(|(p, _)| p.to_owned())
     }
 
@@ -268,7 +270,8 @@ impl ClassicGroup {
         self.protocol_type.as_deref() == Some(CONSUMER)
     }
 
-    /// What it cannot tell it takes for a subscription, so that no offset in use is thrown away.
+    /// Whether the group subscribes to `topic`. A consumer group with unknown subscriptions is assumed to, so that
+    /// offsets in use are never deleted.
     pub(super) fn is_subscribed_to(&self, topic: &str) -> bool {
         match &self.subscribed_topics {
             Some(topics) => topics.contains(topic),
@@ -276,8 +279,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Reads the subscriptions, which are the only part of what members send that brokers understand
-    /// (`computeSubscribedTopics`).
+    /// Parses the members' subscriptions, the only member metadata that brokers interpret (`computeSubscribedTopics`).
     pub(super) fn compute_subscribed_topics(&self) -> Result<Option<BTreeSet<String>>, Unreadable> {
         if !self.uses_consumer_protocol() {
             return Ok(None);
@@ -296,7 +298,7 @@ impl ClassicGroup {
         Ok(Some(topics))
     }
 
-    /// For the leader, who shares out.
+    /// Returns the member list for the leader's JoinGroup response, from which it computes the assignment.
     pub(super) fn join_members(&self) -> Vec<JoinGroupResponseMember> {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let member = |m: &Member| JoinGroupResponseMember {
@@ -334,7 +336,7 @@ impl ClassicGroup {
         }
     }
 
-    /// As it is in the log, with these assignments (`newGroupMetadataRecord`).
+    /// Builds the group's metadata record with these assignments (`newGroupMetadataRecord`).
     pub(super) fn to_record(&self, assignments: &BTreeMap<String, Bytes>) -> (GroupMetadataKey, GroupMetadataValue) {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let given = |m: &Member| assignments.get(&m.id).filter(|_| !bug!(AssignmentNotLogged)).cloned();
@@ -370,16 +372,17 @@ impl ClassicGroup {
     }
 }
 
-/// A subscription that makes no sense. Kafka trips over it while it begins a generation, and leaves the group there: the
-/// generation is counted, and the rebalance goes on until somebody joins or leaves.
+/// A malformed subscription. Kafka throws on it while starting a generation and does not roll back: the generation is
+/// incremented, and the rebalance stays in progress until a member joins or leaves.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Unreadable;
 
-/// Topics of an embedded `ConsumerProtocolSubscription` (`ConsumerProtocol.deserializeConsumerProtocolSubscription`).
-/// `None`: it ends too early, which Kafka expects of clients. What it claims to hold and cannot, it does not.
+/// Parses the topics of an embedded `ConsumerProtocolSubscription`
+/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). Returns `None` if it is truncated, which Kafka
+/// tolerates, and an error if a length field is invalid, which Kafka does not.
 fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, Unreadable> {
     let mut reader = Reader::new(metadata);
-    // The version is not looked at: every one begins as version 0 did.
+    // Ignore the version: every version starts with the fields of version 0.
     let (Ok(_), Ok(count)) = (reader.i16(), reader.i32()) else { return Ok(None) };
     let count = usize::try_from(count).ok().filter(|&count| count <= reader.remaining()).ok_or(Unreadable)?;
     let mut topics = Vec::new();

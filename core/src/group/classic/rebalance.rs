@@ -1,5 +1,5 @@
-//! How a group gets from one generation to the next: a join phase, then the leader's assignment
-//! (`GroupMetadataManager.prepareRebalance` and what it leads to).
+//! Rebalancing: the join phase, then the leader's assignment, which together move a group to its next generation
+//! (`GroupMetadataManager.prepareRebalance` and the methods that follow it).
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ impl ClassicGroup {
         env.set_timer(self.timer(what), after_ms);
     }
 
-    /// The member was heard of: its session begins anew.
+    /// Restarts the member's session timer.
     pub(in crate::group) fn refresh_session(&self, env: &mut Env, member_id: &str) {
         if let Some(member) = self.members.get(member_id) {
             let after_ms = u64::try_from(member.session_timeout_ms).unwrap_or(0);
@@ -37,7 +37,7 @@ impl ClassicGroup {
         env.cancel_timer(&self.timer(What::Session { member: member_id.to_owned() }));
     }
 
-    /// Begins a rebalance, or goes on with the one that is under way.
+    /// Starts a rebalance, or tries to complete the join phase of the one in progress.
     pub(super) fn rebalance_or_complete(&mut self, env: &mut Env, why: &str) -> Result<(), Unreadable> {
         match self.state {
             State::Stable | State::CompletingRebalance | State::Empty => self.prepare_rebalance(env, why),
@@ -46,7 +46,7 @@ impl ClassicGroup {
     }
 
     pub(in crate::group) fn prepare_rebalance(&mut self, env: &mut Env, why: &str) -> Result<(), Unreadable> {
-        // Whoever waits for an assignment of this generation will not get it.
+        // Members waiting for this generation's assignment will not get one.
         if self.is_in(State::CompletingRebalance) {
             self.fail_assignment(env, ErrorCode::RebalanceInProgress);
         }
@@ -62,7 +62,7 @@ impl ClassicGroup {
             why: why.to_owned(),
         });
         if is_first {
-            // More members are likely to come at once (KIP-134).
+            // Wait, because more members are likely to join soon (KIP-134).
             let delay_ms = env.config.group_initial_rebalance_delay_ms;
             let remaining_ms = self.rebalance_timeout_ms().saturating_sub(delay_ms);
             self.wait_for_more(env, InitialDelay { delay_ms, remaining_ms });
@@ -79,7 +79,7 @@ impl ClassicGroup {
         self.set_timer(env, What::Join, delay.delay_ms);
     }
 
-    /// The join phase is over, unless it is that of a new group and somebody came meanwhile
+    /// Ends the join phase on timeout, or extends a new group's initial delay if a member joined during it
     /// (`tryCompleteInitialRebalanceElseSchedule`).
     pub(in crate::group) fn join_timed_out(&mut self, env: &mut Env) -> Result<(), Unreadable> {
         if let Some(InitialDelay { delay_ms, remaining_ms }) = self.initial_delay
@@ -102,8 +102,8 @@ impl ClassicGroup {
         Ok(())
     }
 
-    /// The join phase ends: who came makes the next generation (`completeClassicGroupJoin`). If that cannot begin, they
-    /// go on waiting.
+    /// Ends the join phase and starts the next generation with the members that joined (`completeClassicGroupJoin`). If
+    /// it cannot start, they keep waiting.
     pub(super) fn complete_join(&mut self, env: &mut Env) -> Result<(), Unreadable> {
         env.cancel_timer(&self.timer(What::Join));
         self.initial_delay = None;
@@ -118,7 +118,7 @@ impl ClassicGroup {
             return Ok(());
         }
         if !self.elect_joined_leader() && !self.members.is_empty() {
-            // Only static members are left, and none of them has come back yet.
+            // Only static members remain, and none has rejoined yet.
             self.set_timer(env, What::Join, self.rebalance_timeout_ms());
             return Ok(());
         }
@@ -150,7 +150,7 @@ impl ClassicGroup {
     }
 
     fn next_generation(&mut self, env: &mut Env) -> Result<(), Unreadable> {
-        // Kafka's counter wraps around too; nobody has lived to see it.
+        // Kafka's generation counter also wraps around.
         self.generation = self.generation.wrapping_add(1);
         let wall_ms = env.ctx.now.wall_ms;
         if self.members.is_empty() {
@@ -174,7 +174,8 @@ impl ClassicGroup {
         Ok(())
     }
 
-    /// The answer to a member that is in the current generation; the leader's members are to be added.
+    /// Builds the JoinGroup response for a member of the current generation. The caller adds the member list for the
+    /// leader.
     pub(super) fn join_response(&self, member_id: &str) -> JoinGroupResponse {
         JoinGroupResponse {
             generation_id: self.generation,
@@ -186,7 +187,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Not everybody fetched the assignment in time (`expirePendingSync`).
+    /// Removes the members that did not send SyncGroup in time, and starts a rebalance (`expirePendingSync`).
     pub(in crate::group) fn sync_timed_out(&mut self, env: &mut Env) -> Result<(), Unreadable> {
         let in_phase = matches!(self.state, State::CompletingRebalance | State::Stable);
         if !in_phase || self.pending_sync.is_empty() {
@@ -200,7 +201,7 @@ impl ClassicGroup {
         self.prepare_rebalance(env, "members did not fetch their assignment in time")
     }
 
-    /// The assignment is stored: everybody who waits gets theirs.
+    /// Applies the stored assignment and responds to the pending SyncGroup requests.
     pub(super) fn assign(&mut self, env: &mut Env, assignments: &BTreeMap<String, Bytes>) {
         for member in self.members.values_mut() {
             member.assignment = assignments.get(&member.id).cloned().unwrap_or_default();
@@ -211,7 +212,7 @@ impl ClassicGroup {
         self.propagate(env, ErrorCode::None);
     }
 
-    /// There will be no assignment in this generation.
+    /// Clears this generation's assignment and fails the pending SyncGroup requests.
     pub(super) fn fail_assignment(&mut self, env: &mut Env, error: ErrorCode) {
         self.members.values_mut().for_each(|m| m.assignment = Bytes::new());
         self.propagate(env, error);
@@ -244,13 +245,13 @@ impl ClassicGroup {
         }
     }
 
-    /// Takes a member out, whose parked join is told so.
+    /// Removes a member and fails its pending requests with `UNKNOWN_MEMBER_ID`.
     pub(super) fn expel(&mut self, env: &mut Env, member_id: &str, why: &str) {
         self.cancel_session(env, member_id);
         if let Some(reply) = self.take_join(member_id) {
             env.answer(reply, refuse_join(UNKNOWN_MEMBER_ID, ErrorCode::UnknownMemberId));
         }
-        // Kafka forgets a parked sync of such a member. Here every request is answered.
+        // Kafka drops such a member's pending SyncGroup. Here every request gets a response.
         if let Some(reply) = self.take_sync(member_id) {
             let error_code = ErrorCode::UnknownMemberId.code();
             env.answer(reply, SyncGroupResponse { error_code, ..Default::default() });
@@ -259,7 +260,7 @@ impl ClassicGroup {
         self.trace_left(env, member_id, why);
     }
 
-    /// Nothing was heard of it for too long (`expireClassicGroupMemberHeartbeat`).
+    /// Handles the expiry of a member's session (`expireClassicGroupMemberHeartbeat`).
     pub(in crate::group) fn session_timed_out(&mut self, env: &mut Env, member_id: &str) -> Result<(), Unreadable> {
         if self.pending_join.contains(member_id) {
             self.remove(member_id);
@@ -290,7 +291,7 @@ impl ClassicGroup {
         });
     }
 
-    /// The group is no longer here (`GroupMetadataManager.onUnloaded`): whoever waits is told so.
+    /// Marks the group as dead and fails its pending requests with `error` (`GroupMetadataManager.onUnloaded`).
     pub(in crate::group) fn unload(&mut self, env: &mut Env, error: ErrorCode) {
         self.state = State::Dead;
         let ids: Vec<String> = self.members.keys().cloned().collect();

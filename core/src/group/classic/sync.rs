@@ -1,4 +1,4 @@
-//! SyncGroup: the leader hands in who reads what, everybody fetches theirs
+//! SyncGroup: the leader submits the assignment, and each member receives its share
 //! (`GroupMetadataManager.classicGroupSyncToClassicGroup`).
 
 use std::collections::BTreeMap;
@@ -54,7 +54,7 @@ impl ClassicGroup {
         if request.generation_id != self.generation && !bug!(OldGenerationShares) {
             return Err(ErrorCode::IllegalGeneration);
         }
-        // What is missing on either side contradicts nothing (KIP-559).
+        // A protocol type or name that is missing on either side is not a mismatch (KIP-559).
         let differ =
             |theirs: &Option<String>, ours: &Option<String>| theirs.is_some() && ours.is_some() && theirs != ours;
         if differ(&request.protocol_type, &self.protocol_type) || differ(&request.protocol_name, &self.protocol) {
@@ -63,11 +63,12 @@ impl ClassicGroup {
         Ok(())
     }
 
-    /// Nobody gets the assignment before it is safe in the log: a coordinator that takes over must know it too.
+    /// Writes the assignment to the log. Members receive it only once it is committed, so that it survives a
+    /// coordinator failover.
     fn store_assignment(&mut self, env: &mut Env, request: SyncGroupRequest) {
         let given: BTreeMap<String, Bytes> =
             request.assignments.into_iter().map(|a| (a.member_id, a.assignment)).collect();
-        // Whoever was forgotten gets nothing.
+        // A member that the leader omitted gets an empty assignment.
         let of = |id: &String| (id.clone(), given.get(id).cloned().unwrap_or_default());
         let assignments: BTreeMap<String, Bytes> = self.members.keys().map(of).collect();
         let (key, value) = self.to_record(&assignments);
@@ -80,7 +81,7 @@ impl ClassicGroup {
         env.append(vec![GroupRecord::Group(key, Some(value))], Then::Assignment { group, generation, assignments });
     }
 
-    /// The leader's assignment is in the log, or is not. Meanwhile the group may have gone on without it.
+    /// Handles the result of writing the assignment. Ignored if the group has since changed state or generation.
     pub(in crate::group) fn assignment_stored(
         &mut self,
         env: &mut Env,
@@ -95,7 +96,7 @@ impl ClassicGroup {
             Ok(()) => self.assign(env, assignments),
             Err(error) => {
                 self.fail_assignment(env, error);
-                // Whoever could be told of it has just been told.
+                // The pending requests have just been failed, so none is left to receive this error.
                 let _ = self.rebalance_or_complete(env, "the assignment could not be stored");
             }
         }
