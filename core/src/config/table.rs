@@ -1,27 +1,27 @@
-//! The one table of configuration keys: what Apache Kafka 4.3.1 defines for topics, brokers, groups and client metrics,
-//! in `keys.txt`, which a Java program writes from Kafka's own jars, and what each key is for, in `docs.txt`
-//! (Kafka: `LogConfig`, `AbstractKafkaConfig`, `GroupConfig`, `ClientMetricsConfigs`, `DynamicBrokerConfig`).
+//! The table of config keys that Apache Kafka 4.3.1 defines for topics, brokers, groups and client metrics. A Java
+//! program generates `keys.txt` from Kafka's jars, and `docs.txt` describes each key (Kafka: `LogConfig`,
+//! `AbstractKafkaConfig`, `GroupConfig`, `ClientMetricsConfigs`, `DynamicBrokerConfig`).
 
 use std::sync::OnceLock;
 
 use super::{fields, value::Limit};
 
-/// Whose key it is.
+/// The kind of resource that a key applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
     Topic,
     Broker,
-    /// Quotas of replication, which a broker takes only while it runs (Kafka: `QuotaConfig.brokerQuotaConfigs`).
+    /// Replication quotas, which can only be set dynamically on a broker (Kafka: `QuotaConfig.brokerQuotaConfigs`).
     Quota,
     Group,
     ClientMetrics,
 }
 
-/// Type of a value; numbers are those of `DescribeConfigs`.
+/// The type of a value, with the codes used by `DescribeConfigs`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum Kind {
-    /// Of a key that Kafka does not know.
+    /// The type of a key that Kafka does not define.
     Unknown = 0,
     Boolean = 1,
     String = 2,
@@ -35,7 +35,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// As Kafka writes it.
+    /// The type's name in Kafka.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Unknown => "UNKNOWN",
@@ -51,30 +51,30 @@ impl Kind {
         }
     }
 
-    /// What Kafka does not know may be a secret (Kafka: `KafkaConfig.maybeSensitive`).
+    /// Whether values must be hidden. An unknown key may hold a secret (Kafka: `KafkaConfig.maybeSensitive`).
     pub const fn is_sensitive(self) -> bool {
         matches!(self, Self::Unknown | Self::Password)
     }
 }
 
-/// When a running broker may be given another value (Kafka: `DynamicBrokerConfig`).
+/// A key's dynamic update mode (Kafka: `DynamicBrokerConfig`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Update {
-    /// Only in `server.properties`, read at the start.
+    /// Set only in `server.properties`, and read at startup.
     ReadOnly,
-    /// On one broker or as the default of all.
+    /// Can be updated per broker or as a cluster-wide default.
     ClusterWide,
-    /// On one broker.
+    /// Can be updated per broker.
     PerBroker,
-    /// On one broker, and only with the name of a listener before it.
+    /// Can be updated per broker, and only with a listener prefix.
     PerListener,
 }
 
-/// Another key that gives the value where this one is not set.
+/// A key that supplies the value when another is not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
     pub name: &'static str,
-    /// By how much its unit is larger.
+    /// The factor that converts the synonym's unit to the key's.
     pub times: i64,
 }
 
@@ -83,22 +83,22 @@ pub struct ConfigKey {
     pub scope: Scope,
     pub name: &'static str,
     pub kind: Kind,
-    /// `None`: there is no value, or one has to be given.
+    /// The default value. `None` if the default is null or the key is required.
     pub default: Option<&'static str>,
-    /// There is no default, not even none.
+    /// Whether the key must be set because it has no default, not even null.
     pub required: bool,
     pub limit: Limit,
     pub update: Update,
-    /// Kafka neither documents nor shows it.
+    /// Whether Kafka hides the key from its documentation and listings.
     pub internal: bool,
-    /// The strongest first. Of a broker's key these include itself.
+    /// The synonyms in order of precedence. A broker key's list includes the key itself.
     pub synonyms: Vec<Synonym>,
-    /// What the lab says about it, in a sentence.
+    /// Kafka Lab's one-sentence description of the key.
     pub documentation: &'static str,
 }
 
 impl ConfigKey {
-    /// Whether the lab does anything with it.
+    /// Whether Kafka Lab implements this key.
     pub fn is_acted_on(&self) -> bool {
         match self.scope {
             Scope::Topic => fields::TOPIC_ACTED_ON.contains(&self.name),
@@ -106,7 +106,7 @@ impl ConfigKey {
                 fields::field(self.name).is_some()
                     || fields::NODE_ACTED_ON.contains(&self.name)
                     || fields::CONNECTION_LIMITS.contains(&self.name)
-                    // The default of a topic's key.
+                    // It supplies the default of an implemented topic key.
                     || keys(Scope::Topic)
                         .iter()
                         .any(|topic| topic.synonyms.iter().any(|s| s.name == self.name) && topic.is_acted_on())
@@ -115,12 +115,12 @@ impl ConfigKey {
         }
     }
 
-    /// Kafka applies a change at run time, but the lab takes the key only from the node's file.
+    /// Whether Kafka applies a change at run time while Kafka Lab reads the key only from the node's properties file.
     pub(crate) fn is_read_at_start_only(&self) -> bool {
         self.scope == Scope::Broker && self.update != Update::ReadOnly && fields::NODE_ACTED_ON.contains(&self.name)
     }
 
-    /// For people, and for `DescribeConfigs`.
+    /// The description for users and `DescribeConfigs`, with a note if the key has no effect.
     pub fn describe(&self) -> String {
         let effect = if !self.is_acted_on() {
             " The lab does not act on it yet: it has no effect."
@@ -143,25 +143,26 @@ pub fn key(scope: Scope, name: &str) -> Option<&'static ConfigKey> {
     keys.binary_search_by(|key| key.name.cmp(name)).ok().map(|at| &keys[at])
 }
 
-/// A key that brokers take while they run.
+/// Looks up a broker key, including the replication quotas.
 pub fn broker_key(name: &str) -> Option<&'static ConfigKey> {
     key(Scope::Broker, name).or_else(|| key(Scope::Quota, name))
 }
 
-/// The key behind `listener.name.NAME.` (Kafka: `DynamicBrokerConfig.LISTENER_CONFIG_REGEX`).
+/// Strips the `listener.name.NAME.` prefix, or returns `None` if there is none (Kafka:
+/// `DynamicBrokerConfig.LISTENER_CONFIG_REGEX`).
 pub fn listener_key(name: &str) -> Option<&str> {
     let rest = name.strip_prefix("listener.name.")?;
     rest.split_once('.').map(|(_, key)| key)
 }
 
-/// The names under which a broker's value may be given, the strongest first
-/// (Kafka: `DynamicBrokerConfig.brokerConfigSynonyms`).
+/// Returns the names under which a broker config can be set, in order of precedence (Kafka:
+/// `DynamicBrokerConfig.brokerConfigSynonyms`).
 pub fn broker_synonyms(name: &str) -> Vec<&str> {
     if let Some(key) = key(Scope::Broker, name).filter(|key| !key.synonyms.is_empty()) {
         return key.synonyms.iter().map(|synonym| synonym.name).collect();
     }
     match listener_key(name) {
-        // A mechanism's name may stand between listener and key.
+        // A SASL mechanism may appear between the listener name and the key.
         Some(behind) => vec![name, MECHANISM_KEYS.into_iter().find(|key| behind.ends_with(key)).unwrap_or(behind)],
         None => vec![name],
     }
@@ -176,7 +177,7 @@ const MECHANISM_KEYS: [&str; 5] = [
     "connections.max.reauth.ms",
 ];
 
-/// Type of a broker's value; that of the key behind a listener's name, too (Kafka: `KafkaConfig.configType`).
+/// Returns the type of a broker config, which may have a listener prefix (Kafka: `KafkaConfig.configType`).
 pub fn broker_kind(name: &str) -> Kind {
     let of = |name: &str| key(Scope::Broker, name).or_else(|| key(Scope::Quota, name)).map(|key| key.kind);
     of(name).or_else(|| broker_synonyms(name).into_iter().find_map(of)).unwrap_or(Kind::Unknown)
@@ -187,8 +188,10 @@ fn table() -> &'static [Vec<ConfigKey>; 5] {
     TABLE.get_or_init(|| read(include_str!("keys.txt"), include_str!("docs.txt")))
 }
 
+/// Parses the embedded key and documentation tables.
+///
 /// # Panics
-/// When the files that are part of the program are not as they should be.
+/// If either is malformed.
 fn read(keys: &'static str, docs: &'static str) -> [Vec<ConfigKey>; 5] {
     let rows = |text: &'static str| text.lines().filter(|line| !line.starts_with('#'));
     let mut sentences: Vec<(&str, &str)> = rows(docs).map(|row| row.split_once(" | ").expect("name | text")).collect();
@@ -205,7 +208,7 @@ fn read(keys: &'static str, docs: &'static str) -> [Vec<ConfigKey>; 5] {
             "quota" => Scope::Quota,
             "group" => Scope::Group,
             "client-metrics" => Scope::ClientMetrics,
-            other => panic!("no scope {other}"),
+            other => panic!("unknown scope {other} in keys.txt"),
         };
         let name = field();
         let kind = kind(field());
@@ -241,7 +244,7 @@ fn read(keys: &'static str, docs: &'static str) -> [Vec<ConfigKey>; 5] {
 fn kind(text: &str) -> Kind {
     use Kind::{Boolean, Class, Double, Int, List, Long, Password, Short, String};
     let all = [Boolean, String, Int, Short, Long, Double, List, Class, Password];
-    all.into_iter().find(|kind| kind.name() == text).unwrap_or_else(|| panic!("no type {text}"))
+    all.into_iter().find(|kind| kind.name() == text).unwrap_or_else(|| panic!("unknown type {text} in keys.txt"))
 }
 
 fn synonym(text: &'static str) -> Synonym {

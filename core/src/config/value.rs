@@ -1,13 +1,13 @@
-//! Values of configuration keys: how a text is read, what it may be, and Kafka's sentence about one that it may not
-//! (Kafka: `ConfigDef.parseType`, its validators, and `ConfigException`).
+//! Parses and validates config values, with Kafka's error messages (Kafka: `ConfigDef.parseType`, its validators, and
+//! `ConfigException`).
 
 use super::table::{self, ConfigKey, Kind, Scope};
 
-/// What a key allows beyond its type.
+/// A key's constraint in addition to its type.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Limit {
     Any,
-    /// As they are written, since Kafka says them so.
+    /// Bounds are kept as text, because Kafka's messages quote them as written.
     Range {
         least: Option<&'static str>,
         most: Option<&'static str>,
@@ -16,7 +16,7 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// Without words each item is allowed.
+    /// If `words` is `None`, any item is allowed.
     List {
         words: Option<&'static str>,
         empty: bool,
@@ -31,7 +31,7 @@ pub enum Limit {
 }
 
 impl Limit {
-    /// As `keys.txt` has it.
+    /// Parses a constraint from `keys.txt`.
     pub(super) fn parse(text: &'static str) -> Self {
         let list = |text: &'static str, empty| Self::List { words: text.strip_prefix(" of "), empty };
         if let Some(words) = text.strip_prefix("one of ") {
@@ -54,13 +54,13 @@ impl Limit {
         } else if text.ends_with("ShareGroupAutoOffsetResetStrategy$Validator") {
             Self::OffsetReset
         } else {
-            // Voters and bootstrap servers are read where a node starts; nobody can change them later.
+            // Voters and bootstrap servers are validated at startup and cannot be changed later.
             Self::Any
         }
     }
 }
 
-/// A class that a value may name: those of Kafka that stand in its own defaults.
+/// Whether a value may name this class. Only the Kafka classes that appear in its own defaults are accepted.
 fn is_class(name: &str) -> bool {
     name.starts_with("org.apache.kafka.")
         && table::keys(Scope::Broker).iter().any(|key| key.kind == Kind::Class && key.default == Some(name))
@@ -71,12 +71,12 @@ pub(crate) fn invalid(value: &str, name: &str, why: impl std::fmt::Display) -> S
     format!("Invalid value {value} for configuration {name}: {why}")
 }
 
-/// As `String.trim` of Java.
+/// Trims like Java's `String.trim`.
 pub fn trim(text: &str) -> &str {
     text.trim_matches(|c: char| c <= ' ')
 }
 
-/// The items of a list: blanks around commas do not count, empty items do (Kafka: `COMMA_WITH_WHITESPACE`).
+/// Splits a list, dropping whitespace around commas and keeping empty items (Kafka: `COMMA_WITH_WHITESPACE`).
 pub fn items(value: &str) -> Vec<&str> {
     let value = trim(value);
     if value.is_empty() {
@@ -101,10 +101,10 @@ pub fn items(value: &str) -> Vec<&str> {
 }
 
 impl ConfigKey {
-    /// The value as Kafka shows it once it is read.
+    /// Validates a value and returns it in Kafka's normalized form.
     ///
     /// # Errors
-    /// Kafka's sentence about the bad value.
+    /// Kafka's error message for an invalid value.
     pub fn parse(&self, raw: &str) -> Result<String, String> {
         let trimmed = trim(raw);
         let bad = |why: &str| Err(invalid(raw, self.name, why));
@@ -223,7 +223,7 @@ impl ConfigKey {
         Ok(items.join(","))
     }
 
-    /// What the key allows, for people.
+    /// Describes the valid values, for users.
     pub fn allowed(&self) -> String {
         let of = |words: &str| words.replace(',', ", ");
         match (&self.limit, self.kind) {
@@ -238,7 +238,7 @@ impl ConfigKey {
                 "a list with at least one item, and without empty items or a trailing comma".into()
             }
             (Limit::GzipLevel, _) => "a whole number from 1 to 9, or -1".into(),
-            (Limit::NonEmpty, _) => "a text that is not empty".into(),
+            (Limit::NonEmpty, _) => "a non-empty string".into(),
             (Limit::OffsetReset, _) => "earliest, latest or by_duration:PnDTnHnMn.nS".into(),
             (_, Kind::Boolean) => "true or false".into(),
             (_, Kind::Int | Kind::Short) => {
@@ -247,8 +247,8 @@ impl ConfigKey {
             (_, Kind::Long) => "a whole number".into(),
             (_, Kind::Double) => "a number".into(),
             (_, Kind::List) => "a list with commas between its items and no empty item".into(),
-            (_, Kind::Class) => "a class of Kafka that stands in its own defaults: the lab runs no others".into(),
-            _ => "a text".into(),
+            (_, Kind::Class) => "a class that Kafka uses as a default; Kafka Lab cannot load others".into(),
+            _ => "a string".into(),
         }
     }
 }
@@ -262,35 +262,35 @@ fn range(kind: Kind) -> (&'static str, &'static str) {
     }
 }
 
-/// `Long.parseLong` of Java, which allows one sign and nothing else beside digits: those of any script.
+/// Parses like Java's `Long.parseLong`: an optional sign, then digits of any script.
 pub fn integer(text: &str) -> Option<i64> {
     text.chars().map(ascii_digit).collect::<String>().parse().ok()
 }
 
-/// `Integer.parseInt` of Java.
+/// Parses like Java's `Integer.parseInt`.
 pub fn int(text: &str) -> Option<i32> {
     integer(text).and_then(|number| number.try_into().ok())
 }
 
-/// What is a digit to `Character.digit` of Java becomes our own; any other character stays.
+/// Converts a digit that Java's `Character.digit` accepts to ASCII, and leaves other characters unchanged.
 fn ascii_digit(c: char) -> char {
     let digit = ZEROS.iter().find_map(|&zero| u32::from(c).checked_sub(zero).filter(|digit| *digit < 10));
     digit.and_then(|digit| char::from_digit(digit, 10)).unwrap_or(c)
 }
 
-/// Unicode's zeros within 16 bits, each with nine digits behind it.
+/// The zero of each Unicode digit block in the Basic Multilingual Plane. The other nine digits follow it.
 const ZEROS: [u32; 37] = [
     0x0030, 0x0660, 0x06f0, 0x07c0, 0x0966, 0x09e6, 0x0a66, 0x0ae6, 0x0b66, 0x0be6, 0x0c66, 0x0ce6, 0x0d66, 0x0de6,
     0x0e50, 0x0ed0, 0x0f20, 0x1040, 0x1090, 0x17e0, 0x1810, 0x1946, 0x19d0, 0x1a80, 0x1a90, 0x1b50, 0x1bb0, 0x1c40,
     0x1c50, 0xa620, 0xa8d0, 0xa900, 0xa9d0, 0xa9f0, 0xaa50, 0xabf0, 0xff10,
 ];
 
-/// `String.equalsIgnoreCase` of Java, for words in ASCII: the long s is a letter of them, too.
+/// Compares like Java's `String.equalsIgnoreCase` against an ASCII word. In Java the long s (U+017F) also matches `s`.
 fn is_word(text: &str, word: &str) -> bool {
     text.replace('\u{17f}', "s").eq_ignore_ascii_case(word)
 }
 
-/// Kafka: `Double.parseDouble`, which allows a `d` or an `f` at the end, and two words.
+/// Parses like Java's `Double.parseDouble`, which accepts a `d` or `f` suffix, `NaN` and `Infinity`.
 fn double(text: &str) -> Option<f64> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let sign = if text.starts_with('-') { -1.0 } else { 1.0 };
@@ -300,14 +300,14 @@ fn double(text: &str) -> Option<f64> {
         _ => {}
     }
     let digits = unsigned.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(unsigned);
-    // Rust knows more words, which are no numbers to Java.
+    // Rust also accepts spellings such as `inf`, which Java rejects.
     if !digits.bytes().all(|b| b.is_ascii_digit() || b".eE+-".contains(&b)) || digits.starts_with(['+', '-']) {
         return None;
     }
     digits.parse::<f64>().ok().map(|number| sign * number)
 }
 
-/// As `Double.toString` of Java writes it.
+/// Formats like Java's `Double.toString`.
 fn java_double(number: f64) -> String {
     let size = number.abs();
     if number.is_nan() {
@@ -329,7 +329,7 @@ fn is_offset_reset(text: &str) -> bool {
     ["earliest", "latest"].contains(&text) || text.strip_prefix("by_duration:").is_some_and(is_duration)
 }
 
-/// Kafka: `Duration.parse` of Java, and not negative.
+/// Whether Java's `Duration.parse` accepts the text, and the duration is not negative.
 fn is_duration(text: &str) -> bool {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = match upper.strip_prefix('-') {

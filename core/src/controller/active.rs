@@ -1,5 +1,5 @@
-//! What a controller has only while it is the active one: state ahead of the high watermark, sessions, requests that
-//! wait, and timers.
+//! State that exists only on the active controller: uncommitted metadata, broker sessions, deferred responses and
+//! timers.
 
 use std::collections::VecDeque;
 
@@ -24,23 +24,23 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(super) struct Active {
     pub(super) epoch: i32,
-    /// What is committed, and what this leader has written since.
+    /// The committed metadata plus this leader's uncommitted records.
     pub(super) image: MetadataImage,
-    /// Of `image`.
+    /// The partition index of `image`.
     pub(super) index: Index,
     pub(super) sessions: Sessions,
-    /// In the order of their offsets.
+    /// Deferred responses, in offset order.
     waiting: VecDeque<Waiting>,
     timers: Timers,
 }
 
-/// An answer that is ready, and must not be given before the high watermark has passed `offset`.
+/// A response that must not be sent until the high watermark has passed `offset`.
 #[derive(Clone, Debug)]
 struct Waiting {
     offset: i64,
     to: Reply,
     answer: Vec<Part>,
-    /// What is said instead when leadership is lost before.
+    /// The response to send instead if leadership is lost first.
     not_controller: Vec<Part>,
 }
 
@@ -53,7 +53,7 @@ struct Timers {
     unclean: Time,
 }
 
-/// With an interval of 0 nothing is written for its own sake (KIP-835).
+/// Returns the time of the next no-op record. An interval of 0 disables them (KIP-835).
 fn next_no_op(now: Time, config: &NodeConfig) -> Time {
     match config.metadata_max_idle_interval_ms {
         0 => Time::MAX,
@@ -98,7 +98,7 @@ impl Active {
 }
 
 impl Controller {
-    /// Everything of earlier epochs has been replayed: from here on this controller decides.
+    /// Activates this controller, once all records of earlier epochs have been replayed.
     pub(super) fn become_active(&mut self, ctx: &mut Ctx<'_>, epoch: i32) {
         let now = ctx.now.mono;
         self.active = Some(Active {
@@ -110,7 +110,7 @@ impl Controller {
             timers: Timers::new(now, &self.config),
         });
         let bootstrap = features::bootstrap(&self.committed, &self.bootstrap, &self.config);
-        // Refused: leadership is lost already, and the event that says so is on its way.
+        // An error means leadership was already lost, and a Raft event will report it.
         let _ = self.write(ctx, bootstrap);
     }
 
@@ -121,7 +121,7 @@ impl Controller {
         }
     }
 
-    /// Decides, writes, and answers when what was decided (and what it was decided from) is committed.
+    /// Runs a request, appends its records, and responds once they and the state they depend on are committed.
     pub(super) fn command<R: Command>(&mut self, ctx: &mut Ctx<'_>, to: Reply, request: &R) {
         let acls = self.config.acls.as_deref();
         let may = |resource: &Resource<'_>| authorize::may(acls, &to.principal, R::KEY, *resource);
@@ -129,7 +129,7 @@ impl Controller {
             return self.conns.answer_now(ctx, &to, to.frame::<R>(&request.refuse(resource.denied())));
         }
         let refused = |error| to.frame_not_controller::<R>(&request.refuse(error));
-        // A deadline that is over when the event comes in (`KafkaEventQueue`).
+        // The deadline has already passed when the event is enqueued (`KafkaEventQueue`).
         if self.active.is_some() && request.timeout_ms() <= 0 {
             return self.conns.answer_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::RequestTimedOut)));
         }
@@ -150,7 +150,7 @@ impl Controller {
             return;
         }
         let answer = to.frame::<R>(&response);
-        let active = self.active.as_mut().expect("the decision above was made by it");
+        let active = self.active.as_mut().expect("only the active controller makes decisions");
         let offset = active.image.offset();
         if offset <= self.committed.offset() || bug!(AnswerBeforeCommit) {
             self.conns.answer_now(ctx, &to, answer);
@@ -160,7 +160,7 @@ impl Controller {
         active.waiting.push_back(Waiting { offset, to, answer, not_controller });
     }
 
-    /// `None`: this is not the active controller.
+    /// Runs `decide` on the active state. Returns `None` if this is not the active controller.
     fn decide<T>(
         &mut self,
         ctx: &Ctx<'_>,
@@ -182,30 +182,30 @@ impl Controller {
         }))
     }
 
-    /// Tells people what was decided, and appends it. What follows is caused by the decision. What the controller does by
-    /// itself may be more than one batch holds: then a crash may leave the first batches without the others, and whoever
-    /// leads next decides about the rest anew (Kafka: `QuorumController.appendRecords`, results that are not atomic).
+    /// Traces a decision as the cause of later events, and appends its records. An internal operation may need several
+    /// batches. A crash can then leave only the first ones, and the next leader recomputes the rest (Kafka:
+    /// `QuorumController.appendRecords`, non-atomic results).
     fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };
             let base_offset = self.raft.log_end_offset();
             let values = batch.records().iter().map(|record| record.encode()).collect();
-            // Should the log refuse, leadership is lost, and the image with it.
+            // If the append fails, leadership is lost and this image is discarded.
             let Active { image, index, epoch, .. } = active;
             batch.apply(image, index, base_offset, self.config.broker_session_timeout_ms, ctx.out);
             let last_offset = self.raft.append(ctx, *epoch, values)?;
-            assert_eq!(last_offset, image.offset(), "the log has grown behind the active controller's back");
+            assert_eq!(last_offset, image.offset(), "the log end offset does not match the active controller's image");
         }
         Ok(())
     }
 
-    /// Gives the answers that the high watermark has passed.
+    /// Sends the deferred responses whose records are now committed.
     pub(super) fn answer_committed(&mut self, ctx: &mut Ctx<'_>) {
         let committed = self.committed.offset();
         while let Some(active) = &mut self.active
             && active.waiting.front().is_some_and(|w| w.offset <= committed)
         {
-            let waiting = active.waiting.pop_front().expect("there is one in front");
+            let waiting = active.waiting.pop_front().expect("the queue is not empty");
             self.conns.answer_now(ctx, &waiting.to, waiting.answer);
         }
     }
@@ -239,14 +239,14 @@ impl Controller {
         if unclean {
             self.run(ctx, election::elect_unclean);
         }
-        // It moves the high watermark and tells followers that somebody is there (KIP-835).
+        // A no-op record advances the high watermark and shows followers that the leader is alive (KIP-835).
         if no_op {
             self.run(ctx, |_, batch| batch.push(NoOpRecord {}));
         }
     }
 
-    /// One broker at a time, so that the next is decided from the effect of the last
-    /// (Kafka: `ReplicationControlManager.maybeFenceOneStaleBroker`).
+    /// Fences brokers with expired sessions one at a time, so that each decision sees the previous one's effect (Kafka:
+    /// `ReplicationControlManager.maybeFenceOneStaleBroker`).
     fn fence_stale(&mut self, ctx: &mut Ctx<'_>) {
         let session_ms = self.config.broker_session_timeout_ms;
         let timer = ctx.out.cause();
@@ -268,7 +268,7 @@ impl Controller {
         ctx.out.because(timer);
     }
 
-    /// A task of the controller's own.
+    /// Runs an internal task and appends its records.
     fn run(&mut self, ctx: &mut Ctx<'_>, task: impl FnOnce(&State<'_>, &mut Batch)) {
         let decided = self.decide(ctx, None, |state| {
             let mut batch = Batch::default();
@@ -276,7 +276,7 @@ impl Controller {
             batch
         });
         if let Some(batch) = decided {
-            // Refused: leadership is lost, and the event that says so is on its way.
+            // An error means leadership was lost, and a Raft event will report it.
             let _ = self.write(ctx, batch);
         }
     }

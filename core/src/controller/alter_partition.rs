@@ -1,6 +1,6 @@
-//! AlterPartition (key 56): a leader asks for another ISR (KIP-497, KIP-841; Kafka:
-//! `ReplicationControlManager.alterPartition`). The checks come in Kafka's order, because leaders react to each error
-//! in another way.
+//! AlterPartition (key 56): a partition leader requests an ISR change (KIP-497, KIP-841; Kafka:
+//! `ReplicationControlManager.alterPartition`). The checks follow Kafka's order, because leaders react differently to
+//! each error.
 
 use super::{
     api::{Command, Decision, State},
@@ -92,7 +92,7 @@ fn alter(
     })
 }
 
-/// Before version 3 members come without epochs.
+/// Returns the proposed ISR. Before version 3 it has no broker epochs.
 fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
     if version >= 3 {
         return data.new_isr_with_epochs.clone();
@@ -108,7 +108,7 @@ fn check(
     asked: &[BrokerState],
     state: &State<'_>,
 ) -> Result<(), ErrorCode> {
-    // The leader has seen a newer decision than ours: somebody else must be the active controller by now.
+    // The leader has newer metadata than this controller, so another controller must be active.
     if data.leader_epoch > partition.leader_epoch || data.partition_epoch > partition.partition_epoch {
         return Err(ErrorCode::NotController);
     }

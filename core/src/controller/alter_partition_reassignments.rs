@@ -1,6 +1,6 @@
-//! AlterPartitionReassignments (key 45): begins, changes and cancels moves of partitions to other replicas (KIP-455;
-//! Kafka: `ReplicationControlManager.alterPartitionReassignments`). They end by themselves: with each change of a
-//! partition the controller looks whether all replicas that are to stay are in sync (`election`).
+//! AlterPartitionReassignments (key 45): starts, changes and cancels partition reassignments (KIP-455; Kafka:
+//! `ReplicationControlManager.alterPartitionReassignments`). A reassignment completes automatically: on each partition
+//! change, the controller checks whether all target replicas are in sync (`election`).
 
 use super::{
     api::{ApiError, Command, Decision, State, error, said_with},
@@ -58,7 +58,7 @@ impl Command for AlterPartitionReassignmentsRequest {
     }
 }
 
-/// An answer for each partition, in the order of the request.
+/// Builds a response entry for each partition, in request order.
 fn answers(
     request: &AlterPartitionReassignmentsRequest,
     mut answer: impl FnMut(&ReassignableTopic, &ReassignablePartition) -> ApiError,
@@ -114,8 +114,8 @@ fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(
     error(ErrorCode::InvalidReplicationFactor, format!("The replication factor is changed from {from} to {to}"))
 }
 
-/// Kafka: `cancelPartitionReassignment`. Nobody of the old replicas may be in sync any more: then the first of them is
-/// taken back, at the price of records, where the topic allows that.
+/// Cancels a reassignment (Kafka: `cancelPartitionReassignment`). If none of the original replicas is in sync, the
+/// first becomes the ISR, which can lose records and so requires unclean election to be enabled.
 fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> Result<String, ApiError> {
     if !change.partition.is_reassigning() {
         return Err((ErrorCode::NoReassignmentInProgress, None));
@@ -141,7 +141,8 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Kafka: `changePartitionReassignment`. Replicas that are neither added nor removed by this one stay marked as they were.
+/// Starts or changes a reassignment (Kafka: `changePartitionReassignment`). The existing adding and removing lists are
+/// kept unless this one has its own.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -158,7 +159,7 @@ fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     if !removing.is_empty() {
         change.target.removing = removing;
     }
-    // Nobody fails here, so nobody is elected at the price of records.
+    // No broker failed, so never risk data loss with an unclean election.
     change.election = Election::Online;
     why
 }

@@ -1,4 +1,5 @@
-//! What every API of the active controller has in common: it decides from the state, and can be refused.
+//! The interface of the active controller's request handlers: each makes a decision from the state, or builds an error
+//! response.
 
 use super::{heartbeat::Sessions, index::Index, write::Batch};
 use crate::{
@@ -18,7 +19,7 @@ use crate::{
     },
 };
 
-/// What a decision is made from: everything committed, and what this leader has written since.
+/// The inputs to a decision, including the committed metadata and this leader's uncommitted records.
 pub(super) struct State<'a> {
     pub config: &'a NodeConfig,
     pub image: &'a MetadataImage,
@@ -26,16 +27,16 @@ pub(super) struct State<'a> {
     pub sessions: &'a mut Sessions,
     pub rng: &'a mut fastrand::Rng,
     pub now: Time,
-    /// Where the batch of this decision will begin.
+    /// The base offset of this decision's batch.
     pub next_offset: i64,
-    /// The event that brought the request.
+    /// The trace event that delivered the request.
     pub cause: Option<EventId>,
-    /// Who asks, and for what; `None`: the controller itself, which may do all.
+    /// The request's principal and API. `None` for an internal operation, which is always authorized.
     pub asker: Option<(&'a str, ApiKey)>,
     pub loggers: &'a mut Loggers,
 }
 
-/// The records to write, and the answer to give once they are committed.
+/// The records to append, and the response to send once they are committed.
 pub(super) struct Decision<T> {
     pub batch: Batch,
     pub response: T,
@@ -47,27 +48,28 @@ impl<T> From<T> for Decision<T> {
     }
 }
 
-/// A request that only the active controller can answer.
+/// A request that only the active controller can handle.
 pub(super) trait Command: Request {
-    /// Users ask for it: it is written as one batch or, when that would be too large, not at all. What brokers ask for is
-    /// never too large, since the cluster could not go on without it (Kafka: `QuorumController.MAX_RECORDS_PER_USER_OP`).
+    /// Whether this is a user operation, which is written as one batch and rejected if that is too large. Broker
+    /// requests have no limit, because the cluster depends on them (Kafka: `QuorumController.MAX_RECORDS_PER_USER_OP`).
     const OF_USERS: bool = true;
 
-    /// What the whole request stands or falls with. `None`: each topic or whatever else it names is asked for, with
+    /// The resource to authorize for the whole request. `None` if each item is authorized separately with
     /// [`State::may`].
     fn needs(&self) -> Option<Resource<'_>> {
         Some(Resource::Cluster)
     }
 
-    /// Changes nothing but sessions: the records do the rest when they are applied.
+    /// Computes the records and the response. It modifies only broker sessions; all other changes happen when the
+    /// records are applied.
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response>;
 
-    /// Until then it must be decided. What only brokers send has no such field.
+    /// The request's timeout. Requests that only brokers send have none.
     fn timeout_ms(&self) -> i32 {
         i32::MAX
     }
 
-    /// The answer when there is no decision, with the same error for all that was asked.
+    /// Builds a response with `error` for every item in the request.
     fn refuse(&self, error: ErrorCode) -> Self::Response;
 }
 
@@ -78,19 +80,19 @@ pub(super) fn error<T>(code: ErrorCode, message: impl Into<String>) -> Result<T,
     Err((code, Some(message.into())))
 }
 
-/// What is said beside an error to a whole request: nothing that the code does not say, but to those who may not
-/// (`ApiError.fromThrowable`, `AuthHelper.authorizeClusterOperation`).
+/// The message for a request-level error. Only an authorization failure has one (`ApiError.fromThrowable`,
+/// `AuthHelper.authorizeClusterOperation`).
 pub(super) fn said_with(error: ErrorCode) -> Option<String> {
     (error == Resource::Cluster.denied()).then(|| error.message().to_owned())
 }
 
 impl State<'_> {
-    /// Whether whoever asks may have that done to `resource`.
+    /// Whether the request's principal is authorized to call this API on `resource`.
     pub(super) fn may(&self, resource: Resource<'_>) -> bool {
         self.asker.is_none_or(|(_, api)| self.may_have(api, resource))
     }
 
-    /// The same of what another API does.
+    /// Whether the request's principal is authorized to call another API, `api`, on `resource`.
     pub(super) fn may_have(&self, api: ApiKey, resource: Resource<'_>) -> bool {
         let acls = self.config.acls.as_deref();
         self.asker.is_none_or(|(principal, _)| authorize::may(acls, principal, api, resource))
@@ -101,7 +103,8 @@ impl State<'_> {
         self.image.broker(id).filter(|broker| broker.epoch == epoch).ok_or(ErrorCode::StaleBrokerEpoch)
     }
 
-    /// Never more than the first partition has replicas (Kafka: `ReplicationControlManager.getTopicEffectiveMinIsr`).
+    /// Returns `min.insync.replicas`, capped at the first partition's replica count (Kafka:
+    /// `ReplicationControlManager.getTopicEffectiveMinIsr`).
     pub(super) fn effective_min_isr(&self, topic: &TopicImage) -> usize {
         let min_isr = self.image.min_insync_replicas(&topic.name, self.config);
         let replicas = topic.partitions.get(&0).map_or(usize::MAX, |p| p.replicas.len());

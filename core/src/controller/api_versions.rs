@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// What this listener serves in a version of the request that is served.
+/// Builds the response that lists `listener`'s APIs and features, for a supported request version.
 pub fn describe(
     image: &MetadataImage,
     version: i16,
@@ -46,9 +46,10 @@ pub fn describe(
     }
 }
 
-/// The answer, in version 0, to a version that is not served: only which versions of this API are (KIP-511).
+/// Builds the version 0 response to an unsupported request version. It lists only the versions of ApiVersions itself
+/// (KIP-511).
 pub fn unsupported() -> ApiVersionsResponse {
-    let versions = ApiKey::ApiVersions.versions().expect("it is spoken here");
+    let versions = ApiKey::ApiVersions.versions().expect("ApiVersions is supported");
     ApiVersionsResponse {
         error_code: ErrorCode::UnsupportedVersion.code(),
         api_keys: vec![ApiVersion {

@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-/// How a value of that key may look (`QuotaConfig`).
+/// The value type of a quota key (`QuotaConfig`).
 #[derive(Clone, Copy)]
 enum Kind {
     Double,
@@ -33,7 +33,7 @@ const OF_USERS_AND_CLIENTS: &[(&str, Kind)] = &[
 ];
 const OF_ADDRESSES: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// Parts of an entity as they were asked for, each type once, in the order of Kafka's maps.
+/// The components of a requested entity, one per type, in the order of Kafka's maps.
 type Asked = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {
@@ -44,7 +44,7 @@ impl Command for AlterClientQuotasRequest {
         for entry in &self.entries {
             let asked = asked(&entry.entity);
             let keys_repeat = repeats(&entry.ops);
-            // What the first of them asked for is done all the same.
+            // A duplicate entity gets an error, but its first occurrence is still applied.
             let known = places.get(&asked).copied();
             let result = if known.is_some() || keys_repeat {
                 error(ErrorCode::InvalidRequest, format!("Ignoring duplicate entity {}", java_text(&asked)))
@@ -72,7 +72,7 @@ impl Command for AlterClientQuotasRequest {
     }
 }
 
-/// Of two parts of one type the last counts.
+/// Normalizes a requested entity. If a type appears twice, the last one wins.
 fn asked(entity: &[EntityData]) -> Asked {
     let rank = |name: &str| EntityType::from_name(name).map_or((1, None), |kind| (0, Some(kind)));
     let parts: BTreeMap<_, _> =
@@ -86,7 +86,7 @@ fn repeats(ops: &[OpData]) -> bool {
     keys.windows(2).any(|pair| pair[0] == pair[1])
 }
 
-/// As Java prints a `ClientQuotaEntity`.
+/// Formats an entity like Java's `ClientQuotaEntity.toString`.
 fn java_text(asked: &Asked) -> String {
     let part = |(kind, name): &(String, Option<String>)| format!("{kind}={}", name.as_deref().unwrap_or("null"));
     format!("ClientQuotaEntity(entries={{{}}})", asked.iter().map(part).collect::<Vec<_>>().join(", "))
@@ -98,7 +98,7 @@ fn answer(asked: Asked, result: Result<(), ApiError>) -> ResponseEntryData {
     ResponseEntryData { error_code: error.code(), error_message, entity: asked.into_iter().map(part).collect() }
 }
 
-/// All of an entry, or nothing of it.
+/// Returns the records for one entry, which is applied entirely or not at all.
 fn alter(asked: &Asked, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
     let entity = entity(asked)?;
     let keys = keys_of(&entity)?;
@@ -154,13 +154,14 @@ fn keys_of(entity: &QuotaEntity) -> Result<&'static [(&'static str, Kind)], ApiE
     }
 }
 
-/// Kafka also takes any name that its controller can resolve; here nobody asks the network.
+/// Whether `text` is an IP address or `localhost`. Kafka also accepts any resolvable host name, but this controller
+/// does no DNS lookups.
 fn is_address(text: &str) -> bool {
     let bare = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
     bare.parse::<IpAddr>().is_ok() || text == "localhost"
 }
 
-/// Kafka: `ClientQuotaControlManager.validateQuotaKeyValue`. What is no number passes there, too.
+/// Kafka: `ClientQuotaControlManager.validateQuotaKeyValue`. NaN is accepted, as it is there.
 fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
     let refuse = |why: String| error(ErrorCode::InvalidRequest, why);
     let Some((_, kind)) = keys.iter().find(|(known, _)| *known == key) else {
@@ -177,7 +178,7 @@ fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
     if value > most {
         return refuse(format!("Proposed value for {key} is too large for {name}."));
     }
-    // Almost whole is whole enough.
+    // Values within 1e-6 of an integer count as integers.
     if ((value + 1e-6) as i64 as f64 - value).abs() > 1e-6 {
         return refuse(format!("{key} cannot be a fractional value."));
     }

@@ -1,6 +1,6 @@
-//! AlterConfigs (key 33), IncrementalAlterConfigs (key 44, KIP-339), and the configuration of new topics
-//! (Kafka: `ConfigurationControlManager`, `ControllerConfigurationValidator`). What concerns a broker alone that broker
-//! has checked before.
+//! AlterConfigs (key 33), IncrementalAlterConfigs (key 44, KIP-339), and the configs of new topics (Kafka:
+//! `ConfigurationControlManager`, `ControllerConfigurationValidator`). Broker-specific validation has already happened
+//! on the forwarding broker.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,11 +36,11 @@ use crate::{
 };
 
 const LOGGER: i8 = 8;
-/// Kafka: `ConfigurationControlManager`; a record's text cannot be longer.
+/// The maximum length of a string in a record (Kafka: `ConfigurationControlManager`).
 const MAX_VALUE_SIZE: usize = i16::MAX as usize;
 
 impl Command for IncrementalAlterConfigsRequest {
-    /// Each resource is one of its own.
+    /// Each resource is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -55,7 +55,7 @@ impl Command for IncrementalAlterConfigsRequest {
 }
 
 impl Command for AlterConfigsRequest {
-    /// Each resource is one of its own.
+    /// Each resource is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -103,8 +103,8 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// An operation that nobody knows fails the whole request, unless a key before it has refused its resource. Kafka looks at
-/// the keys in the order of a Java map.
+/// Whether validation reaches an unknown operation, which fails the whole request, before another key rejects the
+/// resource. Kafka checks the keys in Java `HashMap` order.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -139,10 +139,11 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
     Ok(batch)
 }
 
-/// What the keys will be; `None`: no longer set.
+/// The new value of each key. `None` deletes it.
 type Changes = BTreeMap<String, Option<String>>;
 
-/// A key that stays as it is needs no record; a broker's gets one, which makes it read its files again (KAFKA-14136).
+/// Computes the changes. An unchanged key needs no record, except for a broker, where the record triggers a reload of
+/// its files (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -184,7 +185,8 @@ fn new_value(
     Ok(Some(changed_list(current, key.operation, key.value.as_deref().unwrap_or_default())))
 }
 
-/// That key, if it is a list. The controller's schema has topics and brokers only (Kafka: `KafkaRaftServer.configSchema`).
+/// Looks up a key if its type is a list. The controller's schema covers only topics and brokers (Kafka:
+/// `KafkaRaftServer.configSchema`).
 fn list(kind: ResourceType, key: &str) -> Option<&'static ConfigKey> {
     let has_lists = matches!(kind, ResourceType::Topic | ResourceType::Broker);
     table::key(kind.scope(), key).filter(|key| has_lists && key.kind == Kind::List)
@@ -200,7 +202,7 @@ fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Res
             return error(ErrorCode::InvalidConfig, message);
         }
     }
-    // All of them as they will be, since some limit each other.
+    // Validate the complete resulting config, because some keys constrain each other.
     let mut all = state.image.all_configs(resource).clone();
     for (key, value) in changes {
         match value {
@@ -232,7 +234,7 @@ fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Res
     }
 }
 
-/// One broker alone must not decide how many replicas a promise needs (KIP-966).
+/// With ELR, `min.insync.replicas` must be set cluster-wide: it cannot be set per broker or removed (KIP-966).
 fn check_min_insync_replicas(
     resource: &ConfigResource,
     key: &str,
@@ -269,7 +271,7 @@ fn check_broker_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Every key of the scope as it is read, those that are not set as their broker has them.
+/// Returns the parsed value of every key in the scope. Unset keys inherit the broker's value.
 fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,
@@ -318,8 +320,8 @@ fn check_group_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Resu
     let number = |key: &str| values.get(key).and_then(|value| value.parse::<i64>().ok()).unwrap_or_default();
     let layers = configs::Layers::of(state.image, state.config);
     for key in table::keys(Scope::Group) {
-        let (kind, what) = key.name.split_once('.').expect("consumer, share or streams stands before it");
-        // What the broker's own default is for these does not count.
+        let (kind, what) = key.name.split_once('.').expect("group keys start with consumer, share or streams");
+        // The broker's default for this key is not validated.
         if what == "assignment.interval.ms" && !all.contains_key(key.name) {
             continue;
         }
@@ -349,7 +351,8 @@ fn push(batch: &mut Batch, resource: &ConfigResource, key: &str, value: Option<S
         name: key.to_owned(),
         value,
     });
-    // Whoever was eligible by the old minimum may not be by the new one (Kafka: `createClearElrRecordsAsNeeded`).
+    // Replicas that were eligible under the old minimum may not be under the new one (Kafka:
+    // `createClearElrRecordsAsNeeded`).
     if key == MIN_INSYNC_REPLICAS && state.elr_enabled() {
         let topic_name = if resource.kind == ResourceType::Topic { resource.name.clone() } else { String::new() };
         batch.push(ClearElrRecord { topic_name });

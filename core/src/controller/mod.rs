@@ -1,19 +1,19 @@
-//! The controller (KIP-631): a quorum voter, and the state machine that is replicated by it. The one whose voter leads is
-//! the active controller. It decides from what is committed plus what it has written itself, writes each decision as
-//! one batch of records, and answers when the high watermark has passed it (Kafka: `QuorumController`).
+//! The controller (KIP-631): a quorum voter and the state machine that it replicates. The Raft leader is the active
+//! controller. It makes decisions from the committed metadata plus its own uncommitted records, appends each decision
+//! as one batch, and responds once the high watermark has passed it (Kafka: `QuorumController`).
 //!
-//! Nothing is taken back: when leadership is lost, the state falls back to what is committed, and every request that
-//! waits is answered NOT_CONTROLLER. What was written may still be committed by the next leader; the asker looks again.
+//! On losing leadership, it reverts to the committed state and fails every pending request with NOT_CONTROLLER. The
+//! next leader may still commit the records that were appended, so the client must check again.
 
-// What an API is here.
+// The request handler interface.
 mod api;
 mod write;
 
-// Brokers come and go.
+// Broker registration and liveness.
 mod heartbeat;
 mod registration;
 
-// Partitions: where, who leads, who is in sync, and which of them a broker matters to.
+// Partitions: placement, leaders, ISRs, and their index by broker.
 mod alter_partition;
 mod election;
 mod index;
@@ -21,7 +21,7 @@ mod partitions;
 mod placement;
 mod reassignment;
 
-// What people ask for.
+// Admin requests.
 mod alter_partition_reassignments;
 mod client_quotas;
 mod configs;
@@ -35,14 +35,14 @@ mod unregister_broker;
 mod update_features;
 mod user_scram_credentials;
 
-// What every controller can answer.
+// Requests that every controller serves, active or not.
 pub mod api_versions;
 mod describe_cluster;
 mod envelope;
 mod features;
 mod raft_voters;
 
-// The machine's parts.
+// Internal state.
 mod active;
 mod snapshots;
 mod view;
@@ -97,11 +97,11 @@ use crate::{
     },
 };
 
-/// Where a controller keeps its log.
+/// The directory of the controller's metadata log.
 pub const METADATA_DIR: &str = "__cluster_metadata-0";
 
-/// What is said of a forwarded request when no controller has answered it: the same error for all that it asks.
-/// `None`: it cannot be read, or is none that a controller answers.
+/// Builds the error response for a forwarded request that got no response from the controller, with `error` for every
+/// item. Returns `None` if the request is malformed or is not a controller API.
 pub fn refusal(key: ApiKey, version: i16, correlation_id: i32, body: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
     fn of<R: Command>(version: i16, correlation_id: i32, body: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
         let request: R = decode_body(version, body).ok()?;
@@ -127,17 +127,17 @@ pub fn refusal(key: ApiKey, version: i16, correlation_id: i32, body: &Bytes, err
     refuse(version, correlation_id, body, error)
 }
 
-/// A controller node, or the controller's half of a combined one.
+/// A controller node, or the controller role of a combined node.
 #[derive(Clone, Debug)]
 pub struct Controller {
     config: Arc<NodeConfig>,
     rng: fastrand::Rng,
     raft: Raft,
-    /// First records of a new cluster.
+    /// The bootstrap records of a new cluster.
     bootstrap: Arc<Vec<MetadataRecord>>,
-    /// What is known to be committed.
+    /// The committed metadata.
     committed: MetadataImage,
-    /// Epoch of the last batch of it.
+    /// The quorum epoch of the last committed batch.
     committed_epoch: i32,
     /// Set while this controller is the active one.
     active: Option<Active>,
@@ -146,15 +146,15 @@ pub struct Controller {
     loggers: Loggers,
     shutting_down: bool,
     exited: bool,
-    /// The log holds what cannot be replayed, so nothing that this controller would say could be trusted.
+    /// Set if a record could not be replayed, after which the controller's state cannot be trusted.
     failure: Option<String>,
 }
 
 impl Controller {
-    /// Checks the folder, reads the log and takes its place in the quorum.
+    /// Checks the data directory, loads the metadata log and joins the quorum.
     ///
     /// # Errors
-    /// [`StartError`] when the folder is not this node's or cannot be read, or the configuration does not fit.
+    /// [`StartError`] if the directory belongs to another node or cannot be read, or the configuration is invalid.
     pub fn start(mut config: NodeConfig, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         check_formatted(ctx.disk, &mut config)?;
         let bootstrap = read_bootstrap(ctx.disk)?;
@@ -174,14 +174,14 @@ impl Controller {
             exited: false,
             failure: None,
         };
-        // At once: voters need each other to have a leader, and brokers ask here who that is.
+        // Listen immediately: voters need each other to elect a leader, and brokers discover the leader here.
         ctx.out.push(Output::Listen);
         controller.apply_connection_limits(ctx);
         controller.settle(ctx);
         Ok(controller)
     }
 
-    /// The cluster as it is known to be committed here.
+    /// The committed cluster metadata.
     pub fn image(&self) -> &MetadataImage {
         &self.committed
     }
@@ -190,12 +190,12 @@ impl Controller {
         &self.config
     }
 
-    /// Its place in the quorum, for those who look at it from outside.
+    /// The controller's Raft client, for inspection.
     pub fn raft(&self) -> &Raft {
         &self.raft
     }
 
-    /// Why this controller takes no part any more.
+    /// The fatal error that stopped this controller, if any.
     pub fn failure(&self) -> Option<&str> {
         self.failure.as_deref().or_else(|| self.raft.failure())
     }
@@ -224,7 +224,7 @@ impl Machine for Controller {
             input => self.raft.handle_input(ctx, &input),
         }
         self.work(ctx);
-        // What a timer does is not caused by the frame that happened to come at that moment.
+        // Timer work is not caused by whichever input happened to arrive at the same time.
         ctx.out.because(None);
         self.run_timers(ctx);
         self.work(ctx);
@@ -247,7 +247,7 @@ impl Machine for Controller {
 }
 
 impl Controller {
-    /// Works on frames and takes in what the quorum did, until there is nothing left to do now.
+    /// Handles requests and Raft events until none are ready.
     fn work(&mut self, ctx: &mut Ctx<'_>) {
         loop {
             while let Some((conn, bytes, cause)) = self.conns.next_frame() {
@@ -257,7 +257,7 @@ impl Controller {
             }
             self.settle(ctx);
             self.conns.admit(ctx);
-            // What was answered just now may have let the next request of a connection in.
+            // A response that was just sent may have unblocked the next request on its connection.
             if !self.conns.has_ready() {
                 return;
             }
@@ -280,7 +280,7 @@ impl Controller {
         let known = self.conns.get(conn).filter(|_| self.failure.is_none());
         let Some(principal) = known.map(|connection| connection.principal.clone()) else { return };
         let handled = parse_request(bytes).ok().and_then(|(head, body)| {
-            // An API that is not served here closes the connection, as in Kafka; so does one that cannot be read.
+            // As in Kafka, an unsupported API or a malformed request closes the connection.
             head.api_key.advertised(Listener::Controller)?;
             let to = Reply::new(conn, head, principal, ctx.out.cause());
             self.dispatch(ctx, to, &body)
@@ -291,7 +291,7 @@ impl Controller {
         }
     }
 
-    /// `None`: the request cannot be read.
+    /// Routes a request to its handler. Returns `None` if it is malformed.
     fn dispatch(&mut self, ctx: &mut Ctx<'_>, to: Reply, body: &Bytes) -> Option<()> {
         match to.api_key {
             ApiKey::Fetch
@@ -323,7 +323,7 @@ impl Controller {
             }
             ApiKey::AlterClientQuotas => self.read::<AlterClientQuotasRequest>(ctx, to, body),
             ApiKey::AlterUserScramCredentials => self.read::<AlterUserScramCredentialsRequest>(ctx, to, body),
-            // A controller of Kafka advertises it and has no answer: brokers do.
+            // Kafka's controller advertises this API but fails it. Only brokers serve it.
             ApiKey::DescribeUserScramCredentials => {
                 self.answer(ctx, &to, body, |_, request| scram::refuse_all(request, ErrorCode::UnknownServerError))
             }
@@ -351,12 +351,12 @@ impl Controller {
             self.conns.answer_now(ctx, to, raft::refusal(to, Resource::Cluster.denied())?);
             return Some(());
         }
-        // The quorum answers by itself, and nothing more is read until it has.
+        // The Raft layer sends the response itself, and no further request is read until it has.
         self.conns.done(ctx, to.conn);
         self.raft.handle_request(ctx, to, body)
     }
 
-    /// Whether whoever asks may have that done to the cluster.
+    /// Whether the request's principal is authorized to call `api` on the cluster.
     fn may(&self, to: &Reply, api: ApiKey) -> bool {
         authorize::may(self.config.acls.as_deref(), &to.principal, api, Resource::Cluster)
     }
@@ -367,7 +367,7 @@ impl Controller {
         Some(())
     }
 
-    /// As [`Self::read`], and the driver learns which broker stands behind the connection.
+    /// Like [`Self::read`], and also reports to the driver which broker the connection belongs to.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -381,7 +381,7 @@ impl Controller {
         Some(())
     }
 
-    /// Answers at once, from what this controller knows.
+    /// Responds immediately, from this controller's local state.
     fn answer<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -406,7 +406,7 @@ impl Controller {
         })
     }
 
-    /// Takes in what the quorum did, until it has no more to tell.
+    /// Handles Raft events until none remain.
     fn settle(&mut self, ctx: &mut Ctx<'_>) {
         loop {
             let events = self.raft.take_events();
