@@ -1,4 +1,4 @@
-//! DescribeLogDirs (key 35, KIP-113): what a broker keeps where, and how large it is.
+//! DescribeLogDirs (key 35, KIP-113): a broker's log directories and the sizes of their replicas.
 
 use lab_derive::Message;
 

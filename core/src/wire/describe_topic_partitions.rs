@@ -1,4 +1,4 @@
-//! DescribeTopicPartitions (key 75): topics page by page (KIP-966).
+//! DescribeTopicPartitions (key 75): paginated topic descriptions (KIP-966).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! ElectLeaders (key 43): moves leadership to preferred replicas, or to any that live (KIP-460).
+//! ElectLeaders (key 43): triggers preferred or unclean leader elections (KIP-460).
 
 use lab_derive::Message;
 

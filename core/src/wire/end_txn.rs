@@ -1,4 +1,5 @@
-//! EndTxn (key 26): commit or abort (KIP-98). Since version 5 each end brings a new epoch (KIP-890).
+//! EndTxn (key 26): commits or aborts a transaction (KIP-98). From version 5, it also bumps the producer epoch
+//! (KIP-890).
 
 use lab_derive::Message;
 

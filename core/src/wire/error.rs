@@ -1,4 +1,4 @@
-//! Kafka's error codes: number, name, whether a client may try again, and what they mean.
+//! Kafka's error codes, with their names, descriptions and whether they are retriable.
 
 use std::fmt;
 
@@ -21,7 +21,7 @@ macro_rules! error_codes {
         impl ErrorCode {
             pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
 
-            /// A code this project does not know is an unknown server error, as it is to Kafka's clients.
+            /// Converts a numeric code. As in Kafka's clients, an unknown code maps to `UnknownServerError`.
             pub const fn from_code(code: i16) -> Self {
                 match code {
                     $($code => Self::$variant,)*
@@ -29,21 +29,21 @@ macro_rules! error_codes {
                 }
             }
 
-            /// Kafka's name, `NOT_LEADER_OR_FOLLOWER`.
+            /// Returns Kafka's name for the error, such as `NOT_LEADER_OR_FOLLOWER`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$variant => $name,)*
                 }
             }
 
-            /// Whether the same request may succeed later: Kafka's class of it extends `RetriableException`.
+            /// Whether a retry may succeed, meaning that Kafka's exception class extends `RetriableException`.
             pub const fn is_retriable(self) -> bool {
                 match self {
                     $(Self::$variant => error_codes!(@retriable $retriable),)*
                 }
             }
 
-            /// What it means, in lower case and without a full stop.
+            /// Returns a description in lower case, without a full stop.
             pub const fn message(self) -> &'static str {
                 match self {
                     $(Self::$variant => $message,)*
@@ -201,7 +201,7 @@ impl ErrorCode {
     }
 }
 
-// The table above writes the variants, so none of them can carry `#[default]`.
+// The macro above generates the variants, so none of them can carry `#[default]`.
 #[allow(clippy::derivable_impls)]
 impl Default for ErrorCode {
     fn default() -> Self {

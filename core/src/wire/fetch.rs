@@ -1,4 +1,4 @@
-//! Fetch (key 1): consumers, follower replicas and quorum observers read logs with it.
+//! Fetch (key 1): reads from a log, for consumers, follower replicas and quorum observers.
 
 use lab_derive::Message;
 

@@ -1,8 +1,8 @@
-//! FindCoordinator (key 10): which broker coordinates a group or transaction.
+//! FindCoordinator (key 10): finds the broker that coordinates a group or transactional ID.
 
 use lab_derive::Message;
 
-/// What the keys name (`FindCoordinatorRequest.CoordinatorType`).
+/// The key types (`FindCoordinatorRequest.CoordinatorType`).
 pub const GROUP: i8 = 0;
 pub const TRANSACTION: i8 = 1;
 pub const SHARE: i8 = 2;

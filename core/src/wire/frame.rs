@@ -1,4 +1,4 @@
-//! Whole frames: a header, then a message. The length prefix is the driver's.
+//! Encodes and decodes frames: a header followed by a message. The driver handles the length prefix.
 
 use bytes::Bytes;
 use thiserror::Error;
@@ -11,17 +11,17 @@ use super::{
 };
 use crate::disk::Part;
 
-/// What a request's header says.
+/// The parsed header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHead {
     pub api_key: ApiKey,
-    /// May be one that is not served: the answer to that differs by API.
+    /// The requested version, which may be unsupported. The response to that depends on the API.
     pub api_version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,
 }
 
-/// Why a frame is no request. Nothing can be answered to it; the connection is closed, as Kafka does.
+/// The reason why a frame is not a valid request. No response is possible, so the connection is closed, as in Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum FrameError {
     #[error("Kafka has no API with key {0}")]
@@ -30,7 +30,7 @@ pub enum FrameError {
     Header(#[from] DecodeError),
 }
 
-/// Splits a request frame into what its header says and its body.
+/// Splits a request frame into its parsed header and its body.
 pub fn parse_request(frame: &Bytes) -> Result<(RequestHead, Bytes), FrameError> {
     let mut reader = Reader::new(frame);
     let code = reader.i16()?;
@@ -42,19 +42,19 @@ pub fn parse_request(frame: &Bytes) -> Result<(RequestHead, Bytes), FrameError> 
     Ok((RequestHead { api_key, api_version: version, correlation_id, client_id }, reader.rest()))
 }
 
-/// The message at the beginning of `body`. What follows it is not looked at, as in Kafka (`AbstractRequest.parseRequest`):
-/// librdkafka 2.15 leaves three bytes behind when it asks for the metadata of all topics.
+/// Decodes the message at the start of `body`. Trailing bytes are ignored, as in Kafka
+/// (`AbstractRequest.parseRequest`): librdkafka 2.15 sends three extra bytes when it requests metadata for all topics.
 pub fn decode_body<M: Message>(version: i16, body: &Bytes) -> Result<M, DecodeError> {
     M::decode(version, &mut Reader::new(body))
 }
 
-/// A request frame. Panics if the version cannot carry the request: the caller chose the version.
+/// Encodes a request frame. Panics if `version`, which the caller chose, cannot carry the request.
 pub fn request_parts<R: Request>(version: i16, correlation_id: i32, client_id: &str, request: &R) -> Vec<Part> {
     let parts = try_request_parts(version, correlation_id, client_id, request);
     parts.unwrap_or_else(|error| panic!("version {version}: {error} in {request:?}"))
 }
 
-/// As [`request_parts`], when the other side had a say in the version.
+/// Like [`request_parts`], but returns an error, for a version negotiated with the peer.
 pub fn try_request_parts<R: Request>(
     version: i16,
     correlation_id: i32,
@@ -82,8 +82,8 @@ pub fn encode_error_text<R: Request>(version: i16, error: &EncodeError) -> Strin
     format!("cannot encode the {} request (version {version}): {cause}", R::KEY.name())
 }
 
-/// The response frame to a request of type `R`. What the asker's version cannot say is left out ([`Writer::lenient`]).
-/// Panics if there is no such version: nobody can have asked in it.
+/// Encodes the response frame for a request of type `R`, omitting fields that `version` lacks ([`Writer::lenient`]).
+/// Panics if the version does not exist, because no request in it could have been decoded.
 pub fn response_parts<R: Request>(version: i16, correlation_id: i32, response: &R::Response) -> Vec<Part> {
     let header = ResponseHeader { correlation_id };
     let parts = parts(Writer::lenient(), R::KEY.response_header_version(version), &header, version, response);
@@ -102,7 +102,7 @@ fn parts(
     Ok(writer.into_parts())
 }
 
-/// Reads the response frame to a request of type `R` that was sent in `version`: correlation id and response.
+/// Decodes the response frame for a request of type `R` sent in `version`. Returns the correlation ID and the response.
 pub fn parse_response<R: Request>(version: i16, frame: &Bytes) -> Result<(i32, R::Response), DecodeError> {
     let mut reader = Reader::new(frame);
     let header = ResponseHeader::decode(R::KEY.response_header_version(version), &mut reader)?;
@@ -111,7 +111,7 @@ pub fn parse_response<R: Request>(version: i16, frame: &Bytes) -> Result<(i32, R
     Ok((header.correlation_id, response))
 }
 
-/// The correlation id of a response frame, which tells whose answer it is and so how to read it.
+/// Returns the correlation ID of a response frame, which identifies the request and hence the schema to decode with.
 pub fn peek_correlation_id(frame: &Bytes) -> Option<i32> {
     Reader::new(frame).i32().ok()
 }
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!(decode_body::<ApiVersionsRequest>(99, &body), Err(version));
     }
 
-    /// As Apache Kafka 4.3.1 answers it.
+    /// Matches the behavior of Apache Kafka 4.3.1.
     #[test]
     fn any_negative_length_is_null() {
         let frame = Bytes::from_static(&[0, 3, 0, 1, 0, 0, 0, 5, 0x80, 0, 0xff, 0xff, 0xff, 0xfe]);
@@ -160,7 +160,7 @@ mod tests {
 
     #[test]
     fn text_is_decoded_as_java_decodes_it() {
-        // What Java's `new String(bytes, UTF_8)` gives, in testdata/answers/no-utf8.txt too.
+        // The results of Java's `new String(bytes, UTF_8)`. See also testdata/answers/no-utf8.txt.
         for (bytes, replaced) in [
             (&b"a\xff"[..], 1),
             (b"\xe2\x82a", 1),

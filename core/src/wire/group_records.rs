@@ -1,5 +1,5 @@
-//! Records of `__consumer_offsets`: what a group coordinator remembers. A key begins with its type as a 16-bit number, a
-//! value with its version (Kafka: `GroupCoordinatorRecordSerde`). Types 3 and up belong to newer kinds of group.
+//! Records of `__consumer_offsets`, the group coordinator's persistent state. A key starts with its 16-bit type, and a
+//! value with its version (Kafka: `GroupCoordinatorRecordSerde`). Types 3 and up belong to newer group types.
 
 use bytes::Bytes;
 use lab_derive::Message;
@@ -11,7 +11,7 @@ use crate::id::Uuid;
 pub const SCHEMAS: &[&Schema] =
     &[OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA];
 
-/// Until Kafka 0.9 type 0 was written for the same; both are read.
+/// The key of a committed offset. Until Kafka 0.9 it was written as type 0; both types are read.
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 1, versions = "0", flexible = "none")]
 pub struct OffsetCommitKey {

@@ -1,4 +1,4 @@
-//! Heartbeat (key 12): a member of the classic protocol says that it lives.
+//! Heartbeat (key 12): keeps a member's session alive in the classic protocol.
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! LeaveGroup (key 13): members leave at once rather than by session timeout (KIP-345 for many at a time).
+//! LeaveGroup (key 13): removes members immediately instead of after the session timeout (batched since KIP-345).
 
 use lab_derive::Message;
 

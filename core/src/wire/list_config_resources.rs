@@ -5,7 +5,7 @@ use lab_derive::Message;
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 74, versions = "0-1", flexible = "0+")]
 pub struct ListConfigResourcesRequest {
-    /// Empty: all.
+    /// The resource types to list, or empty for all.
     #[wire(versions = "1+")]
     pub resource_types: Vec<i8>,
 }

@@ -1,4 +1,4 @@
-//! ListOffsets (key 2): first, last, or by timestamp.
+//! ListOffsets (key 2): finds the earliest or latest offset, or one by timestamp.
 
 use lab_derive::Message;
 

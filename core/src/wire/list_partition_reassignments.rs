@@ -1,4 +1,4 @@
-//! ListPartitionReassignments (key 46): which moves are under way (KIP-455).
+//! ListPartitionReassignments (key 46): lists the reassignments in progress (KIP-455).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! What every message can do: be read and written in any of its versions, and describe itself.
+//! The `Message` trait: encoding and decoding in every version, and access to the schema.
 
 use std::ops::RangeInclusive;
 
@@ -15,10 +15,10 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
 
     fn versions() -> RangeInclusive<i16>;
 
-    /// How this version is laid out.
+    /// Returns the wire format of `version`.
     fn format(version: i16) -> Format;
 
-    /// Reads one message and leaves the reader behind it.
+    /// Decodes one message and advances the reader past it.
     fn decode(version: i16, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         if !Self::versions().contains(&version) {
             return Err(DecodeError::Version { message: Self::SCHEMA.name, version });
@@ -26,7 +26,7 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
         Self::read(reader, Self::format(version))
     }
 
-    /// Appends the message. On an error the writer holds half a message and is of no more use.
+    /// Appends the message. After an error the writer holds a partial message and must be discarded.
     fn encode(&self, version: i16, writer: &mut Writer) -> Result<(), EncodeError> {
         if !Self::versions().contains(&version) {
             return Err(EncodeError::Version { message: Self::SCHEMA.name, version });
@@ -34,14 +34,14 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
         self.write(writer, Self::format(version))
     }
 
-    /// The message alone, as the values of records hold it.
+    /// Encodes the message without a header, as stored in record values.
     fn to_bytes(&self, version: i16) -> Result<Bytes, EncodeError> {
         let mut writer = Writer::new();
         self.encode(version, &mut writer)?;
         Ok(writer.into_bytes())
     }
 
-    /// A message that fills `bytes` exactly.
+    /// Decodes a message that fills `bytes` exactly.
     fn from_bytes(version: i16, bytes: &Bytes) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let message = Self::decode(version, &mut reader)?;

@@ -1,4 +1,4 @@
-//! Records of `__cluster_metadata`: the cluster is the sum of these (KIP-631).
+//! Records of `__cluster_metadata`. Replaying them yields the cluster's metadata (KIP-631).
 
 use bytes::Bytes;
 use lab_derive::Message;
@@ -6,12 +6,12 @@ use lab_derive::Message;
 use super::schema::Schema;
 use crate::id::Uuid;
 
-/// The fields of the record with that type number, if it is one of those below.
+/// Returns the schema of the record type `api_key`, if it is defined here.
 pub fn schema(api_key: i16) -> Option<&'static Schema> {
     SCHEMAS.iter().copied().find(|schema| schema.api_key == Some(api_key))
 }
 
-/// All of them, in the order below.
+/// The schemas of all record types, in order of definition.
 pub const SCHEMAS: &[&Schema] = &[
     RegisterBrokerRecord::SCHEMA,
     UnregisterBrokerRecord::SCHEMA,
@@ -147,7 +147,7 @@ pub struct ConfigRecord {
     pub value: Option<String>,
 }
 
-/// One limit of one entity: each of a user, a client id and an address, or some of them together (KIP-546).
+/// One quota of one entity, which is a user, a client ID, an IP address, or a combination (KIP-546).
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 14, versions = "0", flexible = "0+")]
 pub struct ClientQuotaRecord {
@@ -165,7 +165,7 @@ pub struct ClientQuotaRecord {
 pub struct EntityData {
     #[wire(versions = "0+")]
     pub entity_type: String,
-    /// `None`: the default of all entities of that type.
+    /// The entity's name, or `None` for the default of its type.
     #[wire(versions = "0+", nullable = "0+")]
     pub entity_name: Option<String>,
 }
@@ -344,11 +344,12 @@ pub struct UnfenceBrokerRecord {
     pub epoch: i64,
 }
 
-/// Written when `min.insync.replicas` changes: who was eligible under the old minimum no longer is (KIP-966).
+/// Clears the eligible leader replicas when `min.insync.replicas` changes, because they qualified under the old minimum
+/// (KIP-966).
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 28, versions = "0", flexible = "0+")]
 pub struct ClearElrRecord {
-    /// Empty: every topic.
+    /// The topic, or empty for all topics.
     #[wire(versions = "0+")]
     pub topic_name: String,
 }

@@ -1,4 +1,4 @@
-//! OffsetCommit (key 8): a group stores how far it has read.
+//! OffsetCommit (key 8): commits a group's offsets.
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! OffsetDelete (key 47, KIP-496): forgets offsets of topics nobody in the group reads.
+//! OffsetDelete (key 47, KIP-496): deletes a group's offsets for topics that it does not subscribe to.
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! OffsetFetch (key 9): how far a group has read; whole groups at a time since version 8 (KIP-709).
+//! OffsetFetch (key 9): returns a group's committed offsets, for several groups at once from version 8 (KIP-709).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! OffsetForLeaderEpoch (key 23): where an epoch ended (KIP-101, KIP-320).
+//! OffsetForLeaderEpoch (key 23): returns the end offset of a leader epoch (KIP-101, KIP-320).
 
 use lab_derive::Message;
 
