@@ -1,10 +1,12 @@
-//! The zoo: bugs, each from a rule of Kafka or from its history, that `cargo xtask zoo` lets out one at a time to see who
-//! catches them (docs/zoo.md). Each lives where its rule is, as one short expression: `Some(_) if bug!(SecondVote) => ...`.
+//! Injectable bugs for mutation testing, each derived from a rule of Kafka or from its history. `cargo xtask zoo`
+//! enables them one at a time to see which tests detect them (docs/zoo.md). Each is one short expression next to the
+//! rule that it breaks: `Some(_) if bug!(SecondVote) => ...`.
 //!
-//! Only a build with the feature `zoo` has them, and of them the one that the environment names in `LAB_BUG`. In every other
-//! build, the page and what is given away, `bug!` is `false` before the compiler is done, and nothing is left of them.
+//! Only a build with the `zoo` feature contains them, and it enables the one named in the `LAB_BUG` environment
+//! variable. In all other builds, including the page and releases, `bug!` is a constant `false` and the code is
+//! compiled out.
 
-/// Whether this process has the bug of that name.
+/// Whether the named bug is enabled in this process.
 macro_rules! bug {
     ($bug:ident) => {
         $crate::zoo::has($crate::zoo::Bug::$bug)
@@ -18,242 +20,251 @@ macro_rules! bugs {
             $($($(#[doc = $what])+ $bug,)+)+
         }
 
-        /// All of them: where it belongs, and what it does.
+        /// All bugs, each with its component and description.
         pub const BUGS: &[(Bug, &str, &str)] = &[$($((Bug::$bug, $of, concat!($($what),+)),)+)+];
     };
 }
 
 bugs! {
     "raft" {
-        /// A vote goes to the longer log, whatever its last epoch (KIP-595).
+        /// A voter grants its vote to the longer log, regardless of its last epoch (KIP-595).
         VoteForLongerLog,
-        /// A second candidate of an epoch gets a vote too (KIP-595).
+        /// A voter grants votes to two candidates in the same epoch (KIP-595).
         SecondVote,
-        /// A voter that was started again has forgotten whom it voted for (`FileQuorumStateStore`).
+        /// A restarted voter loses the record of its vote (`FileQuorumStateStore`).
         VoteForgotten,
-        /// A vote is told before it is on the disk.
+        /// A voter sends its vote before persisting it.
         VoteBeforeDisk,
-        /// A leader counts its own records for the majority before they are on its disk.
+        /// The quorum leader counts its own records toward the majority before they are fsynced.
         LeaderCountsUnsynced,
-        /// A voter fetches on, and so acknowledges, before its records are on its disk.
+        /// A voter sends its next fetch, which acknowledges its records, before they are fsynced.
         VoterAcksUnsynced,
-        /// A leader commits what one voter has instead of a majority.
+        /// The quorum leader commits records that one voter has, instead of a majority.
         CommitWithoutMajority,
-        /// A leader commits records of earlier epochs by counting, before one of its own is there (Raft, figure 8).
+        /// The quorum leader commits records of earlier epochs before one of its own epoch is on a majority (Raft,
+        /// figure 8).
         CommitOfOldEpochs,
-        /// A leader that has lost the majority goes on leading (KAFKA-15489).
+        /// The quorum leader does not resign after losing contact with the majority (KAFKA-15489).
         NoCheckQuorum,
-        /// A follower that hears from its leader helps others to depose it (KIP-996).
+        /// A follower grants pre-votes although it is in contact with its leader (KIP-996).
         PreVoteDespiteLeader,
-        /// A leader does not notice that a voter's log has gone another way (`validateOffsetAndEpoch`).
+        /// The quorum leader does not detect that a voter's log has diverged (`validateOffsetAndEpoch`).
         QuorumDivergenceUnnoticed,
-        /// A controller is active before it has replayed what earlier leaders wrote (KAFKA-17333).
+        /// A controller becomes active before it has replayed the records of earlier leaders (KAFKA-17333).
         ActiveBeforeReplay,
     }
     "controller" {
-        /// A clean election takes the first of the ISR instead of the first of the assignment.
+        /// A clean election picks the first replica in ISR order instead of assignment order.
         ElectionByIsrOrder,
-        /// An election takes any live replica.
+        /// An election picks any live replica, even one outside the ISR.
         ElectionOfAnybody,
-        /// The last leader is taken back although somebody eligible is left in the ELR (KIP-966).
+        /// The last known leader is elected although the ELR still has an eligible replica (KIP-966).
         LastLeaderBeforeElr,
-        /// Who left the ISR stays eligible when the ISR is large enough again (KIP-966).
+        /// A replica stays in the ELR after the ISR is large enough again (KIP-966).
         ElrForEver,
-        /// A snapshot of the metadata leaves the ELR out.
+        /// A metadata snapshot omits the ELR.
         SnapshotWithoutElr,
-        /// A broker leaves out the first record of each batch of metadata.
+        /// A broker skips the first record of each metadata batch.
         RecordLeftOut,
-        /// A broker that lost power is taken for one that stopped cleanly (KIP-966).
+        /// The controller treats a broker that lost power as cleanly shut down (KIP-966).
         UncleanStopTrusted,
-        /// A broker that is fenced stays in the ISR.
+        /// A fenced broker stays in the ISR.
         FencedInIsr,
-        /// A new leader begins no new leader epoch.
+        /// A leader change does not bump the leader epoch.
         LeaderEpochStays,
-        /// A leader may change an ISR that was changed since it looked (KIP-497).
+        /// The controller accepts an ISR change with a stale partition epoch (KIP-497).
         OldPartitionEpoch,
         /// A fenced broker may join the ISR (KAFKA-13916, KIP-841).
         FencedJoinsIsr,
-        /// A broker may join the ISR for what it had in its former life (KAFKA-14139, KIP-903).
+        /// A restarted broker may join the ISR based on the progress of its previous incarnation (KAFKA-14139,
+        /// KIP-903).
         RebornJoinsIsr,
-        /// A controller answers before its decision is committed.
+        /// The controller responds before its metadata records are committed.
         AnswerBeforeCommit,
-        /// A new active controller never fences a broker that it has not heard itself.
+        /// A new active controller never fences a broker from which it has received no heartbeat.
         DeadBrokerForgotten,
-        /// Two brokers get the same block of producer ids (KIP-730).
+        /// Two brokers receive the same block of producer IDs (KIP-730).
         ProducerIdsTwice,
-        /// The preferred leader takes over without being in sync.
+        /// The preferred replica becomes leader although it is not in the ISR.
         PreferredOutOfSync,
-        /// A reassignment is complete when one of the new replicas is in sync (KIP-455).
+        /// A reassignment completes as soon as one of the new replicas is in sync (KIP-455).
         ReassignmentEndsEarly,
     }
     "replication" {
-        /// acks=all is answered when the leader alone has the records.
+        /// An acks=all request is acknowledged when only the leader has the records.
         AcksAllAtOnce,
         /// A producer's retry is acknowledged although the first attempt is not replicated yet.
         RetryAckedEarly,
-        /// The high watermark is the end of the leader's log.
+        /// The leader uses its log end offset as the high watermark.
         HighWatermarkOfLeader,
-        /// The high watermark rises while fewer are in sync than `min.insync.replicas` (KIP-966).
+        /// The high watermark advances while the ISR is smaller than `min.insync.replicas` (KIP-966).
         HighWatermarkBelowMinIsr,
-        /// `min.insync.replicas` is compared with the ISR that was asked for instead of the one that is in force.
+        /// `min.insync.replicas` is checked against the proposed ISR instead of the committed one.
         MinIsrOfAskedIsr,
-        /// A leader's high watermark may fall.
+        /// A leader's high watermark may decrease.
         HighWatermarkFalls,
-        /// A follower takes the end of its log for the high watermark.
+        /// A follower uses its log end offset as the high watermark.
         HighWatermarkOfFollower,
-        /// A replica that was started again takes all of its log for committed.
+        /// A restarted replica treats its whole log as committed.
         RestartCommitsAll,
-        /// A follower joins the ISR at the high watermark, below where the leader's epoch began (KAFKA-7128).
+        /// A follower joins the ISR at the high watermark, before it reaches the start offset of the leader's epoch
+        /// (KAFKA-7128).
         JoinAtHighWatermark,
         /// The leader does not wait for a replica that is about to join the ISR (KIP-497).
         JoiningNotAwaited,
-        /// The leader goes on without a replica before the controller has taken it out of the ISR (KIP-497).
+        /// The leader stops waiting for a replica before the controller has removed it from the ISR (KIP-497).
         ShrinkAtOnce,
-        /// A replica that lags behind never leaves the ISR.
+        /// A lagging replica is never removed from the ISR.
         LaggardStays,
-        /// A new follower cuts its log off at its high watermark (KIP-101).
+        /// A new follower truncates its log to its high watermark (KIP-101).
         TruncateToHighWatermark,
-        /// A leader does not notice that a follower's log has gone another way (KIP-101).
+        /// A leader does not detect that a follower's log has diverged (KIP-101).
         DivergenceUnnoticed,
-        /// A follower cuts its log off where the leader's epoch ends, whatever epochs it has itself (KAFKA-6361, KIP-279).
+        /// A follower truncates to the end of the leader's epoch, ignoring its own leader epochs (KAFKA-6361, KIP-279).
         TruncateByLeaderAlone,
-        /// A fetch from a log that has gone another way counts for the high watermark (KAFKA-13141).
+        /// A fetch from a diverged log counts toward the high watermark (KAFKA-13141).
         DivergingFetchCounts,
-        /// A broker does as the metadata log told its former life, before it is registered anew.
+        /// A restarted broker acts on metadata meant for its previous incarnation, before it has registered again.
         OldOrdersFollowed,
         /// Consumers read beyond the high watermark.
         ReadUncommitted,
-        /// A fetch session does not tell of a high watermark that moved alone (KIP-227).
+        /// An incremental fetch response omits a partition if only its high watermark changed (KIP-227).
         HighWatermarkUntold,
-        /// A fetch that found nothing is not answered when its time is up.
+        /// A fetch that finds no data gets no response when its wait time expires.
         FetchForgotten,
     }
     "log" {
-        /// The index leads past the batch that was looked for.
+        /// An index lookup returns a position past the requested batch.
         IndexOneLate,
-        /// Retention deletes what is not committed yet.
+        /// Retention deletes records that are not committed yet.
         RetentionOfUncommitted,
-        /// Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset and skip live records. The lab had it.
+        /// Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset and skip live
+        /// records.
         EmptiedSegmentExpires,
-        /// A segment without timestamps never expires, and blocks retention of all later segments. The lab had it.
+        /// A segment without timestamps never expires, and blocks retention of all later segments.
         UntimedSegmentStays,
-        /// Only the last batch of a producer is known again instead of five (KIP-98).
+        /// Duplicate detection covers only a producer's last batch instead of the last five (KIP-98).
         OneBatchRemembered,
-        /// A producer's sequence may have gaps.
+        /// The leader accepts gaps in a producer's sequence numbers.
         AnySequence,
-        /// Followers do not learn what producers have written.
+        /// Followers do not update their producer state from replicated batches.
         ProducersUnknownToFollowers,
-        /// Batches that were cut off are still taken for written, so that a retry is acknowledged and not stored.
+        /// Truncated batches stay in the producer state, so a retry is acknowledged but not stored.
         TruncatedBatchesRemembered,
-        /// A log that is recovered after a crash keeps batches with a wrong checksum.
+        /// Log recovery after a crash keeps batches with an invalid checksum.
         RecoveryWithoutChecksum,
-        /// A flush that began before the log was cut off counts for what was written after.
+        /// A flush that started before a truncation also counts for records written after it.
         FlushOutlivesTruncation,
     }
     "compaction" {
-        /// The newest value of a key goes with the older ones.
+        /// Compaction removes the newest value of a key along with the older ones.
         NewestValueGoes,
-        /// A tombstone goes with the first cleaning that meets it, before everybody could read it (KIP-534).
+        /// The first cleaning removes a tombstone, before all consumers could read it (KIP-534).
         TombstoneGoesAtOnce,
-        /// Records of open transactions are cleaned too, whose end nobody knows yet.
+        /// Compaction also cleans the records of open transactions, whose outcome is still unknown.
         UndecidedCleaned,
-        /// The last batch of a producer goes with its records, and a new leader takes its next sequence for wrong (KAFKA-5793).
+        /// Compaction removes a producer's last batch entirely, so a new leader rejects its next sequence number
+        /// (KAFKA-5793).
         CleanedProducersForgotten,
-        /// After a crash that came while segments were swapped, the old ones stay beside the new one.
+        /// After a crash during a segment swap, the old segments remain alongside the new one.
         CompactedSegmentsStay,
-        /// A value that was aborted counts as the newest of its key.
+        /// Compaction treats an aborted value as the newest of its key.
         AbortedValueCounts,
-        /// Where the map of keys is full within a segment, what was aborted behind that is copied as if it counted. The lab had it.
+        /// If the offset map fills up within a segment, compaction retains later aborted records as if they were
+        /// committed.
         AbortedBeyondMap,
-        /// A fetch that begins in a gap at the end of a segment is not told what was aborted in the next. The lab had it.
+        /// A fetch that starts in a gap at the end of a segment does not report the aborted transactions of the next
+        /// segment.
         AbortedBehindGap,
     }
     "groups" {
-        /// A heartbeat during a rebalance is answered and does not renew the session.
+        /// A heartbeat during a rebalance gets a response but does not renew the member's session.
         HeartbeatInVain,
-        /// Offsets may be committed in an older generation.
+        /// The coordinator accepts offset commits from an older generation.
         OldGenerationCommits,
-        /// The leader of an older generation may share out the partitions of this one.
+        /// The group leader of an older generation may assign the partitions of the current one.
         OldGenerationShares,
-        /// The coordinator answers before what it wrote is on every in-sync replica.
+        /// The group coordinator responds before its records are on every in-sync replica.
         GroupAnswersEarly,
-        /// Members are told committed offsets that a failover may take back.
+        /// The coordinator returns committed offsets that are not replicated yet, which a failover may lose.
         UnsafeOffsetsTold,
-        /// A new coordinator never expels members that it has not heard itself.
+        /// A new coordinator never expires members from which it has received no heartbeat.
         DeadMemberForgotten,
-        /// The log of the group does not hold who reads what.
+        /// The group's metadata record omits the partition assignment.
         AssignmentNotLogged,
-        /// Offsets expire while their group reads on (KAFKA-4682, KIP-211).
+        /// Committed offsets expire while their group is still active (KAFKA-4682, KIP-211).
         OffsetsOfLivingExpire,
     }
     "transactions" {
-        /// A producer that was fenced may end the transaction that its successor has begun (KIP-98).
+        /// A fenced producer may end the transaction that its successor started (KIP-98).
         FencedProducerEnds,
-        /// A late EndTxn ends the next transaction, since both have the same epoch (KIP-890).
+        /// A delayed EndTxn ends the next transaction, because both have the same producer epoch (KIP-890).
         EpochOutlivesTransaction,
-        /// A new coordinator does not tell the leaders of partitions what the last one had decided: the transaction hangs.
+        /// A new coordinator does not send the markers of transactions that its predecessor prepared, so they hang.
         DecisionForgotten,
-        /// Who reads only what is committed is given records of transactions that are open.
+        /// A `read_committed` consumer receives records of open transactions.
         OpenTransactionRead,
-        /// A marker counts before every in-sync replica has it (`unreplicatedTxns`).
+        /// A marker takes effect before every in-sync replica has it (`unreplicatedTxns`).
         MarkerCountsEarly,
-        /// Offsets of a transaction that was aborted are committed with it.
+        /// The offsets of an aborted transaction are committed anyway.
         AbortedOffsetsCount,
-        /// Deleting a group or an offset spares offsets in open transactions, which return with the commit (KAFKA-14505). The lab had it.
+        /// Deleting a group or an offset spares offsets in open transactions, which reappear on commit (KAFKA-14505).
         DeletedOffsetsReturn,
-        /// A member is told where to begin while a transaction may yet move that offset (KIP-447).
+        /// OffsetFetch returns an offset that a pending transaction may still change (KIP-447).
         UnstableOffsetsTold,
-        /// A leader takes the first batch of a transaction whatever its coordinator says: nobody may ever end it (KIP-890).
+        /// A leader appends a transaction's first batch regardless of the coordinator's verification, so the
+        /// transaction may hang (KIP-890).
         UnverifiedAppend,
-        /// A marker that a leader could not take is not sent again.
+        /// The coordinator does not resend a marker that a leader failed to write.
         MarkerSentOnce,
-        /// A transaction that takes too long stays open.
+        /// A transaction stays open after its timeout.
         TimeoutIgnored,
-        /// What a producer has left open is committed for it instead of aborted.
+        /// The coordinator commits a producer's abandoned transaction instead of aborting it.
         AbandonedCommitted,
-        /// A fetch is told only of the aborted transactions whose markers lie in the segment that it reads.
+        /// A fetch reports only the aborted transactions whose markers are in the segment that it reads.
         AbortedOfOneSegment,
-        /// A snapshot of producers leaves out which of them have a transaction open.
+        /// A producer state snapshot omits open transactions.
         SnapshotWithoutTransactions,
     }
     "clients" {
-        /// A batch that is sent again goes behind newer ones, which only sequences make up for.
+        /// A retried batch is queued behind newer ones, so only sequence numbers protect the order.
         RetryBehindNewer,
-        /// Batches are numbered anew while others of the same partition are still in flight (KIP-360).
+        /// Batches get new sequence numbers while others for the same partition are still in flight (KIP-360).
         RenumberedInFlight,
-        /// A consumer commits what it has fetched and not given to its application (KAFKA-2942).
+        /// A consumer commits offsets of records that it has fetched but not returned to the application (KAFKA-2942).
         CommitOfUnread,
-        /// A consumer that begins within a batch gives its application the whole batch.
+        /// A consumer whose position is inside a batch returns the whole batch to the application.
         BatchFromItsStart,
-        /// A consumer begins at the beginning, whatever its group has committed.
+        /// A consumer starts from the beginning, ignoring its group's committed offsets.
         CommittedIgnored,
-        /// A consumer reads on in what was taken from it.
+        /// A consumer keeps reading revoked partitions.
         RevokedReadOn,
-        /// An application whose transaction was aborted goes on as if it had been committed.
+        /// An application continues after an aborted transaction as if it had been committed.
         AbortedNotDoneAgain,
-        /// A transaction is committed before the coordinator of the group has the offsets that belong to it.
+        /// A transaction is committed before the group coordinator has its offsets.
         CommittedWithoutOffsets,
-        /// A record that expires while it waits for the next transaction makes its producer take this one for aborted. The lab had it.
+        /// A record that expires while it waits for the next transaction makes the producer treat the current one as
+        /// aborted.
         CommitTakenBack,
-        /// A producer waits for ever for a coordinator that its metadata no longer names. The lab had it.
+        /// A producer waits forever for a coordinator that is no longer in its metadata.
         FencedCoordinatorAwaited,
-        /// The leader of a group gives partitions to several members (`RangeAssignor`).
+        /// The group leader assigns the same partition to several members (`RangeAssignor`).
         OverlappingShares,
-        /// A partition is given to its new reader before the old one has given it up (KIP-429).
+        /// A partition is assigned to its new owner before the old owner has revoked it (KIP-429).
         MoveWithoutRevocation,
     }
 }
 
-/// Whether this build has them.
+/// Whether this build contains the injectable bugs.
 pub const IS_OPEN: bool = cfg!(feature = "zoo");
 
-/// Whether this process has that bug.
+/// Whether `bug` is enabled, which it never is in this build.
 #[cfg(not(feature = "zoo"))]
 pub const fn has(_: Bug) -> bool {
     false
 }
 
-/// Whether this process has that bug: at most one, for as long as it runs.
+/// Whether `bug` is enabled. At most one is, for the lifetime of the process.
 #[cfg(feature = "zoo")]
 pub fn has(bug: Bug) -> bool {
     static LET_OUT: std::sync::LazyLock<Option<Bug>> = std::sync::LazyLock::new(|| {

@@ -1,41 +1,42 @@
-//! What a broker answers to requests that are wrong, old or unusual: `core/testdata/answers/*.txt`, in which every answer
-//! was given by Apache Kafka 4.3.1. Here a simulated broker must answer the same.
+//! Conformance tests for invalid, outdated and unusual requests. Every response in `core/testdata/answers/*.txt` was
+//! recorded from Apache Kafka 4.3.1, and a simulated broker must give the same one.
 //!
-//! To ask Kafka again: start one broker on loopback, then `KAFKA_PEER=127.0.0.1:9092 REWRITE=1 cargo test -p lab-core --test
-//! answers`. Without `REWRITE` it compares Kafka with the files; `ONLY=bad-requests` takes one of them. A file that begins
-//! with `brokers N` is asked of N brokers: start those (node ids 1, 2, ...) and give all their addresses,
-//! `127.0.0.1:9092,127.0.0.1:9093`. Where a file asks the controller itself, its address is in `KAFKA_PEER_CONTROLLER`. A file
-//! with a `stranger` is asked of a broker with an authorizer, whose rules (ACLs) allow all that comes from 127.0.0.1, all to the
-//! cluster and to groups that comes from 127.0.0.3, and nothing else.
+//! To record again, start one Kafka broker on loopback and run `KAFKA_PEER=127.0.0.1:9092 REWRITE=1 cargo test -p
+//! lab-core --test answers`. Without `REWRITE`, this compares Kafka with the files; `ONLY=bad-requests` selects one
+//! file. A file that starts with `brokers N` needs N brokers (node IDs 1, 2, ...) and all their addresses:
+//! `127.0.0.1:9092,127.0.0.1:9093`. A file that contacts the controller directly takes its address from
+//! `KAFKA_PEER_CONTROLLER`. A file that uses `stranger` needs a broker with an authorizer whose ACLs allow everything
+//! from 127.0.0.1, all cluster and group operations from 127.0.0.3, and nothing else.
 //!
-//! | command | what is asked |
+//! | command | request |
 //! |---|---|
-//! | `create T [partitions=N] [rf=N] [CONFIG=VALUE...]`, `delete T`, `partitions T count=N` | of the controller |
+//! | `create T [partitions=N] [rf=N] [CONFIG=VALUE...]`, `delete T`, `partitions T count=N` | CreateTopics, DeleteTopics, CreatePartitions |
 //! | `config T CONFIG=VALUE` | IncrementalAlterConfigs |
-//! | `init NAME [txn=ID] [pid=P] [epoch=E] [timeout=MS] [version=V]` | InitProducerId; NAME stands for the id from then on |
-//! | `produce T-P [acks=N] [version=V] BATCH...` | see below |
+//! | `init NAME [txn=ID] [pid=P] [epoch=E] [timeout=MS] [version=V]` | InitProducerId; NAME then stands for the producer ID |
+//! | `produce T-P [acks=N] [version=V] BATCH...` | Produce; see below |
 //! | `fetch T-P offset=N [epoch=E] [fetched=E] [version=V]` | Fetch |
-//! | `stored T-P offset=N` | Fetch, of which the first batch is shown |
+//! | `stored T-P offset=N` | Fetch, showing the first batch |
 //! | `offsets T-P timestamp=N [epoch=E] [version=V]` | ListOffsets |
 //! | `epoch-end T-P of=E [epoch=E]` | OffsetForLeaderEpoch |
 //! | `delete-records T-P offset=N` | DeleteRecords |
 //! | `cluster [endpoint=N]` | DescribeCluster |
-//! | `quorum [T-P]` | DescribeQuorum, of that partition or of none |
-//! | `metadata T [version=V] [trailing=N]` | Metadata, without creating the topic; N bytes more than the request has |
-//! | `coordinator G` | FindCoordinator, until the group's coordinator serves it; it is asked from then on |
-//! | `transactional ID` | FindCoordinator, until that of the transactional id serves it; see `answers/transactions.rs` |
-//! | `other` | another broker is asked from then on |
-//! | `friend`, `member`, `stranger` | who asks from then on: who may do all, all but to topics, nothing |
+//! | `quorum [T-P]` | DescribeQuorum, for that partition or for none |
+//! | `metadata T [version=V] [trailing=N]` | Metadata, without creating the topic, and with N trailing bytes |
+//! | `coordinator G` | FindCoordinator, until the group's coordinator is ready; later requests go to it |
+//! | `transactional ID` | the same for a transactional ID; see `answers/transactions.rs` |
+//! | `other` | sends later requests to another broker |
+//! | `friend`, `member`, `stranger` | switches the principal: all permissions, cluster and groups only, or none |
 //! | `wait MS` | lets time pass |
-//! | `elect`, `reassign`, `feature`, `unregister`, ... | of the controller: see `answers/reassignments.rs` |
-//! | `join`, `sync`, `heartbeat`, `leave`, `commit`, ... | of the coordinator of a group: see `answers/groups.rs` |
-//! | `ask API VERSIONS {field: value, ...}`, `ask-controller ...` | any request, with bytes that no client would write too, and the whole answer: see `answers/ask.rs` |
-//! | `key N vN` | whether a request with that key and version is answered at all; its body is zeros |
+//! | `elect`, `reassign`, `feature`, `unregister`, ... | controller requests; see `answers/reassignments.rs` |
+//! | `join`, `sync`, `heartbeat`, `leave`, `commit`, ... | group coordinator requests; see `answers/groups.rs` |
+//! | `ask API VERSIONS {field: value, ...}`, `ask-controller ...` | any request, even a malformed one, showing the full response; see `answers/ask.rs` |
+//! | `key N vN` | whether a request with this key and version and a body of zeros gets a response |
 //!
-//! A batch is `null`, `empty`, `garbage` or `records=N` with `,pid=NAME,seq=N,producer-epoch=N,at=OFFSET`, `,crc=wrong`, `,count=N` (what its header
-//! says), `,magic=N`, `,transactional`, `,control`, `,time=MS`; or `hex=` and all its bytes.
+//! A batch is `null`, `empty`, `garbage`, `hex=` with all its bytes, or `records=N` with the options
+//! `,pid=NAME,seq=N,producer-epoch=N,at=OFFSET`, `,crc=wrong`, `,count=N` (the count in the header), `,magic=N`,
+//! `,transactional`, `,control` and `,time=MS`.
 //!
-//! With the word `whole` every field of the response is shown.
+//! The flag `whole` shows every field of the response.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -77,14 +78,14 @@ mod response;
 #[path = "answers/transactions.rs"]
 mod transactions;
 
-/// Who asks.
+/// The principal that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Who {
-    /// May do all, as the nodes of a cluster may.
+    /// Has all permissions, like the cluster's own nodes.
     Friend,
-    /// May do all to the cluster and to groups, and nothing to topics and transactional ids.
+    /// Has all permissions on the cluster and on groups, and none on topics and transactional IDs.
     Member,
-    /// May do nothing.
+    /// Has no permissions.
     Stranger,
 }
 
@@ -97,7 +98,7 @@ impl Who {
         }
     }
 
-    /// All users of a real broker are ANONYMOUS, so that its rules go by addresses.
+    /// Returns the source address. On the real broker every user is ANONYMOUS, so its ACLs match by address.
     const fn address(self) -> [u8; 4] {
         match self {
             Self::Friend => [127, 0, 0, 1],
@@ -106,7 +107,7 @@ impl Who {
         }
     }
 
-    /// The same rules in the simulated cluster.
+    /// Returns the equivalent ACLs for the simulated cluster.
     fn acls() -> Vec<Acl> {
         use ResourceType::{Cluster, Group, Topic, TransactionalId};
         let acl = |who: Self, resource_type| Acl { principal: who.principal().into(), resource_type };
@@ -115,17 +116,17 @@ impl Who {
     }
 }
 
-/// Its id in the simulated cluster.
+/// The controller's ID in the simulated cluster.
 const CONTROLLER: NodeId = NodeId(101);
 
-/// Whoever is asked.
+/// The cluster under test.
 enum Cluster {
     Simulated(Box<World>),
     Real(Vec<peer::Peer>),
 }
 
 impl Cluster {
-    /// `None`: Kafka is to be asked, and not so many brokers of it are there.
+    /// Returns `None` if `KAFKA_PEER` is set but lists a different number of brokers.
     fn new(brokers: usize) -> Option<Self> {
         if let Ok(addresses) = std::env::var("KAFKA_PEER") {
             let peers: Vec<_> = addresses.split(',').map(|address| peer::Peer::new(address.into())).collect();
@@ -160,11 +161,11 @@ impl Cluster {
 
 #[test]
 fn a_broker_answers_as_kafka_did() {
-    // Where there is nobody to ask, a file stays as it is.
+    // A file is left unchanged if no matching cluster is available.
     files::compare("answers", |text| Ok(run(text).unwrap_or_else(|| text.to_owned())));
 }
 
-/// Commands that stand for one API each, where no file says `ask` and its name.
+/// Shorthand commands for the APIs that no file calls by name with `ask`.
 const SHORT: &[(&str, ApiKey)] = &[
     ("elect", ApiKey::ElectLeaders),
     ("reassign", ApiKey::AlterPartitionReassignments),
@@ -174,8 +175,8 @@ const SHORT: &[(&str, ApiKey)] = &[
     ("remove-voter", ApiKey::RemoveRaftVoter),
 ];
 
-/// What Kafka said to an ordinary request, and to somebody who may not ask it. SASL and delegation tokens are there before
-/// anybody may do anything.
+/// Every advertised API needs a recorded response to an ordinary request and to an unauthorized one. ApiVersions, SASL
+/// and delegation tokens are handled before authorization.
 #[test]
 fn every_api_that_clients_ask_has_its_answers() {
     let asked = |line: &str| {
@@ -197,7 +198,7 @@ fn every_api_that_clients_ask_has_its_answers() {
     }
 }
 
-/// Each command, then what is answered to it. `None`: there is nobody to ask.
+/// Returns each command followed by its response, or `None` if no matching cluster is available.
 fn run(text: &str) -> Option<String> {
     let brokers =
         text.lines().find_map(|line| line.strip_prefix("brokers ")).map_or(1, |n| n.parse().expect("a number"));
@@ -234,22 +235,22 @@ fn run(text: &str) -> Option<String> {
 struct Asker {
     brokers: usize,
     cluster: Cluster,
-    /// The broker that is asked now.
+    /// The broker that requests currently go to.
     asked: NodeId,
     who: Who,
-    /// All of the last response.
+    /// The full debug output of the last response.
     last: String,
-    /// Id and epoch, by the name that the text gives it.
+    /// Producer IDs and epochs, by their name in the script.
     producers: BTreeMap<String, (i64, i16)>,
-    /// Member id and generation, by the name that the text gives it.
+    /// Member IDs and generations, by their name in the script.
     members: BTreeMap<String, (String, i32)>,
-    /// Ids of topics that requests named.
+    /// The IDs of the topics named in requests.
     topic_ids: Vec<(String, Uuid)>,
-    /// What the cluster drew, by the name that it has here.
+    /// Values that the cluster generated, with their placeholder names.
     drawn: Vec<(String, String)>,
 }
 
-/// The words of a line, of which some have a name.
+/// The arguments of a command: plain words or `name=value` pairs.
 struct Words<'a>(Vec<&'a str>);
 
 impl<'a> Words<'a> {
@@ -268,7 +269,7 @@ impl<'a> Words<'a> {
         self.0.contains(&name)
     }
 
-    /// Words with names other than these.
+    /// Returns the pairs whose names are not in `names`.
     fn others(&self, names: &[&str]) -> Vec<(String, String)> {
         let pairs = self.0.iter().filter_map(|word| word.split_once('='));
         pairs.filter(|(name, _)| !names.contains(name)).map(|(n, v)| (n.into(), v.into())).collect()
@@ -279,7 +280,7 @@ fn name_of(code: i16) -> String {
     if code == 0 { "NONE".into() } else { ErrorCode::from_code(code).name().into() }
 }
 
-/// `a-topic-0`.
+/// Splits `a-topic-0` into topic and partition.
 fn split(partition: &str) -> (String, i32) {
     let (topic, index) = partition.rsplit_once('-').expect("topic-partition");
     (topic.into(), index.parse().expect("a number after the topic"))
@@ -290,7 +291,7 @@ impl Asker {
         self.ask_trailing(version, request, 0)
     }
 
-    /// As many zeros follow the request in its frame.
+    /// Sends a request followed by `zeros` zero bytes in the same frame.
     fn ask_trailing<R: Request>(&mut self, version: i16, request: &R, zeros: usize) -> Result<R::Response, String> {
         let mut frame = Records::Parts(frame::request_parts(version, 1, "answers", request)).bytes().to_vec();
         frame.resize(frame.len() + zeros, 0);

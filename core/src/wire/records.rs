@@ -1,4 +1,4 @@
-//! The record data of Produce, Fetch and FetchSnapshot: bytes that no broker needs to look inside to pass on.
+//! The record data of Produce, Fetch and FetchSnapshot, which brokers can pass on without decoding.
 
 use bytes::{Bytes, BytesMut};
 
@@ -6,7 +6,8 @@ use super::primitive::{DecodeError, EncodeError, Format, Reader, Value, Writer};
 use super::schema::Kind;
 use crate::disk::Part;
 
-/// Decoding gives `Bytes` (a slice of the frame, not a copy); a sender may give `Parts`, which leave as they are.
+/// Opaque record data. Decoding yields `Bytes`, a zero-copy slice of the frame. A sender may supply `Parts`, which are
+/// sent unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Records {
     #[default]
@@ -32,8 +33,8 @@ impl Records {
         matches!(self, Self::Null)
     }
 
-    /// The data in one piece: empty when null, copied together when it is in parts. What lies in a file is not read
-    /// here; only senders hold such parts, and they have no reason to ask.
+    /// Returns the data as one buffer: empty if null, and concatenated if in parts. File parts are not read; only
+    /// senders hold them, and they do not call this.
     pub fn bytes(&self) -> Bytes {
         match self {
             Self::Null => Bytes::new(),
@@ -71,7 +72,7 @@ impl Value for Records {
         if format.flexible { 1 } else { 4 }
     }
 
-    /// Null is taken wherever records stand; only FetchSnapshot's are never null, and there it means empty.
+    /// Accepts null in every records field. Only FetchSnapshot's is not nullable, and there null means empty.
     fn read(reader: &mut Reader<'_>, format: Format) -> Result<Self, DecodeError> {
         Ok(match reader.length(format)? {
             None => Self::Null,

@@ -1,4 +1,4 @@
-//! RemoveRaftVoter (key 81): one voter less (KIP-853).
+//! RemoveRaftVoter (key 81): removes a voter from the quorum (KIP-853).
 
 use lab_derive::Message;
 

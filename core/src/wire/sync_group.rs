@@ -1,4 +1,4 @@
-//! SyncGroup (key 14): the leader of a group hands in the assignment, every member fetches its part.
+//! SyncGroup (key 14): the group leader submits the assignment, and each member receives its part.
 
 use bytes::Bytes;
 use lab_derive::Message;

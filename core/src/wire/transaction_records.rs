@@ -1,5 +1,5 @@
-//! Records of `__transaction_state`: what a transaction coordinator remembers. A key begins with its type as a 16-bit number, a
-//! value with its version (Kafka: `TransactionLog`).
+//! Records of `__transaction_state`, the transaction coordinator's persistent state. A key starts with its 16-bit type,
+//! and a value with its version (Kafka: `TransactionLog`).
 
 use lab_derive::Message;
 

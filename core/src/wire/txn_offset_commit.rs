@@ -1,4 +1,4 @@
-//! TxnOffsetCommit (key 28): offsets that count when their transaction is committed (KIP-98, KIP-447).
+//! TxnOffsetCommit (key 28): commits offsets that take effect when their transaction commits (KIP-98, KIP-447).
 
 use lab_derive::Message;
 

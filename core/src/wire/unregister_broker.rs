@@ -1,4 +1,4 @@
-//! UnregisterBroker (key 64): a broker that will not come back is forgotten (KIP-746).
+//! UnregisterBroker (key 64): removes the registration of a decommissioned broker (KIP-746).
 
 use lab_derive::Message;
 

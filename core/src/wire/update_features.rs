@@ -1,4 +1,4 @@
-//! UpdateFeatures (key 57): other finalized levels of features (KIP-584).
+//! UpdateFeatures (key 57): changes finalized feature levels (KIP-584).
 
 use lab_derive::Message;
 

@@ -1,4 +1,4 @@
-//! UpdateRaftVoter (key 82): a voter's new address (KIP-853).
+//! UpdateRaftVoter (key 82): updates a voter's endpoints (KIP-853).
 
 use lab_derive::Message;
 

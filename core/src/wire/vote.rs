@@ -1,4 +1,4 @@
-//! Vote (key 52): candidates and pre-candidates ask voters (KIP-595, KIP-996).
+//! Vote (key 52): requests a vote or pre-vote from a voter (KIP-595, KIP-996).
 
 use lab_derive::Message;
 

@@ -1,4 +1,5 @@
-//! WriteTxnMarkers (key 27): a transaction coordinator tells leaders how a transaction ended (KIP-98, KIP-1228).
+//! WriteTxnMarkers (key 27): a transaction coordinator sends commit or abort markers to partition leaders (KIP-98,
+//! KIP-1228).
 
 use lab_derive::Message;
 

@@ -1,19 +1,18 @@
-//! Any request of any API, and the whole answer: `ask API vN [WORD...] {field: value, ...}`. `ask API v0-4 ...` asks in each
-//! of the versions, `ask-controller` on the controller's listener.
+//! Sends any request of any API and prints the full response: `ask API vN [WORD...] {field: value, ...}`. `ask API v0-4
+//! ...` sends it in each version, and `ask-controller` sends it to the controller's listener.
 //!
-//! A value is a number, `true`, `null` (also where the schema has none), `[a, b]`, `{field: value}`, a text (`word`,
-//! `"any \xff text"`, `word*300`), `@topic` (a topic's id) or `$name` (what an answer gave); JSON is understood. A field that
-//! is not named has its default; `_99: text` is a tagged field that nobody knows. Records are written as in `produce`, in
-//! quotes; ids of other things in hexadecimal digits.
+//! A value is a number, `true`, `null` (even for a non-nullable field), `[a, b]`, `{field: value}`, a string (`word`,
+//! `"any \xff text"`, `word*300`), `@topic` (a topic's ID) or `$name` (a value from an earlier response). JSON is
+//! accepted too. An omitted field has its default, and `_99: text` is an unknown tagged field. Records are quoted and
+//! written as in `produce`; other IDs are hexadecimal.
 //!
-//! Words: `sorted` (Kafka lists them in the order of a map), `messages` (what it says to people is shown; otherwise only
-//! that it says something), `trailing=N` (zeros behind the request), `cut=N` (so many bytes are missing), `client=TEXT`,
-//! `unanswered` (Kafka fails and gives no answer, and what the lab says instead is not shown: what is done of it is asked
-//! afterwards).
+//! Options: `sorted` (sorts lists, which Kafka returns in map order), `messages` (shows error messages instead of only
+//! their presence), `trailing=N` (appends zeros), `cut=N` (drops the last N bytes), `client=TEXT`, and `unanswered`
+//! (Kafka fails without a response, so the lab's is hidden; later commands check the effects).
 //!
-//! Of an answer only what differs from its default is shown, and neither addresses nor throttling. Versions in a row that
-//! answer the same share a line. What the cluster drew gets names: `$m1` a member, `$s1` a session, `$d1` a log directory;
-//! a producer's id has the name that `init` gave it.
+//! Only response fields that differ from their defaults are shown, and never addresses or throttle times. Consecutive
+//! versions with the same response share a line. Generated values get placeholders: `$m1` for a member, `$s1` for a
+//! session, `$d1` for a log directory. A producer ID has the name that `init` gave it.
 
 use std::fmt::Write as _;
 
@@ -106,7 +105,7 @@ impl Asker {
         }
     }
 
-    /// A body of zeros is one without anything in most requests.
+    /// Sends a request whose body is all zeros, which most APIs decode as empty.
     pub fn key(&mut self, key: &str, words: &Words<'_>) -> String {
         let number = |text: &str| text.parse::<i16>().expect("a number");
         let version = number(words.0[2].strip_prefix('v').expect("v and a number"));
@@ -122,7 +121,7 @@ impl Asker {
         }
     }
 
-    /// The name of something that a cluster drew.
+    /// Returns a stable placeholder for a value that the cluster generated.
     pub fn name_drawn(&mut self, letter: char, value: String) -> String {
         if let Some((name, _)) = self.drawn.iter().find(|(_, known)| *known == value) {
             return format!("${name}");

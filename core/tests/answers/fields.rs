@@ -1,4 +1,4 @@
-//! The fields of a request as `ask` is given them, before a version gives them their bytes.
+//! The version-independent field values of an `ask` command.
 
 use super::Asker;
 
@@ -12,13 +12,13 @@ pub enum Tree {
 }
 
 impl Tree {
-    /// Ids of topics are asked for.
+    /// Parses the fields, querying the cluster for topic IDs.
     pub fn parse(text: &str, asker: &mut Asker) -> Self {
         Parser { text: text.as_bytes(), at: 0, asker }.whole()
     }
 }
 
-/// Without the marks around it.
+/// Resolves the escapes of a string without its quotes.
 pub fn unescaped(text: &str) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut left = text;
@@ -80,7 +80,7 @@ impl Parser<'_> {
         there
     }
 
-    /// Values up to `end`, with commas between them.
+    /// Parses comma-separated values up to `end`.
     fn until<T>(&mut self, end: u8, mut one: impl FnMut(&mut Self) -> T) -> Vec<T> {
         let mut all = Vec::new();
         while !self.take(end) {

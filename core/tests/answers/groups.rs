@@ -1,14 +1,14 @@
-//! Requests about groups. After each of them stands the state of the group, which a request that is refused leaves as it
-//! was: how the coordinator describes it, and its committed offsets.
+//! Group requests. Each is followed by the group's description and committed offsets, which a rejected request must
+//! leave unchanged.
 //!
-//! `join NAME`, `sync NAME`, `heartbeat NAME`, `leave NAME`, `commit NAME T-P=OFFSET...` ask for a member; NAME stands for
-//! its id and generation from its join on. `committed T-P...`, `delete-offsets T-P...`, `describe`, `list` and
-//! `delete-group` ask for nobody. Words that all understand: `group=G` (g), `member=ID` and `generation=N` in place of
-//! the member's own, `instance=I`, `version=V`. `none` stands for an empty text, `null` for none at all.
+//! `join NAME`, `sync NAME`, `heartbeat NAME`, `leave NAME` and `commit NAME T-P=OFFSET...` act as a member; after its
+//! join, NAME stands for its member ID and generation. `committed T-P...`, `delete-offsets T-P...`, `describe`, `list`
+//! and `delete-group` need no member. Common options: `group=G` (default g), `member=ID` and `generation=N` to override
+//! the member's own, `instance=I`, `version=V`. `none` stands for an empty string, and `null` for null.
 //!
-//! More words: `join` session=MS rebalance=MS type=T protocols=P:METADATA,...; `sync` type=T protocol=P
+//! Further options: `join` session=MS rebalance=MS type=T protocols=P:METADATA,...; `sync` type=T protocol=P
 //! assign=NAME:BYTES,...; `commit` metadata=LENGTH epoch=N retention=MS. METADATA and BYTES are `ok` (a subscription to
-//! reads, an assignment of reads-0), `empty`, `garbage`, `cut` (what is ok, less its end) or `old` (of a version to come).
+//! reads, or an assignment of reads-0), `empty`, `garbage`, `cut` (`ok`, truncated) or `old` (a future version).
 
 use bytes::Bytes;
 use lab_core::{
@@ -44,12 +44,12 @@ fn group_id(words: &Words<'_>) -> String {
     text(words, "group").unwrap_or_else(|| "g".into())
 }
 
-/// Of requests that may be about several: `group=g,h`.
+/// Returns the groups of a batched request: `group=g,h`.
 fn group_ids(words: &Words<'_>) -> Vec<String> {
     group_id(words).split(',').map(String::from).collect()
 }
 
-/// Partitions with the number after each: `t-0=5`, or without: `t-0`.
+/// Parses partitions, with an offset (`t-0=5`) or without (`t-0`).
 fn parts(words: &Words<'_>) -> Vec<(String, i32, i64)> {
     let all = words.0.iter().skip(1).map(|word| word.split_once('=').unwrap_or((word, "-1")));
     let parts = all.filter(|(name, _)| name.rsplit_once('-').is_some_and(|(_, index)| index.parse::<i32>().is_ok()));
@@ -66,13 +66,13 @@ fn bytes(kind: &str, ok: Bytes) -> Bytes {
         "empty" => Bytes::new(),
         "garbage" => Bytes::from_static(&[7; 9]),
         "cut" => ok.slice(..ok.len() - 3),
-        // Version 99, and all that is known of it.
+        // Version 99, followed by the known fields.
         "old" => [&[0, 99], &ok[2..]].concat().into(),
         _ => ok,
     }
 }
 
-/// By name: Kafka puts first what it refused.
+/// Formats partition results sorted by name, because Kafka lists rejected partitions first.
 fn listed<'a>(answers: impl Iterator<Item = (&'a String, i32, i16)>) -> String {
     let mut all: Vec<String> = answers.map(|(name, index, code)| format!("{name}-{index} {}", name_of(code))).collect();
     all.sort();
@@ -89,7 +89,7 @@ fn assignment() -> Bytes {
 }
 
 impl Asker {
-    /// `None`: that is no command about groups.
+    /// Runs a group command, or returns `None` if `verb` is not one.
     pub fn group(&mut self, verb: &str, name: &str, words: &Words<'_>) -> Option<Said> {
         let said = match verb {
             "coordinator" => return Some(self.coordinator(name)),
@@ -106,7 +106,7 @@ impl Asker {
             _ => return None,
         };
         let said = if words.flag("whole") { said.map(|_| std::mem::take(&mut self.last)) } else { said };
-        // Kafka describes a group as it is in the log, which it has written to by then.
+        // Kafka describes a group from its log, so wait for the write.
         self.cluster.wait_ms(100);
         let state = self.state(&group_ids(words)[0]).unwrap_or_else(|why| why);
         Some(Ok(format!("{}\n{state}", said.unwrap_or_else(|why| why))))
@@ -118,7 +118,7 @@ impl Asker {
         (other.unwrap_or(own.0), words.number("generation", own.1))
     }
 
-    /// Waits until somebody serves the group.
+    /// Waits until the group's coordinator is ready.
     fn coordinator(&mut self, group: &str) -> Said {
         for _ in 0..200 {
             let request = FindCoordinatorRequest { coordinator_keys: vec![group.into()], ..Default::default() };
@@ -136,7 +136,7 @@ impl Asker {
         Err("nobody serves it".into())
     }
 
-    /// What is known of the group from outside.
+    /// Returns the group's externally visible state.
     fn state(&mut self, group: &str) -> Said {
         let request = DescribeGroupsRequest { groups: vec![group.into()], ..Default::default() };
         let described = self.ask(5, &request)?.groups.remove(0);
@@ -145,7 +145,7 @@ impl Asker {
         }
         let protocol = format!("{}/{}", described.protocol_type, described.protocol_data);
         let mut members: Vec<usize> = described.members.iter().map(|m| m.member_assignment.len()).collect();
-        // Member ids have no order that means anything.
+        // Member IDs have no meaningful order.
         members.sort_unstable();
         let members: String = members.iter().map(|length| format!(" ({length} bytes)")).collect();
         let offsets = self.committed(group, None)?;
@@ -262,7 +262,7 @@ impl Asker {
         Ok(listed(each))
     }
 
-    /// Offsets of the group: of these partitions, or of all that it has.
+    /// Returns the group's committed offsets, for the partitions in `of` or else for all.
     fn committed(&mut self, group: &str, of: Option<Vec<OffsetFetchRequestTopics>>) -> Said {
         let asked = OffsetFetchRequestGroup { group_id: group.into(), topics: of, ..Default::default() };
         let request = OffsetFetchRequest { groups: vec![asked], ..Default::default() };

@@ -1,7 +1,7 @@
-//! Kafka's primitive types on the wire, and the bounds that keep a hostile frame from costing more than it carries.
+//! Kafka's primitive wire types, with bounds that keep the cost of decoding a malicious frame proportional to its size.
 //!
-//! A [`Reader`] never hands out what the frame does not hold, and an array reserves no more memory than the bytes that
-//! are left could fill, whatever count it claims.
+//! A [`Reader`] never reads past the frame, and an array preallocates no more memory than the remaining bytes could
+//! fill, whatever count it declares.
 
 mod reader;
 mod types;
@@ -16,14 +16,14 @@ pub(in crate::wire) use types::decode_text;
 pub use types::{read_nullable_struct, write_nullable_struct};
 pub use writer::{TagMark, Writer};
 
-/// How a struct is laid out: its version, and whether lengths are compact and tagged fields follow (KIP-482).
+/// The wire format of a struct: its version, and whether it uses compact lengths and tagged fields (KIP-482).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Format {
     pub version: i16,
     pub flexible: bool,
 }
 
-/// Why bytes are not a message. Positions count from the start of what was read.
+/// An error in decoding a message. Positions are relative to the start of the input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum DecodeError {
     #[error("{message} has no version {version}")]
@@ -42,7 +42,7 @@ pub enum DecodeError {
     Trailing { at: usize, left: usize },
 }
 
-/// Why a message cannot be written in a version.
+/// An error in encoding a message in a given version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum EncodeError {
     #[error("{message} has no version {version}")]
@@ -67,17 +67,17 @@ impl EncodeError {
     }
 }
 
-/// A type that stands in a message.
+/// A type that can be a field of a message.
 pub trait Value: Sized {
     const KIND: &'static Kind;
 
-    /// The fewest bytes it can take: what bounds the arrays of it.
+    /// Returns the minimum encoded size, which bounds the element count of an array.
     fn min_size(format: Format) -> usize;
     fn read(reader: &mut Reader<'_>, format: Format) -> Result<Self, DecodeError>;
     fn write(&self, writer: &mut Writer, format: Format) -> Result<(), EncodeError>;
 }
 
-/// A type that may be null in versions that say so.
+/// A type that can be null in the versions where its field is nullable.
 pub trait Nullable: Value {
     fn read_nullable(reader: &mut Reader<'_>, format: Format) -> Result<Option<Self>, DecodeError>;
     fn write_nullable(value: Option<&Self>, writer: &mut Writer, format: Format) -> Result<(), EncodeError>;

@@ -1,4 +1,4 @@
-//! Reads a frame from front to back, and never more than it holds.
+//! A sequential, bounds-checked reader of frames.
 
 use bytes::Bytes;
 
@@ -8,9 +8,9 @@ use super::{DecodeError, Format};
 #[derive(Clone, Debug)]
 pub struct Reader<'a> {
     frame: &'a Bytes,
-    /// What is left of the frame, or of the tagged field being read.
+    /// The unread part of the frame, or of the current tagged field.
     left: &'a [u8],
-    /// Where `left` ends in the frame.
+    /// The position in the frame at which `left` ends.
     end: usize,
 }
 
@@ -27,7 +27,7 @@ impl<'a> Reader<'a> {
         self.left.len()
     }
 
-    /// An error unless everything was read.
+    /// Fails unless all bytes have been read.
     pub fn finish(&self) -> Result<(), DecodeError> {
         match self.remaining() {
             0 => Ok(()),
@@ -55,7 +55,7 @@ impl<'a> Reader<'a> {
         Ok(self.frame.slice(at..at + len))
     }
 
-    /// All that is left, as a slice that shares the frame's memory.
+    /// Takes all remaining bytes, as a slice that shares the frame's memory.
     pub fn rest(&mut self) -> Bytes {
         let rest = self.frame.slice(self.position()..self.end);
         self.left = &[];
@@ -85,10 +85,10 @@ impl<'a> Reader<'a> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// Unsigned, seven bits a byte, least significant first; at most five bytes.
+    /// Reads an unsigned varint of at most five bytes: seven bits per byte, least significant first.
     #[inline]
     pub fn uvarint(&mut self) -> Result<u32, DecodeError> {
-        // Nearly all of Kafka's are below 128: lengths, tags, numbers of tags.
+        // Fast path: nearly all lengths, tags and tag counts are below 128.
         match self.left {
             [byte, left @ ..] if *byte < 0x80 => {
                 self.left = left;
@@ -98,12 +98,12 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Signed, zigzag.
+    /// Reads a signed zigzag varint.
     pub fn varint(&mut self) -> Result<i32, DecodeError> {
         self.uvarint().map(|value| (value >> 1) as i32 ^ -((value & 1) as i32))
     }
 
-    /// Signed, zigzag, at most ten bytes.
+    /// Reads a signed zigzag varint of at most ten bytes.
     pub fn varlong(&mut self) -> Result<i64, DecodeError> {
         self.base128(10).map(|value| (value >> 1) as i64 ^ -((value & 1) as i64))
     }
@@ -115,7 +115,8 @@ impl<'a> Reader<'a> {
             let byte = self.take(1)?[0];
             value |= u64::from(byte & 0x7f) << (7 * i);
             if byte & 0x80 == 0 {
-                // The last byte of the longest form has room for four bits of 32, or one of 64.
+                // In the longest form, the last byte holds only four bits of a 32-bit value, or one bit of a 64-bit
+                // value.
                 let spare = if most == 5 { byte >> 4 } else { byte >> 1 };
                 return if i + 1 == most && spare != 0 { Err(DecodeError::Varint { at }) } else { Ok(value) };
             }
@@ -123,15 +124,15 @@ impl<'a> Reader<'a> {
         Err(DecodeError::Varint { at })
     }
 
-    /// The length before bytes, records or an array; `None` is null, which Kafka takes every negative length for. Checked
-    /// against nothing yet.
+    /// Reads the length of bytes, records or an array, without validating it. Returns `None` for null, which in Kafka
+    /// is any negative length.
     #[inline]
     pub fn length(&mut self, format: Format) -> Result<Option<usize>, DecodeError> {
         let length = if format.flexible { (self.uvarint()? as i32).wrapping_sub(1) } else { self.i32()? };
         Ok(usize::try_from(length).ok())
     }
 
-    /// The length before a string, which is two bytes in rigid versions.
+    /// Reads the length of a string, which takes two bytes in non-flexible versions.
     #[inline]
     pub fn string_length(&mut self, format: Format) -> Result<Option<usize>, DecodeError> {
         if format.flexible {
@@ -140,7 +141,8 @@ impl<'a> Reader<'a> {
         Ok(usize::try_from(self.i16()?).ok())
     }
 
-    /// Begins a tagged field: what is read until [`Self::end_tag`] stays within it. Gives its tag and what to hand back.
+    /// Starts a tagged field and confines reads to it until [`Self::end_tag`]. Returns the tag and the argument for
+    /// `end_tag`.
     pub fn begin_tag(&mut self) -> Result<(u32, usize), DecodeError> {
         let tag = self.uvarint()?;
         let len = self.uvarint()? as usize;

@@ -1,4 +1,4 @@
-//! How each of Kafka's primitive types stands on the wire.
+//! The wire encoding of each of Kafka's primitive types.
 
 use bytes::Bytes;
 
@@ -73,7 +73,7 @@ impl Value for Uuid {
     }
 }
 
-/// `read` is `read_nullable` that refuses null, and `write` is `write_nullable` of something.
+/// Implements `read` and `write` through their nullable variants, rejecting null.
 macro_rules! not_null {
     () => {
         #[inline]
@@ -103,7 +103,7 @@ impl Nullable for String {
     fn read_nullable(reader: &mut Reader<'_>, format: Format) -> Result<Option<Self>, DecodeError> {
         let Some(len) = reader.string_length(format)? else { return Ok(None) };
         let at = reader.position();
-        // As Kafka: a compact length can say more than the two bytes of rigid versions, but may not.
+        // A compact length can exceed the 16-bit limit of non-flexible versions, but Kafka rejects that.
         if len > i16::MAX as usize {
             return Err(DecodeError::LongString { at, len });
         }
@@ -131,8 +131,8 @@ impl Nullable for String {
     }
 }
 
-/// As Java decodes: what is no UTF-8 becomes U+FFFD, and nothing is refused for it (`Utils.utf8`). One stands for as much as
-/// could have begun a character, as in Rust, and one for a whole surrogate, which Rust counts byte by byte.
+/// Decodes UTF-8 as Java does, replacing invalid input with U+FFFD instead of failing (`Utils.utf8`). As in Rust, each
+/// maximal invalid prefix becomes one U+FFFD. Unlike in Rust, so does a whole encoded surrogate.
 pub(in crate::wire) fn decode_text(mut bytes: &[u8]) -> String {
     if let Ok(text) = std::str::from_utf8(bytes) {
         return text.to_owned();
@@ -154,7 +154,7 @@ pub(in crate::wire) fn decode_text(mut bytes: &[u8]) -> String {
     text
 }
 
-/// The beginning of a text, at most `most` bytes, whole characters.
+/// Truncates `text` to at most `most` bytes, at a character boundary.
 fn cut(text: &str, most: usize) -> &str {
     let mut end = text.len().min(most);
     while !text.is_char_boundary(end) {
@@ -208,8 +208,8 @@ impl<T: Value> Nullable for Vec<T> {
         if count > left / T::min_size(format).max(1) {
             return Err(DecodeError::Count { at, count, left });
         }
-        // Elements can be larger in memory than on the wire, so a count that would fit still reserves only the memory
-        // that the bytes left would fill; from there the vector grows as elements really come.
+        // Elements can be larger in memory than on the wire, so preallocate no more than the remaining bytes. The
+        // vector then grows as elements are decoded.
         let mut elements = Self::with_capacity(count.min(left / size_of::<T>().max(1)));
         for _ in 0..count {
             elements.push(T::read(reader, format)?);
@@ -232,7 +232,7 @@ impl<T: Value> Nullable for Vec<T> {
     }
 }
 
-/// A nullable struct has a byte before it: negative for null, 1 for a struct (KIP-893).
+/// Reads a nullable struct, which is preceded by one byte: negative for null, 1 otherwise (KIP-893).
 pub fn read_nullable_struct<T: Value>(reader: &mut Reader<'_>, format: Format) -> Result<Option<T>, DecodeError> {
     if reader.i8()? < 0 { Ok(None) } else { T::read(reader, format).map(Some) }
 }

@@ -1,4 +1,4 @@
-//! Writes a message into one buffer and the record data beside it.
+//! Encodes a message into one buffer, keeping record data separate to avoid copying it.
 
 use bytes::Bytes;
 
@@ -9,7 +9,7 @@ use crate::{disk::Part, wire::records::Records};
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     pub(super) buffer: Vec<u8>,
-    /// What stands between the bytes of the buffer, and where.
+    /// The record data, each part with the buffer position at which it belongs.
     parts: Vec<(usize, Part)>,
     pub(super) lenient: bool,
 }
@@ -23,9 +23,9 @@ impl Writer {
         Self { buffer: Vec::with_capacity(capacity), parts: Vec::new(), lenient: false }
     }
 
-    /// A writer that leaves out what a version cannot say instead of failing: fields it does not have are dropped, null
-    /// where it has none is written as empty, and strings are cut to the length that Kafka allows. For responses: their
-    /// version is the asker's choice, and no choice of a client may end a node.
+    /// Creates a writer that drops what a version cannot represent instead of failing: unsupported fields are omitted,
+    /// null in a non-nullable field is written as empty, and strings are truncated to Kafka's limit. Used for
+    /// responses, because the client chooses the version and must not be able to crash a node.
     pub fn lenient() -> Self {
         Self { lenient: true, ..Self::new() }
     }
@@ -35,7 +35,7 @@ impl Writer {
         self.lenient
     }
 
-    /// The frame, in order.
+    /// Returns the parts of the frame, in order.
     pub fn into_parts(self) -> Vec<Part> {
         let buffer = Bytes::from(self.buffer);
         if self.parts.is_empty() && !buffer.is_empty() {
@@ -56,7 +56,7 @@ impl Writer {
         all
     }
 
-    /// The frame in one piece; copies only if there is record data in it.
+    /// Returns the frame as one buffer. Copies only if it contains record data.
     pub fn into_bytes(self) -> Bytes {
         if self.parts.is_empty() { self.buffer.into() } else { Records::Parts(self.into_parts()).bytes() }
     }
@@ -75,7 +75,7 @@ impl Writer {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// Appends a piece as it is.
+    /// Appends a part without copying it.
     pub fn part(&mut self, part: Part) {
         if !part.is_empty() {
             self.parts.push((self.buffer.len(), part));
@@ -120,7 +120,7 @@ impl Writer {
     }
 
     pub fn length(&mut self, len: usize, format: Format) -> Result<(), EncodeError> {
-        // Kafka's lengths are an i32 everywhere; the compact form has one added.
+        // All of Kafka's lengths are i32, and the compact form stores the length plus one.
         let length = i32::try_from(len).ok().filter(|&length| length < i32::MAX).ok_or(EncodeError::TooLong { len })?;
         if format.flexible {
             self.uvarint(length as u32 + 1);
@@ -138,13 +138,13 @@ impl Writer {
         }
     }
 
-    /// Begins a tagged field; what follows up to [`Self::end_tag`] is its content.
+    /// Starts a tagged field, whose content is everything written until [`Self::end_tag`].
     pub fn begin_tag(&mut self, tag: u32) -> TagMark {
         self.uvarint(tag);
         TagMark { start: self.buffer.len(), parts: self.parts.len() }
     }
 
-    /// Puts the content's length before it.
+    /// Ends a tagged field by inserting its length before its content.
     pub fn end_tag(&mut self, mark: TagMark) {
         assert_eq!(mark.parts, self.parts.len(), "no tagged field of Kafka holds record data");
         let end = self.buffer.len();
@@ -154,7 +154,7 @@ impl Writer {
     }
 }
 
-/// Where a tagged field's content begins.
+/// The start position of a tagged field's content.
 #[derive(Debug)]
 pub struct TagMark {
     start: usize,
