@@ -1,4 +1,4 @@
-//! The simulator's stories: `core/testdata/sim/*.txt`, in the language of `lab_core::sim::script`.
+//! The simulator's scripted tests: `core/testdata/sim/*.txt`, in the language of `lab_core::sim::script`.
 
 #[path = "../src/testdata/files.rs"]
 mod files;

@@ -1,4 +1,4 @@
-//! One seed, one run: whoever watches, checks, forks, rewinds or replays, the hash is the same.
+//! Determinism: a seed always yields the same hash, regardless of tracing, checking, forking, rewinding or replay.
 
 use lab_core::{
     id::NodeId,
@@ -11,7 +11,7 @@ fn ms(ms: u64) -> Time {
     Time::from_ms(ms)
 }
 
-/// A session with a bit of everything, played to 30 s.
+/// A 30-second session with several kinds of faults.
 fn session(seed: u64) -> Session {
     let actions = vec![
         (ms(6000), Action::Kill { node: NodeId(1) }),

@@ -1,7 +1,7 @@
-//! Settings do what the lab reports about them (KIP-226).
+//! Tests that dynamic settings have the effects that the lab reports for them (KIP-226).
 //!
-//! Each dynamic broker key that the lab acts on is changed on a running simulated cluster. The cluster must then behave as
-//! one that had the value in `server.properties`, and differently from one without it.
+//! Each dynamic broker key that the lab acts on is changed on a running simulated cluster. The cluster must then behave
+//! like one that had the value in `server.properties`, and differently from one without it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

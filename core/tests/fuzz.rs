@@ -1,5 +1,5 @@
-//! What `kafka-lab fuzz` does by the hundred, once with every assertion of a test: its worlds are busy, unkind, and keep their
-//! promises.
+//! A sample of `kafka-lab fuzz` runs with debug assertions on. Each must generate load, inject faults, and violate no
+//! invariant.
 
 use lab_core::sim;
 
@@ -12,49 +12,54 @@ fn a_world_is_busy_and_keeps_its_promises() {
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }
 
-/// A leader that had slept acted on an ISR that was out of date, and took for safe what one replica had.
+/// Regression: a leader that had been paused acted on a stale ISR, and treated records on a single replica as
+/// committed.
 #[test]
 fn a_leader_that_slept_keeps_its_high_watermark() {
     keeps_its_promises(880_009, "sandbox");
 }
 
-/// A producer waited for ever for a coordinator that was fenced between two of its attempts to connect.
+/// Regression: a producer waited forever for a coordinator that was fenced between two connection attempts.
 #[test]
 fn a_producer_looks_for_another_coordinator() {
     keeps_its_promises(16, "exactly-once");
 }
 
-/// A consumer lost a partition, got it back, and took the late answer of its old leader for that of the new one.
+/// Regression: a consumer lost a partition, regained it, and mistook the old leader's late response for the new
+/// leader's.
 #[test]
 fn a_late_answer_moves_no_consumer() {
     keeps_its_promises(23_718, "any");
 }
 
-/// As on 4.3.1, a leader that was restarted serves a transaction whose marker lies above its high watermark.
+/// As in Kafka 4.3.1, a restarted leader serves a transaction whose marker is above its high watermark.
 #[test]
 fn a_marker_from_before_a_restart_counts() {
     keeps_its_promises(22_479, "any");
 }
 
-/// What the old leader commits after an unclean election is no part of the history that compaction has to keep.
+/// Records that the old leader commits after an unclean election are not part of the history that compaction must
+/// retain.
 #[test]
 fn a_deposed_leader_makes_no_history() {
     keeps_its_promises(30_468, "any");
 }
 
-/// A replica that has cut its log remembers as little of its producers as one that was started again.
+/// A replica that has truncated its log keeps as little producer state as one that has restarted.
 #[test]
 fn a_leader_that_cut_its_log_knows_one_batch() {
     keeps_its_promises(47_964, "any");
 }
 
-/// A broker that was closing its logs asked to be woken for a verification that it would never try again.
+/// Regression: a broker that was closing its logs kept requesting wake-ups for a verification that it would never
+/// retry.
 #[test]
 fn a_closing_broker_does_not_spin() {
     keeps_its_promises(53_583, "any");
 }
 
-/// As on 4.3.1, a static member that ended between two cooperative rounds leaves a partition unread until the next rebalance.
+/// As in Kafka 4.3.1, a static member that exits between two cooperative rounds leaves a partition unread until the
+/// next rebalance.
 #[test]
 fn a_partition_waits_for_the_next_rebalance() {
     keeps_its_promises(62_439, "all");

@@ -1,7 +1,7 @@
-//! One core, two homes: the same stories and the same session on native and on wasm32.
+//! Tests that the same scripts and the same session give identical results on native and on wasm32.
 //!
-//! `cargo xtask test wasm` replays the session with the native binary first and hands the hash to this test through
-//! `LAB_GOLDEN_HASH` when it compiles it for wasm32. It also records real nodes, and `LAB_RECORDINGS` names the file.
+//! `cargo xtask test wasm` first replays the session with the native binary, and passes the hash in `LAB_GOLDEN_HASH`
+//! when it compiles this test for wasm32. It also records real nodes, into the file that `LAB_RECORDINGS` names.
 
 use lab_core::{
     recording::Recording,
@@ -10,10 +10,12 @@ use lab_core::{
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-/// A cluster that loses a leader, an isolated follower and its quorum leader, and mends.
+/// A session in which a cluster loses a partition leader, an isolated follower and its quorum leader, and then
+/// recovers.
 const SESSION: &str = include_str!("../testdata/golden/session.txt");
 
-/// Recordings of real nodes, each after its length in 8 bytes, little-endian. None, outside of `cargo xtask test wasm`.
+/// Recordings of real nodes, each prefixed with its length as 8 little-endian bytes. Empty outside `cargo xtask test
+/// wasm`.
 const RECORDINGS: &[u8] = include_bytes!(env!("LAB_RECORDINGS"));
 
 const STORIES: &[(&str, &str)] = &[

@@ -41,7 +41,7 @@ impl Asker {
         let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 5000, validate_only: false };
         let name = request.topics[0].name.clone();
         let error = self.ask(7, &request)?.topics[0].error_code;
-        // The broker hears of it a moment after the controller.
+        // The broker learns of the topic shortly after the controller creates it.
         let begins = Words(vec!["timestamp=-2"]);
         for _ in 0..if error == 0 { 100 } else { 1 } {
             self.cluster.wait_ms(50);
@@ -82,7 +82,7 @@ impl Asker {
         };
         let version = words.number("version", 4);
         let mut response = self.ask(version, &request)?;
-        // A broker that has just started has no block of ids yet.
+        // A broker that has just started has no block of producer IDs yet.
         let loading = ErrorCode::CoordinatorLoadInProgress as i16;
         for _ in 0..100 {
             if response.error_code == loading {
@@ -97,7 +97,7 @@ impl Asker {
         Ok(name_of(response.error_code))
     }
 
-    /// A name, or the number itself.
+    /// Resolves a producer's name or numeric ID to its ID and epoch.
     fn producer(&self, pid: &str) -> (i64, i16) {
         self.producers.get(pid).copied().unwrap_or_else(|| (pid.parse().expect("a name or a number"), 0))
     }
@@ -168,7 +168,7 @@ impl Asker {
         if words.flag("control") {
             builder = builder.control();
         }
-        // 2026-01-01; Kafka compares with its clock only what is in the future.
+        // 2026-01-01. Kafka validates only future timestamps against its clock.
         let time = words.number("time", 1_767_225_600_000_i64);
         for i in 0..words.number("records", 1) {
             builder.push(
@@ -232,8 +232,8 @@ impl Asker {
         Ok(text)
     }
 
-    /// The header of the batch that was stored at an offset, and its records when they are plain. With the word
-    /// `attributes`, only those.
+    /// Shows the header of the batch stored at an offset, and its records if uncompressed. With the flag `attributes`,
+    /// shows only the attributes.
     pub fn stored(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let fetch_offset = words.number("offset", 0);
@@ -314,7 +314,7 @@ impl Asker {
         Ok(format!("{}, {} partitions", name_of(topic.error_code), topic.partitions.len()))
     }
 
-    /// An id that no topic has, when there is none of that name.
+    /// Returns a topic's ID, or an unused ID if the topic does not exist.
     pub fn topic_id(&mut self, topic: &str) -> Uuid {
         let topic = MetadataRequestTopic { name: Some(topic.into()), ..Default::default() };
         let request =

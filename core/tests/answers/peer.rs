@@ -1,4 +1,4 @@
-//! A real broker on loopback: one connection for each request, so that none suffers from the one before.
+//! A client for a real broker on loopback. Each request uses its own connection, so that one cannot affect the next.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)]
 
 use std::{
@@ -22,7 +22,7 @@ impl Peer {
         Self { address }
     }
 
-    /// Kafka does some things a moment after it has answered.
+    /// Sleeps, because Kafka completes some work shortly after responding.
     pub fn wait_ms(&self, ms: u64) {
         std::thread::sleep(Duration::from_millis(ms));
     }

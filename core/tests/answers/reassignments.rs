@@ -1,17 +1,17 @@
-//! Requests about leaders, replicas, features, brokers and voters, of the controller:
+//! Controller requests about leaders, replicas, features, brokers and voters:
 //!
-//! | command | what is asked |
+//! | command | request |
 //! |---|---|
 //! | `place T 1,2;2,1 [CONFIG=VALUE...]` | CreateTopics with these replicas for each partition |
-//! | `replicas T` | DescribeTopicPartitions: leader, epoch, replicas, and in any order who is in sync |
-//! | `elect TYPE all`\|`none`\|`T-P...` | ElectLeaders; of type 0 (preferred), 1 (unclean), or any number |
-//! | `reassign T-P=1,2... [same-factor]` | AlterPartitionReassignments; `T-P=null` cancels, `T-P=` has no replicas, `none` |
+//! | `replicas T` | DescribeTopicPartitions: leader, epoch, replicas and the sorted ISR |
+//! | `elect TYPE all`\|`none`\|`T-P...` | ElectLeaders of type 0 (preferred), 1 (unclean), or any other number |
+//! | `reassign T-P=1,2... [same-factor]` | AlterPartitionReassignments; `T-P=null` cancels, `T-P=` has no replicas, `none` has no partitions |
 //! | `reassignments all`\|`none`\|`T-P...` | ListPartitionReassignments |
 //! | `feature NAME=LEVEL... [type=N] [validate]` | UpdateFeatures; `_` stands for the empty name |
 //! | `unregister ID` | UnregisterBroker |
 //! | `add-voter ID`, `remove-voter ID` `[cluster=ID] [no-directory] [no-listener]` | AddRaftVoter, RemoveRaftVoter |
 //!
-//! All of them take `version=V`, those that have one `timeout=MS`.
+//! All commands take `version=V`, and those whose request has a timeout take `timeout=MS`.
 
 use lab_core::{
     id::Uuid,
@@ -40,13 +40,13 @@ fn said(code: i16, message: &Option<String>) -> String {
     message.as_ref().map_or_else(|| name_of(code), |message| format!("{}: {message}", name_of(code)))
 }
 
-/// The first line for all, and one for each part.
+/// Joins the top-level result and one line per part.
 fn lines(top: String, parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().fold(top, |text, part| text + "\n" + &part)
 }
 
 impl Asker {
-    /// `None`: it is another sort of command.
+    /// Runs a controller command, or returns `None` if `verb` is not one.
     pub fn reassignments(&mut self, verb: &str, words: &Words<'_>) -> Option<Result<String, String>> {
         Some(match verb {
             "place" => self.place(words),
@@ -139,7 +139,7 @@ impl Asker {
             topics: topics.collect(),
         };
         let response = self.ask(words.number("version", 1), &request)?;
-        // A move takes its time where the new replica has to be asked for.
+        // Allow time for the new replicas to catch up.
         self.cluster.wait_ms(3000);
         let parts = response.responses.iter().flat_map(|t| {
             t.partitions
@@ -193,7 +193,7 @@ impl Asker {
         };
         let response = self.ask(version, &request)?;
         let parts = response.results.iter().map(|r| format!("{} {}", r.feature, said(r.error_code, &r.error_message)));
-        // The controller that is asked says who it is.
+        // The message names the controller, whose ID differs between the lab and Kafka.
         let top = said(response.error_code, &response.error_message).replace("controller 101", "controller 1");
         Ok(lines(top, parts))
     }

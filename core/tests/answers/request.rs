@@ -1,4 +1,4 @@
-//! Writes a request in a version, by the schema: also what no client would write.
+//! Encodes a request from its schema, including values that no real client would send.
 
 use bytes::Bytes;
 use lab_core::wire::{

@@ -1,4 +1,4 @@
-//! Reads an answer by the schema, and says what is in it.
+//! Decodes a response from its schema and formats its fields.
 
 use bytes::Bytes;
 use lab_core::{
@@ -12,7 +12,7 @@ use lab_core::{
 
 use super::{Asker, name_of, request::parse_default};
 
-/// Differ from one cluster to the next, and are not what is asked for.
+/// Fields that differ between clusters and are not under test.
 const HIDDEN: &[&str] = &[
     "host",
     "port",
@@ -30,9 +30,9 @@ pub struct Shown<'a> {
     pub version: i16,
     pub left: Reader<'a>,
     pub sorted: bool,
-    /// What is said to people is shown.
+    /// Whether error messages are shown.
     pub messages: bool,
-    /// It is the controller's answer, which has another id in the lab than in Kafka's combined node.
+    /// Whether the response is from the controller, whose ID in the lab differs from that of Kafka's combined node.
     pub controller: bool,
     pub asker: &'a mut Asker,
 }
@@ -141,7 +141,7 @@ impl Shown<'_> {
     }
 }
 
-/// First and last offset of each whole batch, and how much of the next one is there.
+/// Formats the first and last offset of each complete batch, and the size of a trailing partial one.
 fn batches(bytes: &Bytes) -> String {
     let mut shown = Vec::new();
     let mut whole = 0;

@@ -1,5 +1,5 @@
-//! `transactional ID`: FindCoordinator, until the coordinator of that transactional id serves it; it is asked from then on.
-//! `init NAME txn=ID` makes a producer of it, which later commands name as `pid=NAME` and as `$NAME`.
+//! `transactional ID`: repeats FindCoordinator until the coordinator of the transactional ID is ready, and sends later
+//! requests to it. `init NAME txn=ID` creates a producer, which later commands refer to as `pid=NAME` or `$NAME`.
 
 use lab_core::{
     id::NodeId,

@@ -1,9 +1,10 @@
-//! A sample of what `cargo xtask hammer` does by the million: hostile requests, responses, batches, snapshots and files
-//! end in an answer, a closed connection or an error; never in a panic, and never in more memory than they carry.
+//! A sample of the millions of inputs that `cargo xtask hammer` runs. Malformed requests, responses, batches, snapshots
+//! and files must result in a response, a closed connection or an error, never in a panic or in memory use out of
+//! proportion to their size.
 
 mod kinds;
 
-/// In blocks, see `kinds::BLOCK`.
+/// Runs `blocks` blocks of a target. See `kinds::BLOCK`.
 fn sample(kind: &str, blocks: u64) {
     assert!(kinds::NAMES.contains(&kind));
     let run = kinds::by_name(kind).expect("a kind");

@@ -1,4 +1,5 @@
-//! Record batches with each codec, right and wrong: parsed, unpacked, read, annotated, and produced to a broker.
+//! Fuzzes valid and corrupt record batches in every codec: they are parsed, decompressed, read, annotated and produced
+//! to a broker.
 
 use bytes::Bytes;
 use fastrand::Rng;
@@ -17,7 +18,7 @@ use lab_core::{
 use super::{BLOCK, mutate::mutate, requests, within};
 
 const HEADER_LEN: usize = 61;
-/// Records unfold to no more than this here.
+/// The decompression limit in these tests.
 const LIMIT: usize = 1 << 20;
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
@@ -27,7 +28,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
         let mut world = world.clone();
         for _ in 0..BLOCK {
             let bytes = hostile(&mut rng);
-            // zstd's tables and windows are of a size that its frame asks for, within the decoder's own bound.
+            // A zstd frame declares the size of its tables and window, up to the decoder's own limit.
             within(bytes.len(), 16 * LIMIT, 64, "reading a batch", || read(&bytes));
             within(bytes.len(), 16 * LIMIT, 128, "annotating a batch", || {
                 drop(annotate::annotate_batches(&bytes, true));
@@ -55,7 +56,7 @@ fn read(bytes: &Bytes) {
     }
 }
 
-/// A batch of up to a few records, damaged before it is packed, after, or in its header; its checksum is often right.
+/// Generates a small batch, corrupted before compression, after it, or in its header. The checksum is usually valid.
 fn hostile(rng: &mut Rng) -> Bytes {
     let codec = Codec::ALL[rng.usize(..Codec::ALL.len())];
     let mut builder = BatchBuilder::new();

@@ -1,6 +1,5 @@
-//! Files of a node that ran: damaged, then opened by whoever opens them at a start. Logs with their indexes, epochs and
-//! producer snapshots by `Log`; what describes the node, its quorum and its metadata by a whole node; recordings by the
-//! replay.
+//! Corrupts a node's files and opens them as at startup. `Log` opens logs with their indexes, leader epochs and
+//! producer snapshots; a whole node opens the node, quorum and metadata files; the replayer opens recordings.
 
 use bytes::Bytes;
 use fastrand::Rng;
@@ -16,7 +15,7 @@ use lab_core::{
 
 use super::{BLOCK, lone::Lone, mutate::mutate, within};
 
-/// The files of one node, and what starts on them.
+/// One node's files, and the program that starts on them.
 struct Node {
     program: Program,
     files: Vec<(String, Bytes)>,
@@ -35,7 +34,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     })
 }
 
-/// A cluster that ran for some seconds, with a producer and a group.
+/// Runs a cluster with a producer and a group for a few seconds, and returns its nodes and recordings.
 fn ran() -> (Vec<Node>, Vec<Bytes>) {
     let mut scenario = Scenario::parse("one-broker").expect("a scenario");
     scenario.node_config.offsets_topic_num_partitions = 1;
@@ -80,7 +79,7 @@ fn start(node: &Node, disk: MemDisk) {
     (0..4).for_each(|_| lone.wake());
 }
 
-/// Every log on the disk, from what its checkpoints say, and some reading of it.
+/// Opens every log on the disk, after reading the checkpoints, and reads from it.
 fn open_logs(rng: &mut Rng, mut disk: MemDisk) {
     for name in [checkpoint::REPLICATION_OFFSET, checkpoint::RECOVERY_POINT, checkpoint::LOG_START_OFFSET] {
         let _ = checkpoint::read_offsets(&disk, name);
@@ -109,7 +108,7 @@ fn open_logs(rng: &mut Rng, mut disk: MemDisk) {
 
 fn recording(rng: &mut Rng, recordings: &[Bytes]) {
     let whole = &recordings[rng.usize(..recordings.len())];
-    // The beginning is enough: a whole one takes long to replay.
+    // Use only a prefix, because a full recording takes long to replay.
     let mut bytes = whole[..whole.len().min(rng.usize(1_000..8_000))].to_vec();
     mutate(rng, &mut bytes);
     within(bytes.len(), 64 << 20, 64, "a recording", || {

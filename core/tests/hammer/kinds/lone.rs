@@ -1,5 +1,5 @@
-//! One machine alone: a disk in memory, outputs performed at once, and nobody at the other end of its connections but
-//! whoever writes the inputs.
+//! Runs one state machine in isolation: its disk is in memory, its outputs are performed immediately, and the test
+//! plays all its peers.
 
 use bytes::{Bytes, BytesMut};
 use lab_core::{
@@ -15,7 +15,7 @@ pub struct Lone {
     disk: MemDisk,
     out: Outbox,
     now: Now,
-    /// Requests on connections that it opened, not answered yet.
+    /// The requests that the machine has sent and that await a response.
     pub asked: Vec<(ConnId, Bytes)>,
 }
 
@@ -34,7 +34,7 @@ impl Lone {
         self.perform();
     }
 
-    /// Its next timer, if it has one.
+    /// Fires the machine's next timer, if it has one.
     pub fn wake(&mut self) {
         let Some(at) = self.process.deadline() else { return };
         let later = at.max(self.now.mono);
@@ -48,7 +48,7 @@ impl Lone {
         self.process.handle(&mut Ctx { now: self.now, disk: &mut self.disk, out: &mut self.out }, input);
     }
 
-    /// Does what it asks for, until it asks for nothing more.
+    /// Performs the machine's outputs until none are left.
     fn perform(&mut self) {
         while !self.out.is_empty() {
             let outputs: Vec<Output> = self.out.drain().collect();

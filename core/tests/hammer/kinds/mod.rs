@@ -1,4 +1,4 @@
-//! The kinds of hostile input, each as blocks that depend on their seed alone: what failed once fails again.
+//! The input fuzzer's targets. Each runs blocks of inputs that depend only on their seed, so failures are reproducible.
 
 mod batches;
 mod files;
@@ -17,12 +17,12 @@ mod requests;
 mod responses;
 mod snapshots;
 
-/// Inputs in a block: they share one machine, which is made anew for the next block.
+/// The number of inputs per block. They share one state machine, which is recreated for the next block.
 pub const BLOCK: u64 = 64;
 
 pub const NAMES: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];
 
-/// What runs the block of a seed.
+/// Returns the function that runs one block of the named target for a seed.
 pub fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
     Some(match kind {
         "requests" => requests::blocks(),
@@ -34,7 +34,7 @@ pub fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
     })
 }
 
-/// Memory that `work` may take for so many bytes of input.
+/// Asserts that `work` uses at most `base + per_byte * bytes` bytes of memory.
 fn within(bytes: usize, base: usize, per_byte: usize, what: &str, work: impl FnOnce()) {
     let taken = memory::peak(work);
     assert!(taken <= base + per_byte * bytes, "{what}: {taken} bytes of memory for {bytes}");

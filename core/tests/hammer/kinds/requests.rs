@@ -1,4 +1,5 @@
-//! Requests: decoded, annotated, and handed to a running broker or controller, which answers or closes.
+//! Fuzzes requests: they are decoded, annotated and sent to a running broker or controller, which must respond or close
+//! the connection.
 
 use std::ops::RangeInclusive;
 
@@ -13,10 +14,10 @@ use lab_core::{
 
 use super::{BLOCK, mutate::mutate, random, within};
 
-/// What a machine may hold for a request beside what the request carries: its answer, of which the list of all
-/// configurations is the longest.
+/// The memory that a request may use beyond its own size. It covers the response, the largest of which lists all
+/// configurations.
 const BASE: usize = 4 << 20;
-/// The same for what creates partitions: a request may ask for 10,000 in a few bytes.
+/// The same allowance for requests that create partitions, since a few bytes can request 10,000.
 const CREATING: usize = 24 << 20;
 const PER_BYTE: usize = 256;
 

@@ -1,4 +1,5 @@
-//! Responses: decoded, annotated, and given to brokers, controllers, producers, consumers and admins that asked for them.
+//! Fuzzes responses: they are decoded, annotated and delivered to the brokers, controllers, producers, consumers and
+//! admin clients that await them.
 
 use bytes::Bytes;
 use fastrand::Rng;
@@ -19,7 +20,7 @@ use super::{BLOCK, lone::Lone, messages::for_each_message, mutate::mutate, rando
 
 type Decode = fn(i16, &Bytes);
 
-/// Machines keep what they are told, so a block may take this much.
+/// The memory allowance, which is generous because state machines retain data from responses.
 const BASE: usize = 8 << 20;
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
@@ -47,7 +48,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     })
 }
 
-/// Answers one of the machine's requests, or lets time pass until it has some.
+/// Responds to one of the machine's requests, or advances time if there is none.
 fn answer(rng: &mut Rng, lone: &mut Lone, palette: &random::Palette) {
     if lone.asked.is_empty() {
         return lone.wake();
@@ -65,7 +66,7 @@ fn answer(rng: &mut Rng, lone: &mut Lone, palette: &random::Palette) {
     });
 }
 
-/// A response that means something, mostly; half of them are damaged.
+/// Generates a mostly plausible response body, and corrupts it half of the time.
 fn body(rng: &mut Rng, schema: &Schema, version: i16, palette: &random::Palette) -> Bytes {
     let plain = random::Palette::default();
     let palette = if rng.u8(..8) == 0 { &plain } else { palette };
@@ -77,7 +78,7 @@ fn body(rng: &mut Rng, schema: &Schema, version: i16, palette: &random::Palette)
     bytes.into()
 }
 
-/// Every program there is, on its own fresh disk, and what is asked of it first.
+/// Returns every kind of program, each with a fresh disk and its initial commands.
 fn starts() -> Vec<(Program, MemDisk, Vec<Command>)> {
     let scenario = Scenario::cluster("hammer", 3, 3);
     let bootstrap = scenario.bootstrap();

@@ -1,4 +1,4 @@
-//! Snapshots of the metadata log: read, and their records applied to an image.
+//! Fuzzes metadata snapshots: they are decoded, and their records are applied to an image.
 
 use bytes::Bytes;
 use fastrand::Rng;
@@ -17,7 +17,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
         for _ in 0..BLOCK {
             let records: Vec<Bytes> = (0..rng.usize(..8)).map(|_| record(&mut rng, &palette)).collect();
             let mut file = snapshot::encode(rng.i32(0..5), rng.i64(..), &records).to_vec();
-            // A damaged file is refused for its checksum, so damage to the records themselves gets further.
+            // A corrupt file fails its checksum, so corrupting the records instead reaches more code.
             if rng.u8(..4) == 0 {
                 mutate(&mut rng, &mut file);
             }
@@ -33,7 +33,7 @@ fn load(file: &Bytes) {
     for (offset, record) in records.iter().enumerate() {
         let Ok(record) = MetadataRecord::decode(record) else { continue };
         if image.apply(&record, offset as i64).is_ok() {
-            // By the bytes: a record may hold a number that is none, which equals nothing.
+            // Compare the bytes, because a record may contain NaN, which is not equal to itself.
             let again = MetadataRecord::decode(&record.encode()).expect("what is written can be read");
             assert_eq!(again.encode(), record.encode(), "{record:?}");
         }
@@ -41,7 +41,7 @@ fn load(file: &Bytes) {
     drop(image.to_records());
 }
 
-/// Frame version, key and version of a record, then its fields.
+/// Generates a record: frame version, type and version, followed by its fields.
 fn record(rng: &mut Rng, palette: &random::Palette) -> Bytes {
     let schemas = metadata_records::SCHEMAS;
     let schema = schemas[rng.usize(..schemas.len())];
