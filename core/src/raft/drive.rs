@@ -1,4 +1,4 @@
-//! What is due: timers, and after every input everything that the new state asks for.
+//! The Raft client's poll step: fires timers and, after every input, does the work that the new state requires.
 
 use super::{ElectionState, Raft, Role};
 use crate::{
@@ -7,7 +7,7 @@ use crate::{
 };
 
 impl Raft {
-    /// Does all that is due. Called at the end of every input.
+    /// Runs all pending work. Called at the end of every input.
     pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.now = ctx.now.mono;
         if self.failure.is_some() {
@@ -39,7 +39,8 @@ impl Raft {
         }
     }
 
-    /// What holds after every input. The simulator's checkers find a promise that is broken; this finds the step that broke it.
+    /// Asserts the invariants that hold after every input. The simulator's checkers detect a violation; this finds the
+    /// step that caused it.
     fn invariants(&self) {
         if self.failure.is_some() {
             return;
@@ -48,11 +49,11 @@ impl Raft {
         let (last_epoch, end) = (self.log.last_epoch(), self.log.end_offset());
         assert!(last_epoch <= epoch, "the log has epoch {last_epoch}, the quorum is in {epoch}");
         let high_watermark = self.high_watermark.unwrap_or_default();
-        assert!(high_watermark <= end, "the high watermark {high_watermark} is behind the log's end {end}");
+        assert!(high_watermark <= end, "the high watermark {high_watermark} is beyond the log end offset {end}");
         assert!(self.delivered <= high_watermark, "{} of {high_watermark} was delivered", self.delivered);
         match &self.role {
-            Role::Leader(_) | Role::Resigned { .. } => assert_eq!(leader, Some(local), "who leads its epoch"),
-            Role::Follower { .. } => assert!(leader.is_some_and(|leader| leader != local), "who is followed"),
+            Role::Leader(_) | Role::Resigned { .. } => assert_eq!(leader, Some(local), "a leader must be the leader of its epoch"),
+            Role::Follower { .. } => assert!(leader.is_some_and(|leader| leader != local), "a follower's leader must be another node"),
             Role::Candidate { .. } => {
                 assert_eq!(voted.map(|vote| vote.id), Some(local), "a candidate votes for itself")
             }
@@ -60,25 +61,26 @@ impl Raft {
         }
     }
 
-    /// The timers of the role.
+    /// Handles the current role's timeout.
     fn expire_role(&mut self, ctx: &mut Ctx<'_>) {
         let due = self.role.deadline(self.now) <= self.now;
         match &mut self.role {
             Role::Leader(leader) => {
                 if leader.check_quorum_expired(self.now) {
-                    // A leader cut off from the majority would go on believing in itself (`LeaderState`, check quorum).
+                    // Otherwise a leader partitioned from the majority would keep acting as leader (`LeaderState`,
+                    // check quorum).
                     self.resign(ctx);
                 }
             }
             _ if !due => {}
             Role::Follower { deadline, is_searching, .. } if !self.is_voter => {
-                // An observer cannot campaign; it asks around who leads now.
+                // An observer cannot stand for election, so it queries the voters for the current leader.
                 (*deadline, *is_searching) = (Time::MAX, true);
             }
             _ if self.shutdown.is_some() => {}
             Role::Unattached { .. } | Role::Follower { .. } | Role::Candidate { .. } => self.become_prospective(ctx),
             Role::Prospective { .. } => self.pre_vote_lost(ctx, self.now),
-            // The next epoch is another's to win; this node has said that it does not want to lead.
+            // This node has resigned, so it leaves the next epoch for another voter to win.
             Role::Resigned { .. } => {
                 let Some(epoch) = self.next_epoch(ctx) else { return };
                 let deadline = self.election_deadline();
@@ -88,7 +90,7 @@ impl Raft {
         }
     }
 
-    /// Back to where the campaign began: the leader it had, or none. `deadline` is for the latter.
+    /// Returns to the role before the pre-vote: follower of the known leader, or else unattached until `deadline`.
     pub(super) fn pre_vote_lost(&mut self, ctx: &mut Ctx<'_>, deadline: Time) {
         let role = match self.election.leader {
             Some(leader) if self.peers.contains_key(&leader) => self.follower(),
@@ -112,7 +114,7 @@ impl Raft {
             return None;
         }
         let role = match self.role {
-            // While shutting down these wait for others.
+            // During shutdown, these roles wait for another voter to be elected.
             Role::Unattached { .. } | Role::Prospective { .. } | Role::Candidate { .. } | Role::Resigned { .. }
                 if self.shutdown.is_some() =>
             {

@@ -1,4 +1,4 @@
-//! Votes and pre-votes: asking for them, granting them, counting them (KIP-595, KIP-996).
+//! Votes and pre-votes: requesting, granting and counting them (KIP-595, KIP-996).
 
 use super::{
     Raft, Role,
@@ -20,7 +20,7 @@ use crate::{
 };
 
 impl Raft {
-    /// Campaigning: asks every voter that has not answered yet. A pre-vote asks about the epoch as it is.
+    /// Sends Vote requests to the voters that have not responded yet. A pre-vote uses the current epoch.
     pub(super) fn ask_for_votes(&mut self, ctx: &mut Ctx<'_>) {
         let (ballots, pre_vote) = match &self.role {
             Role::Prospective { ballots, .. } => (ballots, true),
@@ -53,7 +53,7 @@ impl Raft {
         }
     }
 
-    /// `KafkaRaftClient.handleVoteRequest`.
+    /// Handles a Vote request (`KafkaRaftClient.handleVoteRequest`).
     pub(super) fn handle_vote(&mut self, ctx: &mut Ctx<'_>, to: &Reply, request: &VoteRequest) {
         let partition = match request.topics.as_slice() {
             [TopicData { topic_name, partitions }] if topic_name == TOPIC => match partitions.as_slice() {
@@ -77,11 +77,12 @@ impl Raft {
         self.respond_vote(ctx, to, error, granted);
     }
 
-    /// Grants or refuses, and says so. A granted vote is durable before its answer leaves ([`Self::respond`]).
+    /// Decides whether to grant the vote and traces the decision. A granted vote is durable before the response is sent
+    /// ([`Self::respond`]).
     fn consider(&mut self, ctx: &mut Ctx<'_>, request: &PartitionData) -> bool {
         let epoch = request.replica_epoch;
         if epoch > self.election.epoch {
-            // Also for a pre-vote, which carries an epoch that somebody else has already begun.
+            // This applies to a pre-vote too, since it carries an epoch that another node has already started.
             self.become_unattached(ctx, epoch);
         }
         let candidate = ReplicaKey { id: NodeId(request.replica_id), directory_id: request.replica_directory_id };
@@ -101,7 +102,8 @@ impl Raft {
         }
     }
 
-    /// `EpochState.canGrantVote` of each state, and `unattachedOrProspectiveCanGrantVote`.
+    /// Checks whether the vote can be granted (`EpochState.canGrantVote` of each state, and
+    /// `unattachedOrProspectiveCanGrantVote`).
     fn grants(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
@@ -124,7 +126,7 @@ impl Raft {
             Role::Resigned { .. } => Err("it was the leader of this epoch".into()),
             Role::Candidate { .. } => Err("it voted for itself in this epoch".into()),
             Role::Unattached { .. } | Role::Prospective { .. } => match self.election.voted {
-                // Asked again by the same one: the answer may have been lost.
+                // The same candidate is retrying; the response may have been lost.
                 Some(vote)
                     if vote.id == candidate.id
                         && (vote.directory_id.is_zero() || vote.directory_id == candidate.directory_id) =>
@@ -139,7 +141,7 @@ impl Raft {
         }
     }
 
-    /// Same role, one promise more, and time for the candidate to win.
+    /// Records the vote without changing role, and resets the election timer to give the candidate time to win.
     fn vote_for(&mut self, ctx: &mut Ctx<'_>, candidate: ReplicaKey) {
         let deadline = self.election_deadline();
         let election = ElectionState { voted: Some(candidate), ..self.election };
@@ -179,7 +181,7 @@ impl Raft {
         self.count_ballots(ctx);
     }
 
-    /// Moves on when the majority has decided. A candidate's own vote counts once it is durable.
+    /// Transitions once a majority has decided. A candidate's own vote counts only once it is durable.
     pub(super) fn count_ballots(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let voters = self.config.voters.len();
@@ -222,7 +224,7 @@ impl Raft {
     }
 }
 
-/// Whether the request makes sense: a candidate's log lies in earlier epochs than the one it has begun.
+/// Validates a Vote request. A candidate's last log epoch must precede the epoch that it started.
 fn check(request: &PartitionData, epoch: i32) -> Result<(), ErrorCode> {
     let newest_epoch = request.replica_epoch - i32::from(!request.pre_vote);
     if request.last_offset < 0 || request.last_offset_epoch < 0 || request.last_offset_epoch > newest_epoch {

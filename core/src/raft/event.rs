@@ -1,21 +1,22 @@
-//! What the quorum tells the controller or the broker it lives in.
+//! The events that the Raft client reports to the controller or broker that embeds it.
 
 use bytes::Bytes;
 use thiserror::Error;
 
 use crate::id::{Endpoint, NodeId};
 
-/// Taken with [`super::Raft::take_events`] after every call, in the order in which it happened.
+/// An event from the Raft client. Drain these with [`super::Raft::take_events`] after every call; they are in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum RaftEvent {
-    /// This node leads, and every record of earlier epochs has been delivered before (Kafka's
-    /// `RaftClient.Listener.handleLeaderChange`): the controller may answer from its state and append.
+    /// This node is the leader, and all records of earlier epochs have been delivered (Kafka's
+    /// `RaftClient.Listener.handleLeaderChange`). The controller may now serve requests from its state and append.
     BecameLeader { epoch: i32 },
-    /// Leadership announced by [`Self::BecameLeader`] is over: what was appended and not delivered may never be.
+    /// The leadership announced by [`Self::BecameLeader`] has ended. Appended records that were not delivered may never
+    /// commit.
     LostLeadership { epoch: i32 },
-    /// Somebody else (or nobody) leads. Also sent when this node is elected, before [`Self::BecameLeader`].
+    /// The leader changed, or is unknown. Also sent when this node is elected, before [`Self::BecameLeader`].
     LeaderChanged { leader: Option<(NodeId, Endpoint)>, epoch: i32 },
-    /// One batch below the high watermark. Control batches come with no records: they only move the offset.
+    /// A batch below the high watermark. Control batches carry no records and only advance the offset.
     Committed {
         base_offset: i64,
         last_offset: i64,
@@ -25,11 +26,11 @@ pub enum RaftEvent {
         /// Values of the records (frames of `metadata::record`).
         records: Vec<Bytes>,
     },
-    /// Forget everything: the state below `end_offset` is exactly these records.
+    /// Replace all state with these records, which represent the log below `end_offset`.
     Snapshot { end_offset: i64, epoch: i32, records: Vec<Bytes> },
 }
 
-/// An append was refused: this node does not lead that epoch (or its disk refused, and it has resigned).
+/// An append was rejected because this node is not the leader of that epoch, or resigned after a disk error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("not the quorum leader (epoch {epoch}, leader {leader:?})")]
 pub struct NotLeader {

@@ -1,5 +1,5 @@
-//! Serving fetches of the metadata log: the only way in which anything is replicated, and the only way in which a
-//! leader learns what others have (`KafkaRaftClient.handleFetchRequest`).
+//! Serves fetches of the metadata log. Fetches are the only replication mechanism, and the leader's only source for the
+//! replicas' progress (`KafkaRaftClient.handleFetchRequest`).
 
 use bytes::Bytes;
 
@@ -18,10 +18,10 @@ use crate::{
     },
 };
 
-/// Most that one answer carries, whatever was asked for (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
+/// The maximum size of a response, regardless of the request (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 pub(super) const FETCH_MAX_BYTES: i32 = 8 << 20;
 
-/// A fetch that found nothing new, waiting for something to become true.
+/// A delayed fetch, waiting for new records or a higher high watermark.
 #[derive(Clone, Debug)]
 pub(super) struct ParkedFetch {
     pub(super) to: Reply,
@@ -30,7 +30,7 @@ pub(super) struct ParkedFetch {
     cause: Option<EventId>,
 }
 
-/// The part of a fetch that matters.
+/// The relevant fields of a Fetch request.
 #[derive(Clone, Copy, Debug)]
 struct Asked {
     replica: ReplicaKey,
@@ -38,11 +38,12 @@ struct Asked {
     last_fetched_epoch: i32,
     current_leader_epoch: i32,
     max_bytes: i32,
-    /// What the replica knows (KIP-1166); old versions do not tell, and are not told early.
+    /// The high watermark known to the replica (KIP-1166). Older versions omit it, and get no early response when it
+    /// advances.
     high_watermark: i64,
 }
 
-/// Where a fetch offset stands in the leader's log.
+/// The result of validating a fetch offset against the leader's log.
 enum Position {
     Valid,
     Diverging { epoch: i32, end_offset: i64 },
@@ -94,7 +95,7 @@ impl Raft {
         }
     }
 
-    /// Anything but "nothing new": such an answer does not wait.
+    /// Whether the response carries an error or anything new, and so must be sent immediately.
     fn says_something(&self, answer: &PartitionData, asked: Asked) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()
@@ -103,7 +104,7 @@ impl Raft {
             || answer.high_watermark > asked.high_watermark
     }
 
-    /// The answer as things stand. What a valid fetch says about its replica is noted.
+    /// Builds the response from the current state, and records the replica's progress if the fetch is valid.
     fn try_fetch(&mut self, ctx: &mut Ctx<'_>, asked: Asked) -> PartitionData {
         if let Err(error) = self.check_leader(asked.current_leader_epoch) {
             return self.fetch_partition(error);
@@ -131,7 +132,7 @@ impl Raft {
         }
     }
 
-    /// `validateLeaderOnlyRequest`.
+    /// Checks that this node is the leader of `epoch` (`validateLeaderOnlyRequest`).
     pub(super) fn check_leader(&self, epoch: i32) -> Result<(), ErrorCode> {
         match () {
             () if self.shutdown.is_some() => Err(ErrorCode::BrokerNotAvailable),
@@ -142,7 +143,8 @@ impl Raft {
         }
     }
 
-    /// `ReplicatedLog.validateOffsetAndEpoch`: the pair (offset, epoch of the record before it) must be in this log.
+    /// Checks that the fetch offset and the epoch of the record before it match this log
+    /// (`ReplicatedLog.validateOffsetAndEpoch`).
     fn locate(&self, offset: i64, last_fetched_epoch: i32) -> Position {
         if let (Some(latest), Some(oldest)) = (self.log.latest_snapshot(), self.log.oldest_snapshot()) {
             let start = self.log.start_offset();
@@ -161,7 +163,7 @@ impl Raft {
         Position::Valid
     }
 
-    /// Answers every parked fetch for which there is something to say now, and those that have waited long enough.
+    /// Completes the delayed fetches that have new data or have timed out.
     pub(super) fn serve_parked(&mut self, ctx: &mut Ctx<'_>) {
         if self.parked.is_empty() || !self.is_leader() {
             return;
@@ -187,7 +189,7 @@ impl Raft {
         }
     }
 
-    /// This node leads no more: whoever waited shall ask somebody else.
+    /// Fails all delayed fetches after losing leadership, so that the replicas find the new leader.
     pub(super) fn refuse_parked(&mut self, ctx: &mut Ctx<'_>) {
         for fetch in std::mem::take(&mut self.parked) {
             let error = self.check_leader(fetch.asked.current_leader_epoch).err();
@@ -210,7 +212,7 @@ impl Raft {
         }
     }
 
-    /// What every answer says: who leads, and how far is committed.
+    /// Builds the fields common to every response: the current leader and the high watermark.
     fn fetch_partition(&self, error: ErrorCode) -> PartitionData {
         PartitionData {
             partition_index: 0,

@@ -1,4 +1,4 @@
-//! Pulling: a follower's or observer's fetches, and what their answers do to its log
+//! The fetching side of replication: a follower's or observer's Fetch requests, and the handling of their responses
 //! (`KafkaRaftClient.handleFetchResponse`).
 
 use bytes::Bytes;
@@ -26,7 +26,7 @@ use crate::{
 /// `KafkaRaftClient.MAX_FETCH_WAIT_MS`.
 const FETCH_WAIT_MS: i32 = 500;
 
-/// A snapshot on its way from the leader.
+/// A snapshot download in progress.
 #[derive(Clone, Debug)]
 pub(super) struct SnapshotDownload {
     key: SnapshotKey,
@@ -35,8 +35,8 @@ pub(super) struct SnapshotDownload {
 }
 
 impl Raft {
-    /// Asks the leader (or, not knowing one, any voter) for what comes after the end of this log. The offset of a
-    /// voter's fetch is its acknowledgement, so it waits until the disk has all that lies below.
+    /// Fetches from the log end offset, from the leader or, if it is unknown, from any voter. A voter's fetch offset
+    /// acknowledges all earlier records, so it first waits until they are durable.
     pub(super) fn fetch_from(&mut self, ctx: &mut Ctx<'_>, to: Option<NodeId>) {
         let is_durable = self.log.durable_end() >= self.log.end_offset() || bug!(VoterAcksUnsynced);
         if (self.is_voter && !is_durable) || self.log.is_installing() {
@@ -47,7 +47,7 @@ impl Raft {
             if self.is_ready(ctx, next) {
                 break next;
             }
-            // While a lost leader is connected to again, others are asked at once.
+            // While reconnecting to a lost leader, try the other voters immediately.
             if to.is_some() {
                 return;
             }
@@ -98,7 +98,7 @@ impl Raft {
         let leader = partition.current_leader.leader_id;
         self.learn(ctx, partition.current_leader.leader_epoch, Some(NodeId(leader)));
         if request.round != self.round {
-            // Asking was enough to learn who leads; the next fetch is a follower's.
+            // The response revealed the leader; the next fetch is sent as a follower.
             return;
         }
         if error != ErrorCode::None || self.election.leader != Some(from) {
@@ -116,7 +116,7 @@ impl Raft {
                 }
             }
             Err(Refusal::Later) => {
-                // The leader is well; it is this node that has no room. It does not campaign for that.
+                // The leader is healthy and the problem is local, such as a full disk, so do not start an election.
                 let deadline = self.fetch_deadline();
                 if let Role::Follower { deadline: current, .. } = &mut self.role {
                     *current = deadline;
@@ -127,7 +127,7 @@ impl Raft {
         }
     }
 
-    /// Does to the log what the leader says.
+    /// Applies a fetch response to the log: truncates, starts a snapshot download, or appends.
     fn follow(&mut self, ctx: &mut Ctx<'_>, partition: &PartitionData) -> Result<(), Refusal> {
         let diverging = &partition.diverging_epoch;
         if diverging.epoch >= 0 {
@@ -144,7 +144,7 @@ impl Raft {
         let base_offset = self.log.end_offset();
         let records = partition.records.bytes();
         if !records.is_empty() {
-            // The tail may be cut by the size limit; what is whole is taken.
+            // The size limit may cut off the last batch, so take only complete ones.
             let mut end = 0;
             let mut next = base_offset;
             for batch in batches(&records).map_while(Result::ok) {
@@ -174,7 +174,7 @@ impl Raft {
                 EventKind::MetadataAppended { base_offset, last_offset, records }
             });
         }
-        // A leader may be ahead of what it has sent.
+        // The leader's high watermark may be beyond the records that it has sent.
         let committed = partition.high_watermark.min(self.log.end_offset());
         if committed >= 0 {
             self.raise_high_watermark(ctx, committed);
@@ -182,7 +182,7 @@ impl Raft {
         Ok(())
     }
 
-    /// Forgets what the leader never had: up to the end of the diverging epoch in either log (KIP-595).
+    /// Truncates to the smaller of the two logs' end offsets for the diverging epoch (KIP-595).
     fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), Refusal> {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };
@@ -190,12 +190,12 @@ impl Raft {
         if self.high_watermark.is_some_and(|committed| to < committed) {
             let committed = self.high_watermark.unwrap_or(-1);
             return Err(Refusal::Never(format!(
-                "the quorum leader asks to forget the metadata log from offset {to}, and it is committed up to {committed}"
+                "the quorum leader requires truncating the metadata log to offset {to}, but it is committed up to {committed}"
             )));
         }
         let from = self.log.end_offset();
         if to >= from {
-            // Nothing to forget, so this was no help: ask again, but not in a hurry.
+            // There is nothing to truncate, so back off before retrying.
             return Err(Refusal::Later);
         }
         self.log.truncate_to(ctx.disk, to).map_err(|_| Refusal::Later)?;
@@ -221,7 +221,7 @@ impl Raft {
         self.ask(ctx, to, Ask::FetchSnapshot, &request);
     }
 
-    /// `KafkaRaftClient.handleFetchSnapshotResponse`.
+    /// Handles a FetchSnapshot response (`KafkaRaftClient.handleFetchSnapshotResponse`).
     pub(super) fn handle_fetch_snapshot_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -249,7 +249,7 @@ impl Raft {
             && partition.size > partition.position
             && !chunk.is_empty();
         if partition.error_code != ErrorCode::None.code() || !is_next {
-            // The leader may have a newer one; the next fetch tells.
+            // The leader may have a newer snapshot, which the next fetch reveals.
             self.download = None;
             return self.back_off(from);
         }
@@ -267,10 +267,10 @@ impl Raft {
     }
 }
 
-/// Why an answer could not be followed.
+/// The reason why a fetch response could not be applied.
 pub(super) enum Refusal {
-    /// The disk is full, the answer made no sense: ask again after a while.
+    /// Retriable: the disk is full or the response was invalid.
     Later,
-    /// The cluster contradicts what this replica knows to be committed.
+    /// Fatal: the cluster contradicts records that this replica knows to be committed.
     Never(String),
 }

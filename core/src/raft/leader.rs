@@ -1,5 +1,5 @@
-//! What a quorum leader does: opens its epoch, appends, counts what the voters have, and notices when they have gone
-//! silent (Kafka's `LeaderState`).
+//! The quorum leader: starts its epoch, appends, tracks the voters' progress, and detects when a majority stops
+//! fetching (Kafka's `LeaderState`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,18 +21,19 @@ use crate::{
     },
 };
 
-/// A leader that has not been fetched from by the majority for this many fetch timeouts resigns (times ten).
+/// A leader resigns if no majority fetches within this many tenths of the fetch timeout.
 const CHECK_QUORUM_FACTOR_X10: u64 = 15;
 
-/// An observer that has not fetched for so long is forgotten.
+/// An observer that has not fetched for this long is evicted.
 const OBSERVER_SESSION_MS: u64 = 300_000;
 
-/// Observers remembered for DescribeQuorum, whoever they say they are.
+/// The maximum number of observers tracked for DescribeQuorum, since their ids are not verified.
 const OBSERVERS_MAX: usize = 1000;
 
 #[derive(Clone, Debug)]
 pub(super) struct Leader {
-    /// Where the epoch's first record, the leader change, lies. Nothing is committed by counting before it is (Raft 5.4.2).
+    /// The offset of the epoch's first record, the leader change. The high watermark cannot advance until that record
+    /// is on a majority (Raft 5.4.2).
     pub(super) epoch_start_offset: i64,
     /// Unknown until the first record of this epoch is on a majority.
     pub(super) high_watermark: Option<i64>,
@@ -44,17 +45,17 @@ pub(super) struct Leader {
     fetched: BTreeSet<NodeId>,
 }
 
-/// What the leader knows of another replica.
+/// The leader's view of another replica.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Progress {
     pub(super) directory_id: Uuid,
-    /// Its fetch offset: what it has on disk.
+    /// The replica's fetch offset, up to which it has the log on disk.
     pub(super) end_offset: Option<i64>,
     pub(super) last_fetch: Option<Time>,
     pub(super) last_fetch_wall_ms: i64,
-    /// Wall time when it last had all the leader had.
+    /// The wall-clock time at which it was last caught up with the leader.
     pub(super) last_caught_up_wall_ms: Option<i64>,
-    /// When it is to be told of the epoch next.
+    /// The time at which to send it the next BeginQuorumEpoch.
     pub(super) begin_at: Time,
 }
 
@@ -71,7 +72,8 @@ impl Leader {
         }
     }
 
-    /// What is due already waits for a connection or an answer, and these have deadlines of their own.
+    /// Returns the next timer. Overdue BeginQuorumEpoch requests are skipped: they wait for a connection or response,
+    /// which has its own deadline.
     pub(super) fn deadline(&self, now: Time) -> Time {
         let begin = self.voters.values().map(|voter| voter.begin_at).filter(|at| *at > now).min();
         if self.voters.is_empty() { Time::MAX } else { self.check_quorum_deadline.min(begin.unwrap_or(Time::MAX)) }
@@ -95,7 +97,7 @@ fn check_quorum_deadline(config: &NodeConfig, now: Time) -> Time {
 }
 
 impl Raft {
-    /// Won: opens the epoch with a record of its own, so that what earlier epochs left can be committed below it.
+    /// Becomes leader and appends a LeaderChange record, so that records of earlier epochs can commit below it.
     pub(super) fn become_leader(&mut self, ctx: &mut Ctx<'_>, votes: Vec<NodeId>) {
         let epoch = self.election.epoch;
         ctx.out.note(|| EventKind::QuorumLeaderElected { epoch, votes: votes.clone() });
@@ -144,7 +146,7 @@ impl Raft {
             batch.push(ctx.now.wall_ms, None, Some(record), &[]);
         }
         if self.log.append(ctx.disk, &batch.build()).is_err() {
-            // A leader that cannot write is none: somebody with room on the disk shall lead.
+            // A leader that cannot write resigns in favour of a voter with disk space.
             self.resign(ctx);
             return Err(refused);
         }
@@ -156,7 +158,8 @@ impl Raft {
         Ok(last_offset)
     }
 
-    /// A replica fetched: what it asked for is what it has. `fetch_offset` `None`: it is loading a snapshot.
+    /// Records a replica's fetch and its progress. `fetch_offset` is `None` if the replica has diverged or needs a
+    /// snapshot.
     pub(super) fn note_fetch(&mut self, ctx: &Ctx<'_>, replica: ReplicaKey, fetch_offset: Option<i64>) {
         let log_end_offset = self.log.end_offset();
         let needed = self.config.voters.len() / 2;
@@ -169,7 +172,7 @@ impl Raft {
                 leader.fetched.clear();
                 leader.check_quorum_deadline = check_quorum_deadline(&self.config, now);
             }
-            // It knows who leads, so it need not be told for a while.
+            // The voter knows the leader, so postpone its next BeginQuorumEpoch.
             progress.begin_at = now.plus_ms(fetch_timeout_ms / 2);
             progress
         } else {
@@ -192,8 +195,8 @@ impl Raft {
         }
     }
 
-    /// The offset that a majority of voters has on disk, once a record of this epoch is below it
-    /// (`LeaderState.maybeUpdateHighWatermark`). This node counts with what its disk has confirmed.
+    /// Advances the high watermark to the offset that a majority has on disk, once that covers a record of this epoch
+    /// (`LeaderState.maybeUpdateHighWatermark`). The leader counts only its own synced records.
     pub(super) fn advance_high_watermark(&mut self, ctx: &mut Ctx<'_>) {
         let durable = if bug!(LeaderCountsUnsynced) { self.log.end_offset() } else { self.log.durable_end() };
         let Role::Leader(leader) = &mut self.role else { return };

@@ -1,4 +1,4 @@
-//! The replicated log with what the quorum adds to it: how far the disk has confirmed it, and snapshots.
+//! The replicated metadata log, with the quorum's additions: the durable offset and snapshots.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -24,11 +24,11 @@ const SEGMENT_BYTES: u32 = 1 << 30;
 /// The most batches that an observer keeps in memory while its disk is full: more than a day of an idle cluster's.
 const BACKLOG_MAX: usize = 200_000;
 
-/// The disk refused; the log is as it was.
+/// A disk write failed; the log is unchanged.
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// A checkpoint that was written, and, if it came from the leader, the records to replace the log with.
+/// A written checkpoint and, if it came from the leader, the records that replace the log.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
@@ -39,9 +39,10 @@ pub(super) struct MetadataLog {
     backlog: VecDeque<Batch>,
     /// The last append failed for lack of space.
     is_full: bool,
-    /// One flush at a time: what is appended meanwhile goes with the next.
+    /// The flush in progress. Records appended meanwhile wait for the next one.
     flush: Option<(Flush, BTreeSet<Token>)>,
-    /// Oldest first, the bootstrap checkpoint left out. The log begins at or below the end of the newest.
+    /// The snapshots, oldest first, excluding the bootstrap checkpoint. The log starts at or below the end of the
+    /// newest.
     snapshots: Vec<SnapshotKey>,
     writing: BTreeMap<Token, Written>,
     written: Vec<Written>,
@@ -49,8 +50,8 @@ pub(super) struct MetadataLog {
 }
 
 impl MetadataLog {
-    /// Opens the log and reads the newest snapshot. Nothing of either counts as durable: the process may have died
-    /// between write and sync.
+    /// Opens the log and reads the newest snapshot. Neither counts as durable, since the process may have died between
+    /// a write and its sync.
     pub(super) fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -64,7 +65,7 @@ impl MetadataLog {
                 newest = Some(Snapshot { end_offset: key.end_offset, epoch: key.epoch, records });
                 break;
             }
-            // It was being written when the power failed; the log below it is still there, or the check below says so.
+            // The snapshot was torn by a power loss. The log below it should still exist, which is checked below.
             disk.remove(&path)?;
             snapshots.pop();
         }
@@ -75,14 +76,14 @@ impl MetadataLog {
         if log.log_end_offset() < start {
             log.truncate_fully_and_start_at(disk, start)?;
         }
-        // After a power loss the file of epochs may know of records that the log has lost. Votes are compared by the
-        // last epoch, so it must be that of a record (or of the snapshot).
+        // After a power loss, the leader epoch checkpoint may list records that the log has lost. Votes compare the
+        // last epoch, so it must belong to a record or the snapshot.
         log.forget_epochs_without_records(disk)?;
         if log.log_start_offset() > start {
             return Err(StartError::Damaged {
                 file: dir.into(),
                 what: format!(
-                    "the metadata log begins at offset {} and there is no snapshot of what came before",
+                    "the metadata log begins at offset {} and there is no snapshot of the earlier records",
                     log.log_start_offset()
                 ),
             });
@@ -109,12 +110,12 @@ impl MetadataLog {
         !self.backlog.is_empty()
     }
 
-    /// The disk has confirmed everything before it.
+    /// The offset below which the log is synced to disk.
     pub(super) fn durable_end(&self) -> i64 {
         self.log.recovery_point()
     }
 
-    /// Epoch of the last record, or of the snapshot when there is none; 0 in the beginning.
+    /// The epoch of the last record, or of the snapshot if the log is empty; initially 0.
     pub(super) fn last_epoch(&self) -> i32 {
         self.backlog.back().map_or_else(|| self.last_written_epoch(), |batch| batch.header.partition_leader_epoch)
     }
@@ -123,7 +124,8 @@ impl MetadataLog {
         self.log.last_epoch().unwrap_or_else(|| self.snapshots.last().map_or(0, |key| key.epoch))
     }
 
-    /// Where `epoch` ends in this log: the largest epoch not above it, and its end (`ReplicatedLog.endOffsetForEpoch`).
+    /// Returns the largest epoch at or below `epoch` in this log, and its end offset
+    /// (`ReplicatedLog.endOffsetForEpoch`).
     pub(super) fn end_offset_for(&self, epoch: i32) -> (i32, i64) {
         if let Some(batch) = self.backlog.iter().rfind(|batch| batch.header.partition_leader_epoch <= epoch) {
             return (batch.header.partition_leader_epoch, batch.header.next_offset());
@@ -186,7 +188,7 @@ impl MetadataLog {
         }
     }
 
-    /// In memory, for delivery and for people; empty when the disk cannot be read.
+    /// Reads batches into memory, for delivery and display. Returns none if the disk cannot be read.
     pub(super) fn batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         if self.backlog.is_empty() || offset < self.log.log_end_offset() {
             return self.log.read_batches(disk, offset, max_bytes).unwrap_or_default();
@@ -201,7 +203,7 @@ impl MetadataLog {
         self.backlog.range(first..).take_while(fits).cloned().collect()
     }
 
-    /// Asks the disk to confirm what it has not confirmed.
+    /// Starts syncing the unsynced records, unless a flush is in progress.
     pub(super) fn flush(&mut self, out: &mut Outbox) {
         if self.flush.is_some() || self.durable_end() >= self.log.log_end_offset() {
             return;
@@ -219,11 +221,11 @@ impl MetadataLog {
         self.writing.contains_key(&token) || self.flush.as_ref().is_some_and(|(_, tokens)| tokens.contains(&token))
     }
 
-    /// The answer for a token of this log. An error is for good: what the disk took and failed to keep may read back
-    /// as if it were there, so nothing can be promised on it any more.
+    /// Handles the completion of one of this log's syncs. A failed log sync is fatal: the lost data may still read
+    /// back, so durability can no longer be guaranteed.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>) -> Result<(), String> {
         if let Some(written) = self.writing.remove(&token) {
-            // A lost checkpoint costs nothing: the log is still there.
+            // A lost checkpoint is harmless, since the log is still there.
             self.written.extend(result.is_ok().then_some(written));
             return Ok(());
         }
@@ -256,7 +258,7 @@ impl MetadataLog {
         self.writing.values().chain(&self.written).any(|(_, install)| install.is_some())
     }
 
-    /// Writes a checkpoint; [`Self::take_written`] gives it back once it is durable.
+    /// Writes a checkpoint. [`Self::take_written`] returns it once it is durable.
     pub(super) fn write_snapshot(
         &mut self,
         disk: &mut dyn Disk,
@@ -275,7 +277,7 @@ impl MetadataLog {
         std::mem::take(&mut self.written)
     }
 
-    /// The leader's snapshot takes the place of everything.
+    /// Replaces the whole log with the leader's snapshot.
     pub(super) fn restart_at(&mut self, disk: &mut dyn Disk, key: SnapshotKey) -> DiskResult<()> {
         self.log.truncate_fully_and_start_at(disk, key.end_offset)?;
         self.backlog.clear();
@@ -284,9 +286,9 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// The log before `key` is in its snapshot.
+    /// Deletes the log prefix and the older snapshots that snapshot `key` covers.
     pub(super) fn forget_before(&mut self, disk: &mut dyn Disk, key: SnapshotKey, now_ms: i64) {
-        // Refusals leave more than is needed, and the next snapshot tries again.
+        // A failure only leaves extra data behind, and the next snapshot retries.
         let _ = self.log.increment_log_start_offset(disk, key.end_offset);
         let _ = self.log.delete_old_segments(disk, key.end_offset, now_ms);
         let _ = self.log.remove_deleted(disk, now_ms);
@@ -305,7 +307,7 @@ impl MetadataLog {
         format!("{}/{}", self.dir, key.file_name())
     }
 
-    /// A stretch of a checkpoint, and its whole size.
+    /// Returns a checkpoint's total size and a chunk of it.
     pub(super) fn snapshot_chunk(
         &mut self,
         disk: &mut dyn Disk,

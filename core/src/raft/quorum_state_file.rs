@@ -1,8 +1,8 @@
-//! The file `quorum-state`: the epoch, its leader and this node's vote, as Kafka's `FileQuorumStateStore` writes them.
+//! The `quorum-state` file: the epoch, its leader and this node's vote, in the format of Kafka's
+//! `FileQuorumStateStore`.
 //!
-//! A vote is a promise that must survive a power loss, so nothing leaves this node while the newest content is on its
-//! way to the disk. [`Store`] keeps count: every write has a number, and the newest durable number says what may go.
-//! Answers are held back in `respond`, requests in `drive`.
+//! A vote must survive a power loss, so the node sends nothing until the newest content is durable. [`Store`] numbers
+//! the writes and tracks the newest durable one. Responses are held in `respond`, requests in `drive`.
 
 use std::collections::BTreeMap;
 
@@ -18,11 +18,11 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReplicaKey {
     pub id: NodeId,
-    /// Zero: unknown, as told by older requests.
+    /// Zero if unknown, as in older request versions.
     pub directory_id: Uuid,
 }
 
-/// Kafka's `ElectionState`: all of an epoch that must never be forgotten.
+/// The state of an epoch that must be persisted (Kafka's `ElectionState`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct ElectionState {
     pub(super) epoch: i32,
@@ -30,8 +30,8 @@ pub(super) struct ElectionState {
     pub(super) voted: Option<ReplicaKey>,
 }
 
-/// The JSON of Kafka's `QuorumStateData`. Version 0 is what a quorum writes whose voters stand in the configuration
-/// (`kraft.version` 0): it names them, and no directory. Version 1 is read too.
+/// The JSON form of Kafka's `QuorumStateData`. A quorum with static voters (`kraft.version` 0) writes version 0, which
+/// lists the voters and has no directory id. Version 1 can also be read.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct QuorumStateData {
@@ -91,25 +91,25 @@ impl ElectionState {
     }
 }
 
-/// Writes the file and knows which content is durable.
+/// Writes the file and tracks which write is durable.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     path: String,
     voters: Vec<NodeId>,
-    /// Number of the newest content.
+    /// The sequence number of the newest write.
     written: u64,
-    /// Number of the newest content that is on the platter. Invariant: `durable <= written`.
+    /// The sequence number of the newest durable write. Invariant: `durable <= written`.
     durable: u64,
     in_flight: BTreeMap<Token, u64>,
-    /// The disk refused; tried again then. Until it takes the file, nothing leaves this node.
+    /// The time at which to retry a failed write. The node sends nothing until the write succeeds.
     retry_at: Option<Time>,
     /// The last write failed for lack of space.
     is_full: bool,
 }
 
 impl Store {
-    /// Reads the file in `dir`. What is read may not be durable (a crash between write and sync), so the caller writes
-    /// it again before it acts on it. A missing file is an empty state.
+    /// Reads the file in `dir`; a missing file is an empty state. The content may not be durable after a crash between
+    /// write and sync, so the caller rewrites it before acting on it.
     pub(super) fn open(disk: &dyn Disk, dir: &str, voters: Vec<NodeId>) -> Result<(Self, ElectionState), String> {
         let path = format!("{dir}/quorum-state");
         let state = match disk.read(&path) {
@@ -123,13 +123,13 @@ impl Store {
         ))
     }
 
-    /// Replaces the content and asks for durability.
+    /// Replaces the content and starts a sync.
     pub(super) fn write(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
         self.written += 1;
         self.attempt(disk, out, state, now);
     }
 
-    /// Tries a refused write again when its time has come.
+    /// Retries a failed write once its backoff has passed.
     pub(super) fn retry(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
         if self.retry_at.is_some_and(|at| at <= now) {
             self.attempt(disk, out, state, now);
@@ -152,7 +152,7 @@ impl Store {
         self.in_flight.contains_key(&token)
     }
 
-    /// The answer for `token`. A failed sync of a replaced file is safe to repeat: the whole file is written anew.
+    /// Handles a completed sync. A failed one is safe to retry, because the whole file is rewritten.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>, now: Time) {
         let Some(number) = self.in_flight.remove(&token) else { return };
         match result {
@@ -174,7 +174,7 @@ impl Store {
     }
 }
 
-/// How long a refusing disk is left alone.
+/// The backoff after a failed write or sync.
 const RETRY_MS: u64 = 1000;
 
 #[cfg(test)]
@@ -185,7 +185,7 @@ mod tests {
     fn the_file_is_kafkas_json() {
         let voted = Some(ReplicaKey { id: NodeId(2), directory_id: Uuid::ZERO });
         let state = ElectionState { epoch: 1, leader: Some(NodeId(2)), voted };
-        // As node 1 of three wrote it, Apache Kafka 4.3.1 with controller.quorum.voters.
+        // Written by node 1 of three, running Apache Kafka 4.3.1 with controller.quorum.voters.
         let text = r#"{"clusterId":"","leaderId":2,"leaderEpoch":1,"votedId":2,"appliedOffset":0,"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"data_version":0}"#;
         assert_eq!(state.to_json(&[NodeId(1), NodeId(2), NodeId(3)]), text);
         assert_eq!(ElectionState::from_json(text.as_bytes()), Ok(state));

@@ -1,7 +1,7 @@
-//! Requests to the other voters: who is asked what, and who is left alone.
+//! Outbound requests to the other voters, with per-voter backoff.
 //!
-//! As Kafka's `RequestManager`: one request of the current phase is in flight to a voter, and an error leaves that
-//! voter alone for a while. An answer to a request of an earlier phase is read for its epoch only.
+//! As in Kafka's `RequestManager`, each voter has at most one request of the current round in flight, and an error
+//! starts a backoff. A response from an earlier round is used only for its epoch and leader.
 
 use std::collections::BTreeMap;
 
@@ -19,13 +19,13 @@ use crate::{
     },
 };
 
-/// Back-off doubles up to this, so that a dead voter is not called fifty times a second.
+/// The cap on exponential backoff, so that a dead voter is not retried fifty times a second.
 const BACKOFF_MAX_MS: u64 = 500;
 
-/// ... and up to this for a voter that answers, and has only nothing good to say.
+/// The backoff cap for a voter that is reachable but responds with errors.
 const ANSWERED_BACKOFF_MAX_MS: u64 = 80;
 
-/// What a request asked: decides how its answer is read.
+/// The kind of a request, which determines how its response is parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ask {
     PreVote,
@@ -43,13 +43,13 @@ pub(super) struct InFlight {
     pub(super) round: u64,
 }
 
-/// Another voter, as far as asking it goes.
+/// The address and backoff state of another voter.
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
     endpoint: Endpoint,
-    /// Errors in a row.
+    /// The number of consecutive failures.
     failures: u32,
-    /// It is asked nothing before.
+    /// The time before which no request is sent to it.
     retry_at: Time,
 }
 
@@ -67,7 +67,7 @@ pub(super) fn peers(config: &NodeConfig) -> BTreeMap<NodeId, Peer> {
     others.map(|voter| (voter.id, peer(&voter.endpoint))).collect()
 }
 
-/// The back-off is that of [`Peer`].
+/// Creates the network client. Its reconnect backoff is zero, because [`Peer`] handles backoff.
 pub(super) fn network(config: &NodeConfig) -> NetworkClient<InFlight> {
     let settings = NetworkSettings {
         client_id: format!("raft-client-{}", config.node_id),
@@ -81,7 +81,7 @@ pub(super) fn network(config: &NodeConfig) -> NetworkClient<InFlight> {
 }
 
 impl Raft {
-    /// A new phase owes nothing to the errors of the last one, except where there is no connection.
+    /// Resets the backoff of connected peers at the start of a round.
     pub(super) fn new_round(&mut self) {
         for (_, peer) in self.peers.iter_mut().filter(|(id, _)| self.network.is_ready(**id)) {
             peer.failures = 0;
@@ -95,15 +95,15 @@ impl Raft {
         self.network.ready(ctx, to, &peer.endpoint) && !self.is_asked(to)
     }
 
-    /// Whether it owes an answer to a request of this phase.
+    /// Whether the peer has a request of this round in flight.
     fn is_asked(&self, peer: NodeId) -> bool {
         self.network.in_flight(peer).any(|request| request.round == self.round)
     }
 
-    /// A voter to ask who leads: one at a time, drawn evenly among those that are not left alone.
+    /// Picks a voter to query for the leader: one at a time, uniformly at random among those not backing off.
     pub(super) fn someone_to_ask(&mut self) -> Option<NodeId> {
         let is_busy = |id: NodeId| self.network.is_connecting(id) || self.is_asked(id);
-        // A leader that hangs does not keep this replica from asking others.
+        // An unresponsive leader must not stop this replica from querying the others.
         if self.peers.keys().any(|&id| is_busy(id) && self.election.leader != Some(id)) {
             return None;
         }
@@ -112,13 +112,13 @@ impl Raft {
         if free.is_empty() { None } else { Some(free[crate::random::index(&mut self.rng, free.len())]) }
     }
 
-    /// Sends a request; [`Self::is_ready`] must have said yes.
+    /// Sends a request. [`Self::is_ready`] must have returned true.
     pub(super) fn ask<R: Request>(&mut self, ctx: &mut Ctx<'_>, to: NodeId, ask: Ask, request: &R) {
         let Some(version) = self.network.version::<R>(to, i16::MAX) else { return };
         self.network.send(ctx, to, version, request, InFlight { ask, round: self.round });
     }
 
-    /// The answer was not what was hoped for: leave that voter alone for a while.
+    /// Backs off from a voter after an error or an unusable response.
     pub(super) fn back_off(&mut self, from: NodeId) {
         if let Some(peer) = self.peers.get_mut(&from) {
             peer.back_off(self.now, self.config.controller_quorum_retry_backoff_ms, ANSWERED_BACKOFF_MAX_MS);
@@ -131,7 +131,7 @@ impl Raft {
         }
     }
 
-    /// Takes what happens to connections. Of those that others opened: who waited on one that is closed waits no more.
+    /// Handles a connection event. Closing an inbound connection drops its delayed fetches and held responses.
     pub(super) fn handle_connection(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         self.now = ctx.now.mono;
         self.network.handle(ctx, input);
@@ -142,7 +142,7 @@ impl Raft {
         self.take_network_events(ctx);
     }
 
-    /// A voter that does not answer in time is called anew.
+    /// Disconnects from voters whose requests timed out, so that they are retried.
     pub(super) fn expire_requests(&mut self, ctx: &mut Ctx<'_>) {
         self.network.expire(ctx);
         self.take_network_events(ctx);
@@ -153,7 +153,7 @@ impl Raft {
         self.network.deadline().into_iter().chain(retries).min()
     }
 
-    /// Says to every voter what the role has to say to it.
+    /// Sends the requests that the current role requires.
     pub(super) fn ask_peers(&mut self, ctx: &mut Ctx<'_>) {
         use super::Role;
         match &self.role {
@@ -163,14 +163,14 @@ impl Raft {
             Role::Unattached { .. } => self.fetch_from(ctx, None),
             Role::Follower { is_searching, .. } => {
                 let leader = self.election.leader;
-                // `KafkaRaftClient.maybeSendFetchToBestNode`; a voter campaigns instead of searching.
+                // As in `KafkaRaftClient.maybeSendFetchToBestNode`. A voter starts an election instead of searching.
                 let is_lost = |id: &NodeId| {
                     !self.network.is_ready(*id) && self.peers.get(id).is_some_and(|peer| peer.retry_at > self.now)
                 };
                 let search = *is_searching || (!self.is_voter && leader.as_ref().is_some_and(is_lost));
                 self.fetch_from(ctx, leader.filter(|_| !search));
                 if search {
-                    // If that was the leader, it may hang: another is asked beside it.
+                    // That request may have gone to an unresponsive leader, so query another voter too.
                     self.fetch_from(ctx, None);
                 }
             }
@@ -190,7 +190,7 @@ impl Raft {
                         peer.back_off(self.now, self.config.controller_quorum_retry_backoff_ms, BACKOFF_MAX_MS);
                     }
                 }
-                // What is still wanted is said again.
+                // The request is sent again if it is still needed.
                 NetworkEvent::Lost { .. } => {}
             }
         }

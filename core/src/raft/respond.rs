@@ -1,4 +1,4 @@
-//! Answers: exactly one for each request, and none while a promise it may rest on is not durable.
+//! Sends one response per request, held until the quorum state is durable.
 
 use super::Raft;
 use crate::{
@@ -20,10 +20,10 @@ use crate::{
 /// Name of the one partition that the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`, partition 0).
 pub(super) const TOPIC: &str = "__cluster_metadata";
 
-/// Name of the listener that voters give as theirs.
+/// The listener name that voters advertise.
 pub(super) const LISTENER: &str = "CONTROLLER";
 
-/// An answer that waits for `quorum-state` to be durable.
+/// A response that is held until `quorum-state` is durable.
 #[derive(Clone, Debug)]
 pub(super) struct HeldResponse {
     pub(super) to: Reply,
@@ -31,7 +31,7 @@ pub(super) struct HeldResponse {
     cause: Option<EventId>,
 }
 
-/// What is answered to who may not ask: an error, and nothing else. `None`: not an API of the quorum.
+/// Builds an error-only response, for an unauthorized request. Returns `None` if the API is not a quorum API.
 pub fn refusal(to: &Reply, error: ErrorCode) -> Option<Vec<Part>> {
     fn of<R: Request>(to: &Reply, response: &R::Response) -> Option<Vec<Part>> {
         Some(to.frame::<R>(response))
@@ -68,7 +68,7 @@ impl Raft {
         }
     }
 
-    /// Sends what waited for the disk.
+    /// Sends the held responses once the quorum state is durable.
     pub(super) fn release_held(&mut self, ctx: &mut Ctx<'_>) {
         if self.held.is_empty() || !self.store.is_durable() {
             return;
@@ -82,19 +82,19 @@ impl Raft {
         ctx.out.because(cause);
     }
 
-    /// Tells the driver who is at the other end.
+    /// Reports the connection's peer to the driver.
     pub(super) fn identify(&self, ctx: &mut Ctx<'_>, conn: ConnId, id: i32) {
         if id >= 0 {
             ctx.out.push(Output::Identified { conn, peer: NodeId(id) });
         }
     }
 
-    /// A cluster id is optional, and if given must be ours (`hasValidClusterId`).
+    /// Whether the request's cluster id is absent or matches ours (`hasValidClusterId`).
     pub(super) fn is_cluster(&self, cluster_id: Option<&String>) -> bool {
         cluster_id.is_none_or(|id| *id == self.config.cluster_id)
     }
 
-    /// Whether a request that names its receiver means this replica.
+    /// Whether the voter key in a request is absent or identifies this replica.
     pub(super) fn is_local_voter(&self, id: i32, directory_id: Uuid) -> bool {
         let local = self.local_key();
         id < 0 || (id == local.id.0 && (directory_id.is_zero() || directory_id == local.directory_id))

@@ -1,7 +1,7 @@
-//! Snapshots of the metadata log (KIP-630): checkpoint files, serving them in chunks, and taking them over.
+//! Snapshots of the metadata log (KIP-630): writing checkpoint files, serving them in chunks, and installing them.
 //!
-//! A checkpoint is a little log of its own: a control batch with a header, the records, a control batch with a footer.
-//! Its name says where in the big log it belongs: `<end offset, 20 digits>-<epoch, 10 digits>.checkpoint`.
+//! A checkpoint is a small log: a header control batch, the records, and a footer control batch. Its name gives its
+//! position in the metadata log: `<end offset, 20 digits>-<epoch, 10 digits>.checkpoint`.
 
 use bytes::{Bytes, BytesMut};
 
@@ -27,7 +27,7 @@ use crate::{
 /// Records of a checkpoint come in batches of about this size.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// Which state: everything below `end_offset`, the last of it written in `epoch`.
+/// Identifies a snapshot: it covers the log below `end_offset`, whose last record is from `epoch`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SnapshotKey {
     pub end_offset: i64,
@@ -57,7 +57,7 @@ pub struct Snapshot {
     pub records: Vec<Bytes>,
 }
 
-/// The bytes of a checkpoint file. `timestamp`: append time of the last record in it, Unix milliseconds.
+/// Encodes a checkpoint file. `timestamp` is the append time of its last record, in Unix milliseconds.
 pub fn encode(epoch: i32, timestamp: i64, records: &[Bytes]) -> Bytes {
     let mut file = BytesMut::new();
     let mut offset = 0;
@@ -87,10 +87,10 @@ pub fn encode(epoch: i32, timestamp: i64, records: &[Bytes]) -> Bytes {
     file.freeze()
 }
 
-/// The records in a checkpoint file.
+/// Decodes the records of a checkpoint file.
 ///
 /// # Errors
-/// A sentence that says what is wrong: a checksum, a missing header or footer.
+/// Returns a message if a batch is corrupt, or the header or footer is missing.
 pub fn decode(file: &Bytes) -> Result<Vec<Bytes>, String> {
     let mut records = Vec::new();
     let mut seen: Vec<ControlType> = Vec::new();
@@ -136,11 +136,11 @@ impl Raft {
             return;
         }
         let file = encode(epoch, self.delivered_timestamp, records);
-        // A disk that refuses costs nothing but space: the log is still there, and the next snapshot is tried again.
+        // A failed write only delays freeing space: the log is intact, and the next snapshot retries.
         let _ = self.log.write_snapshot(ctx.disk, ctx.out, key, &file, None);
     }
 
-    /// The whole of the leader's snapshot is here: it replaces the log once it is durable.
+    /// Writes a fully downloaded snapshot. It replaces the log once it is durable.
     pub(super) fn install_snapshot(&mut self, ctx: &mut Ctx<'_>, from: NodeId, key: SnapshotKey, file: &[u8]) {
         let file = Bytes::copy_from_slice(file);
         let taken = decode(&file)
@@ -150,7 +150,7 @@ impl Raft {
         }
     }
 
-    /// What may be done once a checkpoint is durable.
+    /// Installs snapshots that have become durable, or deletes the log prefix that they cover.
     pub(super) fn drive_snapshots(&mut self, ctx: &mut Ctx<'_>) {
         for (key, install) in self.log.take_written() {
             let SnapshotKey { end_offset, epoch } = key;
@@ -169,7 +169,7 @@ impl Raft {
         }
     }
 
-    /// `KafkaRaftClient.handleFetchSnapshotRequest`: a stretch of a checkpoint file, as it lies on the disk.
+    /// Serves a raw chunk of a checkpoint file (`KafkaRaftClient.handleFetchSnapshotRequest`).
     pub(super) fn handle_fetch_snapshot(&mut self, ctx: &mut Ctx<'_>, to: &Reply, request: &FetchSnapshotRequest) {
         let partition = match request.topics.as_slice() {
             [TopicSnapshot { name, partitions }] if name == TOPIC => partitions.first().filter(|p| p.partition == 0),
