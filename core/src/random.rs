@@ -1,12 +1,12 @@
-//! Draws that are the same on 32 and 64 bits. `fastrand` draws a `usize` from as many bits as the machine has, so that
-//! one seed would give wasm32 and native different clusters; the golden session found that out.
+//! Random choices that are the same on 32-bit and 64-bit targets. `fastrand` generates a `usize` from the platform's
+//! word size, so one seed would give different clusters on wasm32 and native.
 
-/// A place in a list of `len` (not 0).
+/// Returns a random index below `len`, which must not be 0.
 pub fn index(rng: &mut fastrand::Rng, len: usize) -> usize {
     rng.u64(..len as u64) as usize
 }
 
-/// Every order is as likely (Fisher and Yates).
+/// Shuffles a list uniformly (Fisher-Yates).
 pub fn shuffle<T>(rng: &mut fastrand::Rng, list: &mut [T]) {
     for i in 1..list.len() {
         list.swap(i, index(rng, i + 1));

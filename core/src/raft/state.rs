@@ -1,4 +1,4 @@
-//! The roles of a replica (Kafka's `QuorumState`), the transitions between them, and the loop that drives them.
+//! The roles of a replica (Kafka's `QuorumState`) and the transitions between them.
 //!
 //! ```text
 //!               election timeout            majority of pre-votes          majority of votes
@@ -7,7 +7,7 @@
 //!      |  v                   lost  v  |                <-----------------+  own vote)         v clean shutdown
 //!      +-- Follower <---------------+--+                                                    Resigned
 //! ```
-//! A higher epoch, from whomever, leads to Unattached (or Follower) from everywhere.
+//! A higher epoch from any node moves every role to Unattached, or to Follower if the leader is known.
 
 use std::collections::BTreeSet;
 
@@ -20,32 +20,34 @@ use crate::{
     trace::{EventKind, QuorumRole},
 };
 
-/// The phase of an epoch. Epoch, leader and vote are durable and live in [`ElectionState`]; a role holds the rest.
+/// A replica's role in the current epoch, with its volatile state. The durable epoch, leader and vote are in
+/// [`ElectionState`].
 #[derive(Clone, Debug)]
 pub(super) enum Role {
-    /// Knows the epoch and maybe the leader's name; waits. Observers wait without a timer.
+    /// Knows the epoch, and possibly the leader's id, but follows no leader. Observers have no election timer.
     Unattached {
         deadline: Time,
     },
-    /// Asks who would vote for it, before it disturbs anybody with a new epoch (KIP-996).
+    /// Collects pre-votes before disrupting the quorum with a new epoch (KIP-996).
     Prospective {
         ballots: Ballots,
         deadline: Time,
     },
-    /// Has begun an epoch and voted for itself in it.
+    /// Has started an epoch and voted for itself.
     Candidate {
         ballots: Ballots,
         deadline: Time,
     },
     Follower {
         deadline: Time,
-        /// It has heard from its leader in this epoch, so it refuses pre-votes.
+        /// Whether it has fetched from the leader in this epoch, in which case it rejects pre-votes.
         has_fetched: bool,
-        /// An observer whose leader is silent asks any voter who leads, until it has fetched from a leader again.
+        /// Whether this observer's leader is unresponsive. It then queries any voter until it has fetched from a leader
+        /// again.
         is_searching: bool,
     },
     Leader(Box<Leader>),
-    /// Led this epoch and gave it up: it neither leads nor votes in it again.
+    /// Resigned as leader of this epoch, and neither leads nor votes in it again.
     Resigned {
         deadline: Time,
         successors: Vec<ReplicaKey>,
@@ -53,7 +55,7 @@ pub(super) enum Role {
     },
 }
 
-/// Who has answered a campaign, and how.
+/// The voters that granted or rejected a vote or pre-vote.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ballots {
     pub(super) granted: BTreeSet<NodeId>,
@@ -61,7 +63,7 @@ pub(super) struct Ballots {
 }
 
 impl Role {
-    /// For people.
+    /// The role as shown in views and events.
     pub(super) fn shown(&self) -> QuorumRole {
         match self {
             Self::Unattached { .. } => QuorumRole::Unattached,
@@ -86,7 +88,7 @@ impl Role {
 }
 
 impl Raft {
-    /// Takes up where the disk says this replica was (`QuorumState.initialize`).
+    /// Restores the replica's state from disk (`QuorumState.initialize`).
     pub(super) fn start(config: &NodeConfig, dir: &str, is_voter: bool, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let damaged = |what: String| StartError::Damaged { file: format!("{dir}/quorum-state"), what };
         let voters = config.voters.iter().map(|voter| voter.id).collect();
@@ -95,7 +97,8 @@ impl Raft {
         if log.last_epoch() > election.epoch {
             election = ElectionState { epoch: log.last_epoch(), leader: None, voted: None };
         }
-        // Kafka takes 0, too, and then asks and campaigns as fast as it can: some time passes even so.
+        // Kafka also accepts 0, and then fetches and starts elections as fast as it can. Even that takes some time,
+        // hence the minimum.
         let at_least = |ms: u64| ms.max(10);
         let config = &NodeConfig {
             controller_quorum_election_timeout_ms: at_least(config.controller_quorum_election_timeout_ms),
@@ -105,7 +108,8 @@ impl Raft {
         let mut raft = Self {
             config: config.clone().into(),
             is_voter,
-            // Each start draws other timeouts, or two nodes that tied once would tie again after every restart.
+            // Each start uses different random timeouts; otherwise two nodes that tied once would tie after every
+            // restart.
             rng: fastrand::Rng::with_seed(config.seed ^ seed_of(config)),
             election,
             store,
@@ -139,7 +143,7 @@ impl Raft {
             });
         }
         let role = raft.first_role();
-        // Written even if unchanged: what was read may not have been durable.
+        // Write even if unchanged, since the state that was read may not be durable.
         raft.store.write(ctx.disk, ctx.out, election, ctx.now.mono);
         raft.enter(ctx, election, role);
         if let Some(leader) = raft.leader().filter(|(id, _)| *id != config.node_id) {
@@ -149,14 +153,14 @@ impl Raft {
         Ok(raft)
     }
 
-    /// What a replica is that knew this epoch, leader and vote when it last ran.
+    /// Returns the initial role for the persisted epoch, leader and vote.
     fn first_role(&mut self) -> Role {
         let (local, election) = (self.config.node_id, self.election);
         let is_peer = |leader: NodeId| self.peers.contains_key(&leader);
         match election {
             _ if !self.is_voter && election.leader.is_some_and(is_peer) => self.follower(),
             _ if !self.is_voter => Role::Unattached { deadline: Time::MAX },
-            // Nobody else can win, and nobody would be disturbed.
+            // A sole voter can start an election immediately.
             _ if self.peers.is_empty() => Role::Unattached { deadline: self.now },
             ElectionState { leader: Some(leader), .. } if leader == local => {
                 let deadline = self.election_deadline();
@@ -176,12 +180,13 @@ impl Raft {
         self.config.voters.iter().find(|v| v.id == id).map(|v| (v.id, v.endpoint.clone()))
     }
 
-    /// Votes that decide.
+    /// The number of votes that form a majority.
     pub(super) fn majority(&self) -> usize {
         self.config.voters.len() / 2 + 1
     }
 
-    /// Uniform in [election timeout, 2 x election timeout), so that two voters seldom campaign together.
+    /// Returns a random deadline in [election timeout, 2 x election timeout), so that voters rarely start elections
+    /// together.
     pub(super) fn election_deadline(&mut self) -> Time {
         let timeout_ms = self.config.controller_quorum_election_timeout_ms;
         self.now.plus_ms(timeout_ms + self.rng.u64(0..timeout_ms))
@@ -203,15 +208,15 @@ impl Raft {
         Role::Candidate { ballots: self.own_ballot(), deadline: self.election_deadline() }
     }
 
-    /// The only place where epoch, leader, vote and role change.
+    /// Transitions to a new state. This is the only place where the epoch, leader, vote and role change.
     pub(super) fn enter(&mut self, ctx: &mut Ctx<'_>, election: ElectionState, role: Role) {
         let before = self.election;
         assert!(election.epoch >= before.epoch, "an epoch never goes back");
         if election.epoch == before.epoch {
-            assert!(before.voted.is_none() || election.voted == before.voted, "one vote an epoch");
+            assert!(before.voted.is_none() || election.voted == before.voted, "at most one vote per epoch");
             assert!(
                 before.leader.is_none() || election.leader.is_none() || election.leader == before.leader,
-                "one leader an epoch"
+                "at most one leader per epoch"
             );
         }
         let before_role = std::mem::replace(&mut self.role, role).shown();
@@ -243,10 +248,10 @@ impl Raft {
         ctx.out.note(|| EventKind::RaftRole { role: self.role.shown(), epoch, leader });
     }
 
-    /// A higher epoch was seen, and not who leads it.
+    /// Moves to a higher epoch whose leader is unknown.
     pub(super) fn become_unattached(&mut self, ctx: &mut Ctx<'_>, epoch: i32) {
         debug_assert!(epoch > self.election.epoch);
-        // Who was already waiting for an election goes on waiting: new epochs must not put it off for ever.
+        // Keep a running election timer, so that new epochs cannot postpone an election forever.
         let deadline = match &self.role {
             _ if !self.is_voter => Time::MAX,
             Role::Unattached { deadline } | Role::Candidate { deadline, .. } | Role::Resigned { deadline, .. } => {
@@ -258,7 +263,7 @@ impl Raft {
         self.enter(ctx, ElectionState { epoch, leader: None, voted: None }, Role::Unattached { deadline });
     }
 
-    /// Who leads `epoch` is known. The vote is kept: it was given in this epoch and is not given again.
+    /// Follows `leader` in `epoch`. A vote cast in the same epoch is kept, so that it cannot be cast twice.
     pub(super) fn become_follower(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: NodeId) {
         debug_assert!(leader != self.config.node_id);
         let voted = if epoch == self.election.epoch { self.election.voted } else { None };
@@ -266,7 +271,7 @@ impl Raft {
         self.enter(ctx, ElectionState { epoch, leader: Some(leader), voted }, role);
     }
 
-    /// The leader is silent (or nobody leads): ask who would vote. Nothing durable changes.
+    /// Starts a pre-vote because the leader is unresponsive or unknown. No durable state changes.
     pub(super) fn become_prospective(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.is_voter, "observers never campaign");
         let role = Role::Prospective { ballots: self.own_ballot(), deadline: self.election_deadline() };
@@ -282,7 +287,8 @@ impl Raft {
         self.enter(ctx, election, role);
     }
 
-    /// `None`: the last epoch has come, from a file or a frame that lied. Nobody can be elected any more.
+    /// Returns the next epoch. If a corrupt file or frame has exhausted the epochs, no election is possible: fails the
+    /// replica and returns `None`.
     pub(super) fn next_epoch(&mut self, ctx: &mut Ctx<'_>) -> Option<i32> {
         let next = self.election.epoch.checked_add(1);
         if next.is_none() {
@@ -291,7 +297,7 @@ impl Raft {
         next
     }
 
-    /// Gives up leading: on a clean shutdown, when the majority has gone silent, or when the disk refuses.
+    /// Resigns leadership: on a clean shutdown, when check-quorum fails, or after a failed write.
     pub(super) fn resign(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let successors = leader.successors();
@@ -300,9 +306,10 @@ impl Raft {
         self.enter(ctx, self.election, Role::Resigned { deadline, successors, unacked });
     }
 
-    /// What another replica says about the epoch, whatever else it says (`maybeHandleCommonResponse`, `maybeTransition`).
+    /// Applies the epoch and leader reported in any message from another replica (`maybeHandleCommonResponse`,
+    /// `maybeTransition`).
     pub(super) fn learn(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
-        // A leader that is no voter cannot be reached, and this node knows better than others whether it leads.
+        // Ignore a leader that is not a peer: a non-voter is unreachable, and this node already knows whether it leads.
         let leader = leader.filter(|id| self.peers.contains_key(id));
         match leader {
             Some(leader) if epoch > self.election.epoch => self.become_follower(ctx, epoch, leader),
@@ -314,7 +321,7 @@ impl Raft {
         }
     }
 
-    /// The disk under the log failed, or the cluster contradicts what this replica knows to be committed.
+    /// Stops the replica after a fatal error: the log's disk failed, or the cluster contradicts committed records.
     pub(super) fn fail(&mut self, ctx: &mut Ctx<'_>, why: String) {
         if self.is_leader() {
             self.resign(ctx);

@@ -1,4 +1,4 @@
-//! What this replica believes, for people, and the delivery of what is committed.
+//! A view of this replica's state for display, and the delivery of committed records.
 
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ use crate::{
     wire::batch::{Batch, ControlType, Record},
 };
 
-/// At most this much of the log is read for one delivery, so that a start on a long log does not stall its machine.
+/// The most bytes read for one delivery, so that starting on a long log does not stall the state machine.
 const DELIVER_BYTES: usize = 1 << 20;
 
 /// The pieces of `ControllerView` that the quorum fills.
@@ -22,7 +22,7 @@ pub struct RaftView {
     pub epoch: i32,
     pub leader: Option<NodeId>,
     pub voted_for: Option<NodeId>,
-    /// Campaigning: who granted so far.
+    /// During an election, the voters that have granted their vote so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
     /// When this voter starts an election, unless it leads or hears from a leader first.
@@ -60,17 +60,18 @@ impl Raft {
         self.log.batches(disk, offset.max(self.log.start_offset()), max_bytes)
     }
 
-    /// Offset up to which this replica's disk has confirmed its log: what it may be counted with.
+    /// The offset up to which this replica's log is synced, and so counts towards a majority.
     pub fn durable_end_offset(&self) -> i64 {
         self.log.durable_end()
     }
 
-    /// First offset that has not been given out as [`RaftEvent::Committed`] (or in a snapshot).
+    /// The first offset not yet delivered in a [`RaftEvent::Committed`] or a snapshot.
     pub fn delivered_offset(&self) -> i64 {
         self.delivered
     }
 
-    /// Gives the owner what lies below the high watermark, and then, if this node leads, its leadership.
+    /// Delivers the batches below the high watermark to the owner, and then announces leadership if this node is the
+    /// leader.
     pub(super) fn deliver(&mut self, ctx: &mut Ctx<'_>) {
         self.has_more_to_deliver = false;
         if let Some(committed) = self.high_watermark
@@ -100,7 +101,7 @@ impl Raft {
                     records,
                 });
             }
-            // Without progress the disk cannot be read; a wake would only find that again.
+            // No progress means that the disk cannot be read, so waking again would not help.
             self.has_more_to_deliver = before < self.delivered && self.delivered < committed;
         }
         if let Role::Leader(leader) = &self.role
@@ -114,7 +115,7 @@ impl Raft {
     }
 }
 
-/// A record in a few words.
+/// Returns a short label for a record.
 pub(super) fn record_text(value: &Bytes) -> String {
     match MetadataRecord::decode(value) {
         Ok(record) => record.name().into(),

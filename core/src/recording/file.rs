@@ -1,6 +1,6 @@
-//! The form of a recording: a line that says what it is, a header, then entries. Each is framed by its length and a
-//! checksum, so that a recording that was cut off (its process was killed) ends at the last whole entry, and one that
-//! was damaged says where. Reading allocates no more than what is there.
+//! The recording file format: a magic line, a header, then entries. Each is framed by a length and a checksum, so a
+//! truncated recording (of a killed process) ends at the last complete entry, and corruption can be located. Reading
+//! never allocates more than the file's size.
 
 use bytes::{Buf, Bytes};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -12,41 +12,41 @@ use crate::{
     seam::{Input, Now, Numbering, Outbox},
 };
 
-/// Begins every recording; the number is that of the form.
+/// The prefix of every recording, followed by the format version.
 const MAGIC: &str = "kafka-lab recording ";
 const FORM: &str = "1";
-/// Of the lab that records.
+/// The version of the lab that writes the recording.
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Length and checksum (CRC-32C) before each entry, both little-endian.
 const PREFIX: usize = 8;
 
-/// What a recording says before anything happens. JSON, so that people can read it.
+/// A recording's header, stored as JSON to keep it readable.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Header {
     /// Version of the lab.
     pub made_by: String,
     pub program: Program,
-    /// Where its ids begin: a simulated node goes on counting from one life to the next.
+    /// The initial id counters, since a simulated node continues them across incarnations.
     pub numbering: Numbering,
 }
 
 impl Header {
-    /// For a program about to start with this outbox.
+    /// Creates the header for a program that is about to start with this outbox.
     pub fn new(program: Program, out: &Outbox) -> Self {
         Self { made_by: VERSION.into(), program, numbering: out.numbering() }
     }
 }
 
-/// One entry. `I` is an [`Input`] read, or a reference to one to be written.
+/// An entry of a recording. `I` is an [`Input`] when reading, and a reference to one when writing.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Entry<I> {
-    /// A file that the machine found. These come first.
+    /// A file that existed at startup. These entries come first.
     File { path: String, content: Bytes },
-    /// What the machine was told, and when. `None`: it started. Written before the machine works on it.
+    /// An input and its time; `None` is the start. Written before the state machine handles it.
     Told { now: Now, input: Option<I> },
-    /// What came of it: the errors that its disk returned, by the number of the call, and the hash so far.
+    /// The outcome of an input: the disk errors by call number, and the running hash.
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
-    /// It ended cleanly.
+    /// The process exited cleanly.
     End,
     /// The file modification times that the machine read while it handled one input, in order. Precedes that input's `Did`.
     FileTimes(Vec<Option<i64>>),
@@ -70,7 +70,7 @@ fn frame(payload: &[u8], out: &mut Vec<u8>) {
     out.extend(payload);
 }
 
-/// Whether these bytes claim to be a recording, of whatever form.
+/// Whether the bytes start like a recording of any format version.
 pub(super) fn is_recording(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC.as_bytes())
 }
@@ -103,7 +103,7 @@ impl Reader {
         Ok((header, reader))
     }
 
-    /// The next entry; `None` at the end, which may be in the middle of an entry that never was written whole.
+    /// Returns the next entry, or `None` at the end, which may be a partly written entry.
     pub(super) fn next(&mut self) -> Result<Option<Entry<Input>>, ReplayError> {
         let at = self.at;
         let Some(payload) = self.payload()? else { return Ok(None) };
@@ -124,7 +124,7 @@ impl Reader {
         }
         let payload = self.rest.slice(PREFIX..PREFIX + len);
         if crc32c::crc32c(&payload) != crc {
-            return Err(ReplayError::Damaged { at: self.at, what: "a checksum does not fit its bytes".into() });
+            return Err(ReplayError::Damaged { at: self.at, what: "an entry's checksum does not match".into() });
         }
         self.rest.advance(PREFIX + len);
         self.at += (PREFIX + len) as u64;
@@ -139,7 +139,7 @@ impl Reader {
 fn decode<T: DeserializeOwned>(payload: &[u8]) -> Result<T, String> {
     match postcard::take_from_bytes(payload) {
         Ok((entry, [])) => Ok(entry),
-        Ok((_, rest)) => Err(format!("an entry is followed by {} bytes that mean nothing", rest.len())),
+        Ok((_, rest)) => Err(format!("an entry is followed by {} unexpected bytes", rest.len())),
         Err(error) => Err(format!("an entry cannot be read: {error}")),
     }
 }

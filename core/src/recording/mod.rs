@@ -1,17 +1,16 @@
-//! Recordings: everything that reached one machine during one life of its process, and a hash of all that it did.
+//! Recordings: all inputs to a state machine during one run of its process, and a hash of its effects.
 //!
-//! A machine reads no clock, no socket and no random source, so its configuration, the files that it found, and the list
-//! of its inputs decide everything it does, on a server and in a browser alike. A [`Recorder`] writes these down while a
-//! driver runs the machine; [`Recording::replay`] runs the same program on a disk in memory and compares, input by
-//! input. What it cannot give the same as recorded is a bug, or another version of the lab.
+//! A state machine reads no clock, socket or random source, so its configuration, initial files and inputs determine
+//! its behaviour, natively and in a browser. A [`Recorder`] captures these while a driver runs the state machine.
+//! [`Recording::replay`] runs the same program on an in-memory disk and compares the hash after each input. A mismatch
+//! means a bug or a different version of the lab.
 //!
-//! The hash folds what a machine did to the world: each change of its disk, each request for durability or long work, and
-//! the bytes of every frame. A file is named by the order in which it was opened, and a slice of a file counts as the
-//! bytes that it stands for: numbers of files and of their generations are the disk's own affair, and two disks may
-//! count differently. Traces are left out, because nobody pays for them unless somebody watches. Errors of the disk are
-//! part of the recording, since no other disk would give them again.
+//! The hash covers every disk change, sync request, job and frame. Files are identified by the order in which they were
+//! opened, and a file slice is hashed by content, because file ids and generations differ between disk implementations.
+//! Traces are excluded, because they are produced only on demand. Disk errors are recorded, since another disk would
+//! not reproduce them.
 //!
-//! `file` is the form on disk, `watch` what stands between machine and disk, `recorder` and `replay` the two directions.
+//! `file` defines the format, `watch` wraps the disk, and `recorder` and `replay` write and read recordings.
 
 mod file;
 mod legacy;
@@ -32,28 +31,28 @@ pub use self::{
 
 use crate::seam::Time;
 
-/// Why a recording does not replay. Each says what is wrong and what can be done.
+/// The reason why a recording does not replay. Each message states the problem and the next step.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
-    #[error("this is no recording: it does not begin with \"kafka-lab recording\". `kafka-lab up --record` makes one")]
+    #[error("this file is not a recording: it does not start with \"kafka-lab recording\". `kafka-lab up --record` makes one")]
     NotARecording,
     #[error(
-        "the recording has form {found}, and this version of the lab reads form 1. Replay it with the version that made it"
+        "the recording has format {found}, but this version of the lab reads format 1. Replay it with the version that made it"
     )]
     OtherForm { found: String },
-    #[error("the recording has no header that can be read: {what}. Nothing of it can be replayed")]
+    #[error("the recording has no readable header: {what}. It cannot be replayed")]
     NoHeader { what: String },
-    /// All before byte `at` is whole.
-    #[error("the recording is damaged at byte {at}: {what}. What precedes can be replayed: `head -c {at} FILE`")]
+    /// The recording is intact before byte `at`.
+    #[error("the recording is damaged at byte {at}: {what}. The part before it can be replayed: `head -c {at} FILE`")]
     Damaged { at: u64, what: String },
-    #[error("the machine does not start: {why}")]
+    #[error("the recorded program failed to start: {why}")]
     NotStarted { why: String },
-    /// `inputs` came before it and had the outcome that was recorded.
-    #[error("{input} had another outcome: hash {replayed:016x} instead of {recorded:016x}. {}", cure(made_by))]
+    /// The replay diverged after `inputs` matching inputs.
+    #[error("{input} had a different outcome: hash {replayed:016x} instead of {recorded:016x}. {}", cure(made_by))]
     Differs { input: String, inputs: u64, at: Time, recorded: u64, replayed: u64, made_by: String },
 }
 
-/// What may be behind a difference.
+/// Returns a hint about the likely cause of a mismatch.
 fn cure(made_by: &str) -> String {
     let mine = file::VERSION;
     if made_by == mine {

@@ -1,4 +1,4 @@
-//! Writing a recording while a machine runs.
+//! Writes a recording while a state machine runs.
 
 use bytes::Bytes;
 
@@ -8,7 +8,7 @@ use super::{
 };
 use crate::seam::{Ctx, Input, Machine};
 
-/// Where a recording goes. What was written is there even if the process dies at once.
+/// The destination of a recording. Written bytes must survive an immediate crash of the process.
 pub trait Sink {
     fn write(&mut self, bytes: &[u8]);
 }
@@ -19,7 +19,7 @@ impl Sink for Vec<u8> {
     }
 }
 
-/// Stands in for the machine at its driver: hands it every input, and writes down what it was and what came of it.
+/// Sits between a driver and its state machine, forwarding each input and recording it with its outcome.
 #[derive(Clone, Debug)]
 pub struct Recorder<S = Vec<u8>> {
     sink: S,
@@ -27,7 +27,7 @@ pub struct Recorder<S = Vec<u8>> {
 }
 
 impl<S: Sink> Recorder<S> {
-    /// Begins a recording. `files` is all that the machine will find on its disk: path and content, sorted by path.
+    /// Starts a recording. `files` is the initial disk content as paths and bytes, sorted by path.
     pub fn new(mut sink: S, header: &Header, files: impl IntoIterator<Item = (String, Bytes)>) -> Self {
         sink.write(&file::begin(header));
         let mut recorder = Self { sink, watch: Watch::default() };
@@ -42,8 +42,7 @@ impl<S: Sink> Recorder<S> {
         self.step(ctx, None, start)
     }
 
-    /// Hands `machine` one input. The input is written before the machine has it: if the machine dies of it, the
-    /// recording shows of what.
+    /// Passes one input to `machine`. The input is recorded first, so that the recording shows the cause of a crash.
     pub fn handle(&mut self, machine: &mut impl Machine, ctx: &mut Ctx<'_>, input: Input) {
         let now = ctx.now;
         self.write(&Entry::Told { now, input: Some(&input) });
@@ -69,7 +68,7 @@ impl<S: Sink> Recorder<S> {
         result
     }
 
-    /// The machine has ended cleanly: nothing follows.
+    /// Records a clean exit, which ends the recording.
     pub fn end(&mut self) {
         self.write(&Entry::End);
     }

@@ -1,4 +1,4 @@
-//! Running a recording again.
+//! Replays a recording.
 
 use std::collections::BTreeMap;
 
@@ -25,23 +25,23 @@ pub struct Recording {
     entries: Reader,
 }
 
-/// What a recording came to when it ran again, every input with the outcome that was recorded.
+/// The result of a replay in which every input had its recorded outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replayed {
-    /// Of all that the machine did.
+    /// The hash of all the state machine's effects.
     pub hash: u64,
     /// Inputs, not counting the start.
     pub inputs: u64,
-    /// What the machine asked for. Traces are not counted.
+    /// The number of outputs, excluding traces.
     pub outputs: u64,
-    /// When the last input came.
+    /// The time of the last input.
     pub at: Time,
-    /// The machine ended cleanly. Else it was killed, or still runs: the recording stops where it was cut off.
+    /// Whether the process exited cleanly. Otherwise it was killed or is still running.
     pub ended: bool,
 }
 
 impl Recording {
-    /// Whether these bytes claim to be a recording.
+    /// Whether the bytes start like a recording.
     pub fn recognizes(bytes: &[u8]) -> bool {
         is_recording(bytes)
     }
@@ -91,7 +91,7 @@ impl Recording {
                     replay.done.ended = true;
                     break;
                 }
-                _ => return Err(damaged("an entry stands where it cannot")),
+                _ => return Err(damaged("an entry is out of order")),
             };
             if now.mono < replay.done.at {
                 return Err(damaged("its time goes backwards"));
@@ -125,8 +125,8 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    /// `did` is missing when the machine never finished this input: it was killed in it, or died of it. Then it runs to
-    /// show why, and does not count.
+    /// Replays one input. `did` is `None` if the process was killed or crashed while handling it; the input then runs
+    /// to reproduce the crash, and is not counted.
     fn step(
         &mut self,
         now: Now,
@@ -181,7 +181,7 @@ impl Replay<'_> {
         Input::JobDone { token, result: job.map_or(result, |job| job.run()) }
     }
 
-    /// For a sentence about it.
+    /// Describes an input for an error message.
     fn name(&self, input: &Input, now: Now) -> String {
         let what = match input {
             Input::Wake => "a wake".into(),
@@ -189,9 +189,9 @@ impl Replay<'_> {
                 format!("the opening of connection {}", conn.0)
             }
             Input::Frame { conn, bytes, .. } => format!("a frame of {} bytes on connection {}", bytes.len(), conn.0),
-            Input::Writable { conn } => format!("room on connection {}", conn.0),
+            Input::Writable { conn } => format!("a writable event on connection {}", conn.0),
             Input::Closed { conn } => format!("the end of connection {}", conn.0),
-            Input::Synced { .. } => "an answer of the disk".into(),
+            Input::Synced { .. } => "a sync completion".into(),
             Input::JobDone { .. } => "the result of a job".into(),
             Input::Shutdown => "the request to stop".into(),
             Input::Command(_) => "a command".into(),

@@ -1,4 +1,4 @@
-//! A faulty session of the simulator, recorded: each machine replays to its hash, and what was tampered with does not.
+//! Records a simulator session with faults: each state machine replays to its hash, and a tampered recording does not.
 
 use bytes::Bytes;
 
@@ -14,7 +14,7 @@ use crate::{
     view::Action,
 };
 
-/// A cluster that loses a leader, stops one node cleanly, and finds a disk full and a machine without power.
+/// Runs a cluster through a killed leader, a clean stop, a power loss and a full disk.
 fn faulty(mut world: World) -> World {
     let node = NodeId;
     for (ms, action) in [
@@ -43,7 +43,7 @@ fn replayed(bytes: &Bytes) -> Replayed {
     recording.replay().unwrap_or_else(|error| panic!("{} {node}: {error}", recording.header.program.name()))
 }
 
-/// The recording of the first life of the first broker that lived to the end.
+/// Returns the recording of broker 1 in a run without faults.
 fn broker() -> Bytes {
     let mut world = World::recorded(scenario(), 7);
     world.run_until(Time::from_ms(9000));
@@ -54,7 +54,7 @@ fn broker() -> Bytes {
     world.recordings().into_iter().find(is_broker).unwrap()
 }
 
-/// The same recording with its entries changed, checksums and all.
+/// Rewrites a recording's entries, with valid checksums.
 fn rewritten(bytes: &Bytes, mut change: impl FnMut(&mut Entry<Input>)) -> Bytes {
     let (header, mut reader) = Reader::open(bytes.clone()).unwrap();
     let mut out = file::begin(&header);
@@ -172,7 +172,7 @@ fn damaged_and_foreign_bytes_are_told_apart() {
         damaged[rng.usize(..bytes.len())] ^= 1 << rng.u8(..8);
         match Recording::open(damaged).and_then(|recording| recording.replay()) {
             Err(_) => {}
-            // A length that points past the end looks like a recording that was cut there.
+            // A length that points past the end looks like a truncated recording.
             Ok(replay) => assert!(replay.inputs < whole.inputs, "nothing was noticed"),
         }
     }

@@ -1,5 +1,5 @@
-//! What stands between a machine and its disk while it is recorded or replayed: it numbers calls, folds changes, and
-//! remembers errors, or gives those that were recorded.
+//! The disk wrapper used for recording and replay. It numbers calls, hashes changes, and records errors or injects the
+//! recorded ones.
 
 use std::{
     cell::{Cell, RefCell},
@@ -14,17 +14,18 @@ use crate::{
     seam::{Output, Part},
 };
 
-/// What a machine has done so far. The same for recording and replay, so that they cannot count differently.
+/// The running hash and counters of a state machine's effects. Recording and replay share this code, so they cannot
+/// count differently.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watch {
     fold: Fold,
-    /// Files are known by the order in which they were opened.
+    /// Identifies each file by the order in which it was opened.
     files: BTreeMap<FileId, u64>,
     opened: u64,
-    /// Calls in this step that can fail.
+    /// The number of fallible calls in this step.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
-    /// Replay: the errors to give in this step.
+    /// Replay: the errors to inject in this step.
     planned: RefCell<VecDeque<(u32, DiskError)>>,
     /// Modification times read in this step.
     times: RefCell<Vec<Option<i64>>>,
@@ -34,7 +35,7 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// A step begins, in which these calls fail whatever the disk says.
+    /// Sets the calls that fail in the next step, regardless of the disk.
     pub(super) fn plan(&mut self, errors: Vec<(u32, DiskError)>) {
         self.planned = RefCell::new(errors.into());
     }
@@ -50,7 +51,7 @@ impl Watch {
         self.times.take()
     }
 
-    /// The step is over: `outputs` is what the machine asked for in it. Gives the errors of the disk and the hash so far.
+    /// Ends a step by hashing its `outputs`. Returns the step's disk errors and the running hash.
     pub(super) fn end_step(&mut self, disk: &mut dyn Disk, outputs: &[Output]) -> (Vec<(u32, DiskError)>, u64) {
         for output in outputs {
             self.fold_output(disk, output);
@@ -96,7 +97,7 @@ impl Watch {
                 for part in parts {
                     match part {
                         Part::Bytes(bytes) => self.fold.bytes(bytes),
-                        // Cut short meanwhile: no driver sends it.
+                        // The file was truncated meanwhile, so no driver sends this slice.
                         Part::File(slice) if disk.generation(slice.file) != slice.generation => self.words(&[4]),
                         Part::File(slice) => {
                             let read = self.call(|| disk.read_at(slice.file, slice.position, slice.len as usize));
@@ -124,14 +125,14 @@ impl Watch {
     }
 }
 
-/// The disk that the machine sees.
+/// The disk that the state machine sees.
 pub(super) struct WatchedDisk<'a> {
     pub(super) disk: &'a mut dyn Disk,
     pub(super) watch: &'a mut Watch,
 }
 
 impl WatchedDisk<'_> {
-    /// A call that changes something: what it changed is folded once it has.
+    /// Runs a mutating call and, if it succeeds, hashes the change.
     fn change<T>(
         &mut self,
         kind: u64,

@@ -1,5 +1,6 @@
-//! The partitions of a broker: leaders that append and count who has what, followers that copy, and requests that wait
-//! for either. Nothing here knows connections of clients; the broker hands in what was asked and takes out answers.
+//! A broker's partition replicas: leaders that append and track follower progress, followers that replicate, and
+//! delayed requests. This module does not handle client connections; the broker passes in requests and takes out
+//! responses.
 
 pub mod leader;
 pub mod settings;
@@ -33,7 +34,7 @@ use crate::{
     metadata::image::MetadataImage,
 };
 
-/// Names a partition by its topic's id, so that a topic created anew under an old name is another one.
+/// Identifies a partition by topic id, so that a recreated topic is distinct from the deleted one of the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PartitionKey {
     pub topic_id: Uuid,
@@ -52,7 +53,7 @@ pub fn node_endpoints(
     leader_endpoints(image, leaders, LISTENER)
 }
 
-/// Id, host, port and rack of those leaders, each once, which a response carries beside a leader hint (KIP-951).
+/// Returns the id, host, port and rack of each distinct leader, which a response carries with a leader hint (KIP-951).
 fn leader_endpoints<'a>(
     image: &'a MetadataImage,
     mut leaders: Vec<NodeId>,

@@ -1,4 +1,4 @@
-//! What must be true of a quorum whatever happens to it: checked from outside, after every input of every node.
+//! The quorum's invariants, checked from outside after every input of every node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// Version of a request, and for a vote (not a pre-vote): epoch and candidate.
+/// A request's version and, for a vote (not a pre-vote), its epoch and candidate.
 struct Asked(i16, Option<(i32, NodeId)>);
 
 fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
@@ -27,16 +27,16 @@ fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
 #[derive(Default)]
 pub(super) struct Checker {
     voters: BTreeSet<NodeId>,
-    /// Over all history.
+    /// The leader of every epoch so far.
     leaders: BTreeMap<i32, NodeId>,
     votes: BTreeMap<(NodeId, i32), NodeId>,
     epochs: BTreeMap<NodeId, i32>,
-    /// Offset of a batch's first record to its last offset, epoch and records, as anybody was told it is committed.
+    /// The last offset, epoch and records of each batch that any node delivered as committed, by base offset.
     committed: BTreeMap<i64, (i64, i32, Vec<Bytes>)>,
     delivered: BTreeMap<NodeId, i64>,
     high_watermarks: BTreeMap<NodeId, i64>,
     highest: i64,
-    /// What each voter's disk is known to hold.
+    /// The durable end offset of each voter.
     durable: BTreeMap<NodeId, i64>,
     open: BTreeMap<(NodeId, ConnId), BTreeMap<i32, Asked>>,
     steps: u64,
@@ -56,7 +56,7 @@ impl Checker {
         self.delivered.remove(&id);
     }
 
-    /// Its disk was taken away, and with it all that it had promised.
+    /// Resets a node whose disk was wiped, along with its durable epoch and offset.
     pub(super) fn wiped(&mut self, id: NodeId) {
         self.epochs.remove(&id);
         self.durable.remove(&id);
@@ -68,7 +68,7 @@ impl Checker {
         assert!(fresh.is_none(), "correlation id {} came twice to {id}", head.correlation_id);
     }
 
-    /// Every answer has a request that was not answered yet, and no vote is given twice.
+    /// Checks that every response matches a pending request, and that no voter votes twice.
     pub(super) fn sent(&mut self, id: NodeId, conn: ConnId, bytes: &Bytes) {
         if conn.is_outbound() {
             let (head, body) = frame::parse_request(bytes).expect("nodes send whole requests");
@@ -94,18 +94,18 @@ impl Checker {
         self.open.remove(&(id, conn));
     }
 
-    /// Requests that wait for an answer.
+    /// The number of requests without a response.
     pub(super) fn unanswered(&self) -> usize {
         self.open.values().map(BTreeMap::len).sum()
     }
 
-    /// One vote an epoch, candidates' own included, over all lives of the voter.
+    /// Checks for one vote per epoch, including a candidate's own, across all incarnations of the voter.
     fn voted(&mut self, voter: NodeId, epoch: i32, candidate: NodeId) {
         let vote = *self.votes.entry((voter, epoch)).or_insert(candidate);
         assert_eq!(vote, candidate, "{voter} voted twice in epoch {epoch}");
     }
 
-    /// State machine safety: the same records at the same offsets, for everybody.
+    /// State machine safety: every node delivers the same records at the same offsets.
     pub(super) fn committed(&mut self, id: NodeId, base: i64, last: i64, epoch: i32, records: &[Bytes]) {
         let next = self.delivered.insert(id, last + 1);
         assert_eq!(next.unwrap_or(0), base, "{id} skipped or repeated records");
@@ -113,7 +113,7 @@ impl Checker {
         assert_eq!((known.0, known.1, &known.2[..]), (last, epoch, records), "{id} has other records at {base}");
     }
 
-    /// state(snapshot) is the state of all records before its end.
+    /// Checks that a snapshot equals the committed records before its end offset.
     pub(super) fn loaded(&mut self, id: NodeId, end_offset: i64, records: &[Bytes]) {
         let before = self.committed.range(..end_offset);
         let expected: Vec<&Bytes> = before.flat_map(|(_, (_, _, records))| records).collect();
@@ -168,8 +168,8 @@ impl Checker {
         }
     }
 
-    /// Log matching: the same offset and epoch on two logs mean the same batches up to there. And leaders of later
-    /// epochs have everything that was ever committed.
+    /// Checks log matching (the same offset and epoch in two logs imply equal prefixes) and that the newest leader has
+    /// every committed record.
     pub(super) fn check_logs(&self, nodes: &BTreeMap<NodeId, Node>) {
         let mut seen: BTreeMap<(i64, i32), (NodeId, Vec<u8>)> = BTreeMap::new();
         for (&id, node) in nodes {

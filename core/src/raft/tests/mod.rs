@@ -1,4 +1,4 @@
-//! The quorum in a small world of its own: scripts with golden output, and random faults under checkers.
+//! Tests of the quorum in its own small simulator: scripts with golden output, and random faults with invariant checks.
 
 mod check;
 mod random;

@@ -3,12 +3,12 @@
 use super::world::World;
 use crate::id::NodeId;
 
-/// Kills, power losses, cuts and healing for a while, with appends and snapshots all the time. The checkers run after
-/// every input. Then everything is healed, and the quorum must elect a leader and commit a new record everywhere.
+/// Injects kills, power losses and link cuts during continuous appends and snapshots, checking after every input. After
+/// healing, the quorum must elect a leader and commit a new record on every node.
 fn survive(seed: u64, voters: &[i32], observers: &[i32], ms: u64) {
     let mut world = World::new(voters, observers, seed);
     let mut rng = fastrand::Rng::with_seed(seed.wrapping_mul(0x9e37_79b9));
-    // Whole classes of faults are left out of some runs, so that each also gets runs to itself.
+    // Some runs disable whole kinds of faults, so that each kind is also tested alone.
     let (kills, cuts, losses) = (rng.bool(), rng.bool(), rng.bool());
     world.ambushes = rng.bool();
     if rng.bool() {
@@ -55,7 +55,7 @@ fn survive(seed: u64, voters: &[i32], observers: &[i32], ms: u64) {
 fn converge(world: &mut World, seed: u64) {
     world.heal();
     world.ambushes = false;
-    // Who was stopping may still be waiting for a successor.
+    // A node that is shutting down may still be waiting for a successor.
     world.run_ms(5000);
     for id in world.ids() {
         if !world.is_up(id) {
@@ -74,7 +74,7 @@ fn converge(world: &mut World, seed: u64) {
     };
     assert!(world.run_while(30_000, everywhere), "seed {seed}: offset {last} is not everywhere");
     world.checker.check_logs(&world.nodes);
-    // What is parked is answered in its time: each request at most once (checked always), and none never.
+    // Every delayed request must eventually get a response. "At most once" is checked continuously.
     let waiting = |world: &World| world.checker.unanswered() <= world.nodes.len();
     assert!(world.run_while(2000, waiting), "seed {seed}: {} requests wait", world.checker.unanswered());
     let sane: Vec<NodeId> = world.ids();

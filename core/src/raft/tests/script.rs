@@ -1,21 +1,20 @@
-//! Stories as text: `core/testdata/raft/*.txt`. A block is commands, `----`, what they printed, and a blank line.
+//! Scripted tests in `core/testdata/raft/*.txt`. A block consists of commands, `----`, their output, and a blank line.
 //!
-//! | command | what it does |
+//! | command | effect |
 //! |---|---|
-//! | `cluster voters=101,102,103 observers=1 seed=7` | begins anew and starts everybody |
-//! | `run MS` | lets time pass and prints what happened |
-//! | `until leader` / `until caught-up` | runs until somebody leads / everybody has everything that is appended |
+//! | `cluster voters=101,102,103 observers=1 seed=7` | creates a new cluster and starts every node |
+//! | `run MS` | advances time and prints the events |
+//! | `until leader` / `until caught-up` | runs until there is a leader / every node has every appended record |
 //! | `until voted ID` | runs until a vote of ID is on its disk |
 //! | `append N` [`at ID`] | appends N records at the leader |
 //! | `kill ID`, `power-loss ID`, `wipe ID`, `start ID`, `stop ID` | faults; `stop` is a clean shutdown |
-//! | `full ID`, `roomy ID` | its disk has no room / has room again |
-//! | `cut A B`, `cut-one-way A B`, `isolate A`, `heal` | links |
-//! | `snapshot ID` | keeps what ID has as a snapshot |
-//! | `status` | what each node believes |
-//! | `quiet` | a block after which nothing is printed until `loud` |
+//! | `full ID`, `roomy ID` | fills / frees the node's disk |
+//! | `cut A B`, `cut-one-way A B`, `isolate A`, `heal` | link faults |
+//! | `snapshot ID` | takes a snapshot on ID |
+//! | `status` | prints each node's state |
+//! | `quiet` | suppresses events until `loud` |
 //!
-//! In place of an id, `leader`, `other` (the first that does not lead) and `down` (the first that does not run) are
-//! understood.
+//! An id may also be `leader`, `other` (the first non-leader) or `down` (the first stopped node).
 
 use std::fmt::Write;
 

@@ -1,5 +1,5 @@
-//! A small world for the quorum alone: voters and observers on disks in memory, TCP connections with latency, cuts,
-//! crashes and power losses. Everything is drawn from one seed.
+//! A small simulator for the quorum alone: voters and observers with in-memory disks, TCP connections with latency,
+//! link cuts, crashes and power losses. All randomness comes from one seed.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -27,7 +27,7 @@ pub(super) struct Node {
     pub(super) out: Outbox,
     pub(super) raft: Option<Raft>,
     pub(super) has_exited: bool,
-    /// Grows with every start: what was meant for an earlier life is dropped.
+    /// The incarnation number. Events meant for an earlier incarnation are dropped.
     life: u32,
     pub(super) state: BTreeMap<i64, Bytes>,
     pub(super) leads: Option<i32>,
@@ -67,7 +67,7 @@ enum Happening {
         from: NodeId,
         to: End,
     },
-    /// The power fails at a bad moment, and is back at once.
+    /// A power loss at a critical moment, followed by an immediate restart.
     Ambush {
         node: NodeId,
         life: u32,
@@ -79,19 +79,19 @@ pub(super) struct World {
     pub(super) nodes: BTreeMap<NodeId, Node>,
     queue: BTreeMap<(Time, u64), Happening>,
     sequence: u64,
-    /// Each end's other end.
+    /// The peer of each connection end.
     links: BTreeMap<End, End>,
     muted: BTreeMap<End, VecDeque<Bytes>>,
-    /// Arrival of the last frame towards an end: TCP keeps the order.
+    /// The arrival time of the last frame to each end, to preserve TCP ordering.
     arrivals: BTreeMap<End, Time>,
     next_conn: u64,
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
-    /// What a cut link holds back until it heals.
+    /// The events that cut links hold until they heal.
     stalled: Vec<Happening>,
     pub(super) rng: fastrand::Rng,
     pub(super) latency_us: (u64, u64),
     pub(super) sync_us: (u64, u64),
-    /// The power likes to fail while a vote is on its way to the disk.
+    /// Whether to inject power losses while a vote is being synced.
     pub(super) ambushes: bool,
     pub(super) log: Vec<(Time, NodeId, EventKind)>,
     pub(super) checker: Checker,
@@ -171,7 +171,7 @@ impl World {
         node.state.clear();
         node.leads = None;
         node.out = Outbox::new(id, 0, true);
-        // Ids of connections must not repeat in this world.
+        // Connection ids must be unique across incarnations.
         (0..node.life * 100_000).for_each(|_| {
             node.out.new_conn();
         });
@@ -205,13 +205,13 @@ impl World {
     pub(super) fn heal(&mut self) {
         self.cut.clear();
         for happening in std::mem::take(&mut self.stalled) {
-            // In order, as they were sent.
+            // Preserve the order in which they were sent.
             self.sequence += 1;
             self.queue.insert((self.now, self.sequence), happening);
         }
     }
 
-    /// Appends a record at whoever believes it leads and has been told so; `None` when nobody does.
+    /// Appends a record at `id`. Returns `None` if the node has not been announced as leader or rejects the append.
     pub(super) fn append(&mut self, id: NodeId) -> Option<i64> {
         let epoch = self.nodes[&id].leads?;
         self.appended += 1;
@@ -250,7 +250,7 @@ impl World {
         self.run_until(self.now.plus_ms(ms));
     }
 
-    /// Runs until `done`, at most `ms`; whether it came to be.
+    /// Runs until `done` holds, for at most `ms`. Returns whether it holds.
     pub(super) fn run_while(&mut self, ms: u64, mut done: impl FnMut(&Self) -> bool) -> bool {
         let until = self.now.plus_ms(ms);
         while !done(self) {
@@ -289,7 +289,7 @@ impl World {
                     return;
                 }
                 if self.is_cut(from.node, to) || self.is_cut(to, from.node) {
-                    return; // Nobody answers; the caller gives up by itself.
+                    return; // No reply; the caller times out.
                 }
                 if !self.is_up(to) {
                     self.later(to, Happening::Closed { from: to, to: from });
@@ -359,7 +359,7 @@ impl World {
         result
     }
 
-    /// Performs what a node wrote, takes its events, checks the world.
+    /// Executes a node's outputs, drains its events and checks the invariants.
     fn after(&mut self, id: NodeId) {
         let node = self.nodes.get_mut(&id).unwrap();
         let (life, outputs) = (node.life, node.out.drain().collect::<Vec<_>>());
@@ -379,7 +379,7 @@ impl World {
                 }
                 RaftEvent::Snapshot { end_offset, records, .. } => {
                     self.checker.loaded(id, end_offset, &records);
-                    // The records keep no offsets in a snapshot; what matters is their order.
+                    // Records have no offsets in a snapshot; only their order matters.
                     node.state = (-(records.len() as i64)..).zip(records).collect();
                 }
             }
@@ -456,7 +456,7 @@ impl World {
         }
     }
 
-    /// Both ends are gone; the other one hears of it.
+    /// Closes both ends of a connection and notifies the peer.
     fn hang_up(&mut self, end: End) {
         self.muted.remove(&end);
         self.checker.forget(end.node, end.conn);
