@@ -1,5 +1,5 @@
-//! What a node process and its supervisor tell each other: JSON, one message a line, over a socket pair that the node
-//! inherits as its standard input. End of file means that the supervisor is gone: the node stops cleanly.
+//! The protocol between a node process and its supervisor: one JSON message per line, over a socket pair that the node
+//! inherits as standard input. End of file means that the supervisor is gone, and the node then stops cleanly.
 
 use lab_core::{
     id::EventId,
@@ -18,21 +18,21 @@ use tokio::{
 pub use super::requests::RequestFigures;
 use crate::driver::{Counters, LinkTable};
 
-/// Supervisor to node.
+/// A message from the supervisor to a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "order", rename_all = "snake_case")]
 pub enum Order {
-    /// Faults to apply from now on, all of them.
+    /// The complete set of link faults to apply from now on.
     Links { table: LinkTable },
-    /// Somebody watches the page: report often, and send events.
+    /// Whether a viewer has the page open. If so, the node reports more often and sends events.
     Watch { on: bool },
-    /// Report now.
+    /// Requests an immediate report.
     Report,
-    /// The bytes of this frame, whose event was sent before.
+    /// Requests the bytes of a frame whose event was sent earlier.
     Frame { frame: EventId },
 }
 
-/// Node to supervisor.
+/// A message from a node to the supervisor.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "news", rename_all = "snake_case")]
 pub enum News {
@@ -40,24 +40,25 @@ pub enum News {
     Events {
         events: Vec<Event>,
     },
-    /// `None`: it is no longer kept.
+    /// The requested frame, or `None` if it has been evicted.
     Frame {
         frame: EventId,
         kept: Option<KeptFrame>,
     },
 }
 
-/// The first bytes of a frame, in hexadecimal, and how long it was.
+/// The first bytes of a captured frame in hexadecimal, and its full length.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptFrame {
     pub hex: String,
     pub len: u32,
 }
 
-/// A node about itself.
+/// A node's status report.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Report {
-    /// With partitions, replicas and groups: only for those who ask, since there may be very many.
+    /// Whether partitions, replicas and groups are included. They are sent only on demand, because there may be very
+    /// many.
     pub whole: bool,
     pub controller: Option<ControllerView>,
     pub broker: Option<BrokerView>,
@@ -66,18 +67,18 @@ pub struct Report {
     pub rss_bytes: u64,
     /// User and system time since the process started.
     pub cpu_ms: u64,
-    /// By API, of the listeners.
+    /// Request metrics of the listeners, by API.
     pub requests: Vec<RequestFigures>,
-    /// Times that an ISR was asked to shrink or to grow, and that this member won an election of the quorum.
+    /// The numbers of ISR shrinks and expansions requested, and of quorum elections won by this node.
     pub isr_shrinks: u64,
     pub isr_expands: u64,
     pub elections: u64,
 }
 
-/// Reads messages of one kind, one a line.
+/// Reads one JSON message per line.
 pub struct Lines(tokio::io::Lines<BufReader<OwnedReadHalf>>);
 
-/// Writes messages, one a line.
+/// Writes one JSON message per line.
 pub struct LineWriter(OwnedWriteHalf);
 
 pub fn split(stream: UnixStream) -> (Lines, LineWriter) {
@@ -86,7 +87,7 @@ pub fn split(stream: UnixStream) -> (Lines, LineWriter) {
 }
 
 impl Lines {
-    /// `None` at the end of the stream, which is also how a broken one ends.
+    /// Returns the next message, or `None` at the end of the stream or after a read error.
     pub async fn next<T: for<'de> Deserialize<'de>>(&mut self) -> Option<Result<T, serde_json::Error>> {
         let line = self.0.next_line().await.ok().flatten()?;
         Some(serde_json::from_str(&line))
@@ -94,7 +95,7 @@ impl Lines {
 }
 
 impl Report {
-    /// What a report left out is taken from the one before.
+    /// Fills in the details that this report omits from the previous report.
     pub fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;

@@ -14,7 +14,7 @@ use crate::{
     properties::{self, ServerConfig, environment},
 };
 
-/// The start of every `server.properties` that `up` writes is `# Node ID` and this text.
+/// Every `server.properties` that `up` writes starts with `# Node ID` followed by this text.
 pub(crate) const MADE_BY_UP: &str = "of a cluster made by `kafka-lab up`";
 /// The data directory of a node, relative to its `node-ID` directory.
 pub(crate) const DATA: &str = "data";

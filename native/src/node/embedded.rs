@@ -19,14 +19,14 @@ pub(crate) struct EmbeddedNode {
 impl EmbeddedNode {
     /// Starts a node on a formatted directory that no other process uses.
     pub(crate) fn start(config: &ServerConfig, ports: Ports) -> Outcome<Self> {
-        // Machines send events only while somebody watches the page.
+        // State machines send events only while a viewer has the page open.
         let (events, _) = mpsc::channel(1);
         let machines = super::start(config, ports, &Options::default(), Clock::start(), &events, None)?;
         let mut node = Self { machines };
         for machine in &mut node.machines {
             let started = wait(machine.started.take().expect("taken once"));
             let started =
-                started.ok_or_else(|| Failure::new(format!("the {} ended while it started", machine.name)))?;
+                started.ok_or_else(|| Failure::new(format!("the {} exited during startup", machine.name)))?;
             started.map_err(|error| Failure::new(format!("node {}: {error}", config.node.node_id)))?;
         }
         Ok(node)

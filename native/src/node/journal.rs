@@ -1,5 +1,5 @@
-//! What a node writes into its log of what its machines do: the rare events, as the sentences that the page shows. Some
-//! are counted too.
+//! Writes the rare events of a node's state machines to its log, with the same text that the page shows. Also counts
+//! some of them.
 
 use std::{
     collections::BTreeMap,
@@ -16,9 +16,9 @@ use tracing::{info, warn};
 
 use crate::driver::throttle::{self, Category};
 
-/// The same line is written again only after this. Failures that repeat go through [`throttle`] instead.
+/// The minimum interval between identical lines. Repeating failures go through [`throttle`] instead.
 const SILENCE: Duration = Duration::from_secs(10);
-/// Lines remembered for that.
+/// The maximum number of lines tracked for deduplication.
 const REMEMBERED: usize = 256;
 
 #[derive(Debug, Default)]
@@ -30,7 +30,8 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    /// `node` is the machine's: of a combined node the broker's or the controller's. `address_of` looks up other nodes.
+    /// Logs and counts an event. `node` identifies the state machine, which on a combined node is the broker or the
+    /// controller. `address_of` looks up other nodes.
     pub(super) fn write(
         &mut self,
         node: (NodeId, NodeKind),
@@ -82,10 +83,10 @@ fn advice(error: i16) -> &'static str {
     }
 }
 
-/// What somebody should look at.
+/// Whether an event is logged as a warning.
 fn is_trouble(kind: &EventKind) -> bool {
     match kind {
-        // A broker that stops cleanly asks to be fenced, and has not been silent.
+        // In a controlled shutdown the broker asks to be fenced, so `silent_ms` is 0.
         EventKind::BrokerFenced { silent_ms, .. } => *silent_ms > 0,
         EventKind::Truncated { .. } | EventKind::MetadataTruncated { .. } | EventKind::IsrShrinkAsked { .. } => true,
         EventKind::Recovered { cut_bytes, .. } => *cut_bytes > 0,

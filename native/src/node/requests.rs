@@ -1,4 +1,5 @@
-//! Requests of a machine's listeners, counted by API with the time from arrival to answer (Kafka: `RequestMetrics`).
+//! Counts the requests on a state machine's listeners by API, with their time from arrival to response (Kafka:
+//! `RequestMetrics`).
 
 use std::{
     cell::RefCell,
@@ -13,26 +14,26 @@ use serde::{Deserialize, Serialize};
 
 use crate::driver::Passing;
 
-/// Percentiles are those of the window that runs and the one before it.
+/// Percentiles cover the current window and the previous one.
 const WINDOW: Duration = Duration::from_secs(30);
-/// Connections whose requests wait for an answer; a driver bounds what each may send ahead.
+/// The maximum number of tracked connections with pending requests. The driver bounds the requests per connection.
 const CONNS_MOST: usize = 20_000;
 
-/// One API's figures since the start.
+/// The metrics of one API since the start.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RequestFigures {
-    /// "Produce"
+    /// The API's name, such as `Produce`.
     pub request: String,
     pub count: u64,
     pub total_ms: f64,
-    /// Of the last half minute or so.
+    /// Latency percentiles over roughly the last half minute.
     pub p50_ms: f64,
     pub p99_ms: f64,
     pub max_ms: f64,
 }
 
 impl RequestFigures {
-    /// Of two machines of one node: the slower one's percentiles.
+    /// Merges the metrics of a node's two state machines. Counts are summed, and the higher percentiles win.
     pub fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
         for other in more {
             match all.iter_mut().find(|known| known.request == other.request) {
@@ -51,7 +52,7 @@ impl RequestFigures {
 
 #[derive(Default)]
 pub(super) struct Requests {
-    /// Correlation id, API and arrival of what is not answered yet.
+    /// The correlation ID, API key and arrival time of each pending request.
     open: HashMap<ConnId, VecDeque<(i32, i16, Instant)>>,
     apis: BTreeMap<i16, Figures>,
 }
@@ -59,7 +60,7 @@ pub(super) struct Requests {
 struct Figures {
     count: u64,
     total: Duration,
-    /// Microseconds.
+    /// Latencies in microseconds.
     window: Histogram<u32>,
     before: Histogram<u32>,
     since: Instant,
@@ -70,7 +71,7 @@ impl Requests {
         Rc::default()
     }
 
-    /// A frame of a connection that others opened. The heads of requests and answers are all that is read.
+    /// Observes a frame on an inbound connection. Reads only the request or response header.
     pub(super) fn see(&mut self, passing: &Passing<'_>) {
         if passing.conn.is_outbound() {
             return;
@@ -89,7 +90,7 @@ impl Requests {
         }
         let Some(correlation_id) = int(0) else { return };
         let Some(open) = self.open.get_mut(&passing.conn) else { return };
-        // Answers come in order; what stands before this one is not answered at all (acks=0).
+        // Responses are in order, so earlier requests will never get one (acks=0).
         while let Some((asked, api, at)) = open.pop_front() {
             if asked == correlation_id {
                 self.apis.entry(api).or_insert_with(|| Figures::new(now)).took(now, now - at);
@@ -121,7 +122,7 @@ impl Requests {
 
 impl Figures {
     fn new(now: Instant) -> Self {
-        // Up to an hour: what takes longer is an hour.
+        // Latencies above one hour are recorded as one hour.
         let empty = || Histogram::new_with_bounds(1, 3_600_000_000, 2).expect("these bounds are allowed");
         Self { count: 0, total: Duration::ZERO, window: empty(), before: empty(), since: now }
     }
@@ -154,7 +155,7 @@ mod tests {
     #[test]
     fn answers_are_counted_by_the_api_of_their_question() {
         let mut requests = Requests::default();
-        // Produce with acks=0 and correlation id 1, Fetch with 2, and the answer to the Fetch.
+        // A Produce with acks=0 and correlation ID 1, a Fetch with ID 2, and the Fetch response.
         see(&mut requests, false, &[0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff]);
         see(&mut requests, false, &[0, 1, 0, 12, 0, 0, 0, 2, 0xff, 0xff]);
         see(&mut requests, true, &[0, 0, 0, 2, 0]);

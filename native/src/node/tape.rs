@@ -1,4 +1,4 @@
-//! Recording a node: a machine with a tape beside it, or with none. Without one there is a branch and nothing else.
+//! Records a node's input. Without a recorder, the wrapper costs only a branch.
 
 use std::{
     fs::File,
@@ -18,15 +18,15 @@ use crate::{
     failure::{Failure, Outcome, While},
 };
 
-/// A recording begins with all files of the node, and a replay keeps them in memory.
+/// The size limit of a node's files. A recording starts with all of them, and a replay holds them in memory.
 const FILES_MAX: usize = 256 << 20;
 
-/// The file that a recording is written to, entry by entry: a node that is killed leaves all of it behind.
+/// The recording file. Each entry is written immediately, so a killed node loses none.
 #[derive(Debug)]
 pub(super) struct Tape {
     file: File,
     path: PathBuf,
-    /// A disk that refused once gets no more: what follows a gap could not be replayed.
+    /// Set after a write error. Nothing more is written, because entries after a gap could not be replayed.
     broken: bool,
 }
 
@@ -42,19 +42,19 @@ impl Sink for Tape {
     }
 }
 
-/// Begins the recording of a program that is about to start on `disk`, with an outbox of this salt. Each start of a
-/// node writes a file of its own: `path`, then `path.2`, `path.3`, ...
+/// Starts recording a program that is about to run on `disk`, with an outbox that uses `salt`. Each run of a node
+/// writes its own file: `path`, then `path.2`, `path.3` and so on.
 pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) -> Outcome<Recorder<Tape>> {
     let files = disk.image().doing(|| format!("cannot read {}", disk.root().display()))?;
     let size: usize = files.iter().map(|(_, content)| content.len()).sum();
     if size > FILES_MAX {
         return Err(Failure::new(format!(
-            "{} holds {} MB, and a recording begins with all of it: at most {} MB can be recorded",
+            "{} contains {} MB, but a recording includes all existing data and allows at most {} MB",
             disk.root().display(),
             size >> 20,
             FILES_MAX >> 20
         ))
-        .next("Record a cluster from its beginning: `kafka-lab up --fresh --record`."));
+        .next("Record a new cluster instead: `kafka-lab up --fresh --record`."));
     }
     let (file, path) = create(path).doing(|| format!("cannot write the recording {}", path.display()))?;
     info!("the {} is recorded in {}", program.name(), path.display());
@@ -73,10 +73,10 @@ fn create(path: &Path) -> io::Result<(File, PathBuf)> {
             file => return Ok((file?, numbered.into())),
         }
     }
-    unreachable!("a folder has fewer files than there are numbers")
+    unreachable!("some file number is free")
 }
 
-/// A machine and what records it.
+/// A state machine with an optional recorder.
 #[derive(Debug)]
 pub(super) struct Taped<M> {
     pub(super) machine: M,
@@ -84,7 +84,7 @@ pub(super) struct Taped<M> {
 }
 
 impl<M> Taped<M> {
-    /// Starts the machine, recorded if there is a recorder.
+    /// Starts the state machine, recording it if there is a recorder.
     pub(super) fn start<E>(
         mut recorder: Option<Recorder<Tape>>,
         ctx: &mut Ctx<'_>,

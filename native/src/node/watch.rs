@@ -1,7 +1,7 @@
-//! Frames for those who watch: facts of some of them, as events, and the bytes of the newest. Everything is bounded, so
-//! that a busy node is slowed down little: what is over the rate is counted as a number and not looked into.
+//! Samples frames for the page: reports some as events, and retains the bytes of the newest. All work is bounded, so
+//! that a busy node is barely slowed; frames over the rate limit are only counted.
 //!
-//! A question is chosen or passed over when it passes; its answer is chosen with it, and caused by it.
+//! The sampling decision is made for each request. Its response is sampled with it, and names it as its cause.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -20,20 +20,21 @@ use tokio::sync::mpsc;
 use super::channel::KeptFrame;
 use crate::driver::Passing;
 
-/// Questions looked into, per second and machine; as many more at once after a pause.
+/// The number of requests sampled per second and state machine, and also the burst size.
 const RATE: u64 = 20;
-/// Background (heartbeats, empty polls) leaves so many of these to the rest.
+/// The part of the burst that background traffic (heartbeats, empty polls) must leave for other requests.
 const FOR_FOREGROUND: u64 = 10;
-/// Bytes kept of one frame, and of all.
+/// The maximum number of bytes retained per frame, and in total.
 const FRAME_MOST: usize = 64 << 10;
 const ALL_MOST: usize = 4 << 20;
-/// Connections that are followed.
+/// The maximum number of tracked connections.
 const CONNS_MOST: usize = 1000;
 
-/// What one machine's watch knows.
+/// The frame sampler of one state machine.
 pub(super) struct Watch {
     node: NodeId,
-    /// The node's broker: unknown connections to it are clients. Those to a controller are other nodes, which tell.
+    /// Whether this is a broker, whose unidentified peers are clients. A controller's peers are other nodes, which
+    /// report their own frames.
     serves_clients: bool,
     incarnation: u64,
     counted: u64,
@@ -41,7 +42,7 @@ pub(super) struct Watch {
     pub(super) names: TopicNames,
     kept: VecDeque<(EventId, Bytes, u32)>,
     kept_bytes: usize,
-    /// In thousandths of a question.
+    /// The rate limiter's tokens, in thousandths of a request.
     allowance: u64,
     allowed_at: Time,
     tell: mpsc::Sender<Vec<Event>>,
@@ -51,9 +52,9 @@ pub(super) struct Watch {
 struct Followed {
     facts: ConnFacts,
     client: Option<NodeId>,
-    /// The last answer had nothing in it, so the next question is likely background too.
+    /// Whether the last response was empty, so that the next request is probably background traffic too.
     quiet: bool,
-    /// Questions that were chosen and not answered yet.
+    /// Sampled requests that are awaiting their response.
     open: VecDeque<(i32, EventId)>,
 }
 
@@ -68,7 +69,7 @@ impl Watch {
         Self {
             node,
             serves_clients: salt == 0,
-            // Ids of machines use the salts 0 and 1.
+            // The state machines' own event IDs use the salts 0 and 1.
             incarnation: (2 + u64::from(salt)) << 36 | (incarnation & 0xff) << 28,
             counted: 0,
             conns: HashMap::new(),
@@ -81,7 +82,7 @@ impl Watch {
         }
     }
 
-    /// The bytes of a frame that was told of.
+    /// Returns the bytes of a reported frame, if they are still retained.
     pub(super) fn frame(&self, id: EventId) -> Option<KeptFrame> {
         let (_, bytes, len) = self.kept.iter().find(|(known, ..)| *known == id)?;
         Some(KeptFrame { hex: to_hex(bytes), len: *len })
@@ -89,7 +90,7 @@ impl Watch {
 
     pub(super) fn see(&mut self, passing: &Passing<'_>) {
         let outbound = passing.conn.is_outbound();
-        // Between two nodes, the one that asks tells of both ways.
+        // Between two nodes, the requesting side reports both directions.
         if !outbound && (passing.peer.is_some() || !self.serves_clients) {
             return;
         }
@@ -118,7 +119,7 @@ impl Watch {
         self.tell(passing, response, correlation_id, cause);
     }
 
-    /// Whether one more question may be looked into.
+    /// Whether the rate limit allows sampling another request. If so, consumes a token.
     fn allows(&mut self, now: Time, quiet: bool) -> bool {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
@@ -137,7 +138,7 @@ impl Watch {
         let peer = passing.peer.or_else(|| client(followed, passing, response, &bytes));
         let Some(peer) = peer else { return };
         let (from, to) = if passing.sent { (self.node, peer) } else { (peer, self.node) };
-        // Nobody knows at one end when a frame arrives at the other; between processes of one machine it is at once.
+        // The arrival time at the other end is unknown. Between processes on one host, it is effectively immediate.
         let sent = Sent { from, to, response, arrives_at: passing.at };
         let Ok(Some(mut facts)) = facts::describe(&mut followed.facts, &mut self.names, &sent, &bytes, true) else {
             return;
@@ -148,7 +149,7 @@ impl Watch {
         let id = EventId::new(self.node, self.incarnation ^ (self.counted & ((1 << 28) - 1)));
         if !response {
             followed.open.push_back((correlation_id, id));
-            // Produce with acks=0 is never answered.
+            // A Produce request with acks=0 never gets a response.
             if followed.open.len() > 64 {
                 followed.open.pop_front();
             }
@@ -160,7 +161,7 @@ impl Watch {
 
     fn keep(&mut self, id: EventId, bytes: Bytes, len: u32) {
         self.kept_bytes += bytes.len();
-        // A copy: a slice of a receive buffer would keep the whole buffer.
+        // Copy, because a slice would keep the whole receive buffer alive.
         self.kept.push_back((id, Bytes::copy_from_slice(&bytes), len));
         while self.kept_bytes > ALL_MOST {
             let Some((_, oldest, _)) = self.kept.pop_front() else { break };
@@ -169,7 +170,7 @@ impl Watch {
     }
 }
 
-/// Who the client at the other end is: questions carry its name.
+/// Identifies the client at the other end from the client ID in its requests.
 fn client(followed: &mut Followed, passing: &Passing<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

@@ -1,4 +1,4 @@
-//! `server.properties` in Kafka's own words, read into a [`ServerConfig`] by the table of Kafka's keys.
+//! Parses Kafka's `server.properties` into a [`ServerConfig`], using the table of Kafka's config keys.
 
 pub(crate) mod environment;
 mod java;
@@ -27,7 +27,7 @@ pub(crate) use self::{
     security::is_secured,
 };
 
-/// All that a process needs to start a node.
+/// The complete configuration for starting a node.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ServerConfig {
     pub node: NodeConfig,
@@ -37,22 +37,22 @@ pub struct ServerConfig {
     pub broker_listeners: Vec<Endpoint>,
     /// Their names, in the same order.
     pub broker_listener_names: Vec<String>,
-    /// Where the quorum's members and its observers connect to.
+    /// The addresses that the quorum's voters and observers connect to.
     pub controller_listeners: Vec<Endpoint>,
     /// The address that is registered for the controller's listener.
     pub controller_endpoint: Option<Endpoint>,
     pub data_dir: PathBuf,
-    /// Sentences about what was read and has no effect, or was not understood.
+    /// Warnings about settings that are unknown or have no effect.
     pub warnings: Vec<String>,
 }
 
-/// A value that is not allowed.
+/// An invalid configuration value.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{key}={value} is not allowed: {allowed}")]
 pub struct BadValue {
     pub key: String,
     pub value: String,
-    /// What would be allowed, as a sentence.
+    /// A description of the allowed values.
     pub allowed: String,
 }
 
@@ -87,7 +87,7 @@ pub fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
     reader.finish()
 }
 
-/// Checks one `KEY=VALUE` of the command line; `Ok` holds a warning if there is one.
+/// Validates one `KEY=VALUE` from the command line. `Ok` holds a warning, if there is one.
 pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     let pairs = [(key.to_owned(), value.to_owned())];
     let mut reader = Reader { pairs: &pairs, node: NodeConfig::default(), warnings: Vec::new() };
@@ -95,19 +95,19 @@ pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     Ok(reader.warnings.pop())
 }
 
-/// Finer key, and the coarser ones with their unit in milliseconds.
+/// Each millisecond key, with its coarser alternatives and their units in milliseconds.
 const COARSE: [(&str, &[(&str, i64)]); 2] = [
     ("log.retention.ms", &[("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)]),
     ("log.roll.ms", &[("log.roll.hours", 3_600_000)]),
 ];
 
-/// The sentence about a key that Kafka does not have.
+/// Returns the warning for a key that is not in the table of Kafka's keys.
 fn unknown(key: &str) -> String {
     if security::AUTHORIZER_KEYS.contains(&key) {
         return format!("{key} has no effect without an authorizer: every client is allowed every operation");
     }
     if table::listener_key(key).and_then(|behind| table::key(Scope::Broker, behind)).is_some() {
-        return format!("{key} is a key of Kafka that the lab does not act on yet: it has no effect");
+        return format!("{key} is a Kafka setting that the lab does not act on yet, so it has no effect");
     }
     let known = table::keys(Scope::Broker).iter().filter(|known| !known.internal).map(|known| known.name);
     let nearest = known.map(|known| (strsim::damerau_levenshtein(known, key), known)).min();
@@ -141,7 +141,7 @@ impl Reader<'_> {
         bad(key, self.get(key).unwrap_or("(not set)"), allowed)
     }
 
-    /// Sets the fields that stand for one key each.
+    /// Validates each key and sets the field that it maps to.
     fn apply(&mut self) -> Result<(), BadValue> {
         for (key, value) in self.pairs {
             let value = value::trim(value);
@@ -156,7 +156,7 @@ impl Reader<'_> {
                 field.set(&mut self.node, &read);
             } else if !known.is_acted_on() {
                 self.warnings
-                    .push(format!("{key} is a key of Kafka that the lab does not act on yet: it has no effect"));
+                    .push(format!("{key} is a Kafka setting that the lab does not act on yet, so it has no effect"));
             }
         }
         // The coarser keys count only where the finer ones are not set (Kafka: `AbstractKafkaConfig.logRetentionTimeMillis`).
@@ -173,13 +173,13 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// What Kafka demands of the keys together.
+    /// Checks Kafka's constraints that span several keys.
     fn check_together(&self) -> Result<(), BadValue> {
         let nothing = BTreeMap::new();
         let layers = Layers { broker: &nothing, cluster: &nothing, node: &self.node };
         dynamic_config::check_together(&layers).map_err(|why| {
             let why = why.strip_prefix("requirement failed: ").unwrap_or(&why);
-            // The first key of the sentence is the one to look at.
+            // The message starts with the offending key.
             let key = why.split([' ', '=']).next().unwrap_or_default();
             self.bad(key, why)
         })
@@ -230,7 +230,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Whether it is a broker, and whether a controller.
+    /// Returns whether the node is a broker and whether it is a controller.
     fn roles(&self) -> Result<(bool, bool), BadValue> {
         let roles = self.list("process.roles");
         if roles.is_empty() || roles.iter().any(|role| !["broker", "controller"].contains(role)) {
@@ -257,7 +257,7 @@ impl Reader<'_> {
             [] => Ok(PathBuf::from("/tmp/kafka-logs")),
             [one] => Ok(PathBuf::from(one)),
             several => {
-                let allowed = "one folder. Several are not built yet: name the first, or start a node for each";
+                let allowed = "only one directory is supported; keep the first, or start a node for each";
                 Err(bad("log.dirs", &several.join(","), allowed))
             }
         }
@@ -279,7 +279,7 @@ impl Reader<'_> {
                 return Err(bad(
                     "controller.quorum.voters",
                     text,
-                    format!("each id once, and {id} stands there twice"),
+                    format!("voter ids must be unique, but {id} appears twice"),
                 ));
             }
             voters.push(Voter { id: NodeId(id), endpoint });
@@ -312,14 +312,14 @@ impl Reader<'_> {
 const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
 const LIST_THE_VOTERS: &str = "list the voters in controller.quorum.voters=ID@HOST:PORT,...";
 
-/// `HOST:PORT`, `[IPV6]:PORT` or `:PORT`.
+/// Parses `HOST:PORT`, `[IPV6]:PORT` or `:PORT`.
 pub fn address_of(text: &str) -> Option<Endpoint> {
     let (host, port) = text.trim().rsplit_once(':')?;
     let host = host.trim_start_matches('[').trim_end_matches(']');
     Some(Endpoint { host: host.to_owned(), port: port.parse().ok()? })
 }
 
-/// An address that others can use: a listener on all addresses is reached by the name of this machine.
+/// Returns an address that other hosts can use. For a wildcard listener, that is this host's name.
 pub(crate) fn reachable(endpoint: &Endpoint) -> Endpoint {
     let host = match endpoint.host.as_str() {
         "" => rustix::system::uname().nodename().to_string_lossy().into_owned(),
