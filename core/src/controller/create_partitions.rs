@@ -1,5 +1,5 @@
-//! CreatePartitions (key 37): a topic gets more partitions, and keeps its replication factor
-//! (Kafka: `ReplicationControlManager.createPartitions`).
+//! CreatePartitions (key 37): adds partitions to a topic, with its existing replication factor (Kafka:
+//! `ReplicationControlManager.createPartitions`).
 
 use super::{
     api::{ApiError, Command, Decision, State, error},
@@ -19,7 +19,7 @@ use crate::{
 };
 
 impl Command for CreatePartitionsRequest {
-    /// Each topic is one of its own.
+    /// Each topic is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -36,7 +36,7 @@ impl Command for CreatePartitionsRequest {
                 Err(error) => error,
             };
             results.push(partitions_result(&topic.name, code, message));
-            // Kafka runs out of memory, and the whole request fails.
+            // Kafka would run out of memory here, which fails the whole request.
             if code == ErrorCode::UnknownServerError && topic.count > MOST_PLACED as i32 {
                 return self.refuse(code).into();
             }
@@ -49,7 +49,8 @@ impl Command for CreatePartitionsRequest {
         Decision { batch, response: CreatePartitionsResponse { results, ..Default::default() } }
     }
 
-    /// The controller is not asked when every topic stands twice (`ControllerApis.createPartitions`).
+    /// No timeout applies if every topic is a duplicate, because Kafka then does not call the controller
+    /// (`ControllerApis.createPartitions`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
@@ -66,8 +67,9 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
     CreatePartitionsTopicResult { name: name.into(), error_code: error.code(), error_message }
 }
 
-/// `room`: how many more partitions the request may add. Kafka finds out only when it has added so many, keeps those, and
-/// answers UNKNOWN_SERVER_ERROR for this topic and all after it; here nothing is half done, and the answer is the same.
+/// Adds partitions to one topic. `room` is the number of partitions that the request may still add. Kafka notices the
+/// limit only on reaching it, keeps the partitions added so far, and returns UNKNOWN_SERVER_ERROR for this topic and
+/// all later ones. The response here is the same, but no topic is left partly expanded.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

@@ -32,7 +32,8 @@ use crate::{
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Command for CreateTopicsRequest {
-    /// Who may create none at all may still create some (`ControllerApis.createTopics`).
+    /// A principal without Create on the cluster may still have it on individual topics
+    /// (`ControllerApis.createTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -59,7 +60,7 @@ impl Command for CreateTopicsRequest {
                 Err((code, message)) => topics.push(failed(&topic.name, code, message)),
             }
         }
-        // One too many, and none of them is created, not even those that would fit.
+        // If the batch is too large, no topic is created, not even those that would fit.
         if batch.len() > MAX_RECORDS {
             let message = "Unable to perform excessively large batch operation.";
             let refused = |t: &CreatableTopic| failed(&t.name, ErrorCode::PolicyViolation, Some(message.into()));
@@ -82,7 +83,8 @@ impl Command for CreateTopicsRequest {
         Decision { batch, response }
     }
 
-    /// The controller is not asked when nothing is left of the request (`ControllerApis.createTopics`).
+    /// No timeout applies if every topic is rejected up front, because Kafka then does not call the controller
+    /// (`ControllerApis.createTopics`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
@@ -106,7 +108,7 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
     }
 }
 
-/// Kafka: `ReplicationControlManager.validateTotalNumberOfPartitions`, which counts in 32 bits that may wrap around.
+/// Kafka: `ReplicationControlManager.validateTotalNumberOfPartitions`, whose 32-bit sum can overflow.
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
         (0, -1) => default,
@@ -138,7 +140,7 @@ fn create_topic(topic: &CreatableTopic, state: &mut State<'_>) -> Result<(Batch,
         batch.push(partition.to_record(topic_id, id));
     }
     let result = CreatableTopicResult { name: topic.name.clone(), topic_id, error_message: None, ..Default::default() };
-    // Who may create it need not be allowed to see what it is like.
+    // Permission to create a topic does not imply permission to describe its configs.
     let resource = Resource::Topic(&topic.name);
     if !state.may_have(ApiKey::DescribeConfigs, resource) {
         return Ok((batch, CreatableTopicResult { topic_config_error_code: resource.denied().code(), ..result }));
@@ -152,7 +154,8 @@ fn create_topic(topic: &CreatableTopic, state: &mut State<'_>) -> Result<(Batch,
     Ok((batch, result))
 }
 
-/// Kafka: `Topic.validate` and `validateNewTopicNames`. Metrics write `.` as `_`, so names that differ only there collide.
+/// Kafka: `Topic.validate` and `validateNewTopicNames`. Metric names replace `.` with `_`, so topic names that differ
+/// only in those characters collide.
 fn check_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     if let Some(why) = topic_name::invalid(name) {
         return error(ErrorCode::InvalidTopicException, format!("Topic name is invalid: {why}"));
@@ -182,7 +185,8 @@ fn placed(topic: &CreatableTopic, state: &mut State<'_>) -> Result<Partitions, A
     let or_default = |asked: i32, default: i32| if asked == -1 { default } else { asked } as usize;
     let partitions = or_default(topic.num_partitions, state.config.num_partitions);
     let factor = or_default(topic.replication_factor.into(), state.config.default_replication_factor.into());
-    // More are refused with the batch. Past all bounds Kafka runs out of memory, and the whole request fails.
+    // The batch size check rejects larger counts. For extreme ones Kafka runs out of memory, which fails the whole
+    // request.
     let assignments = placement::place(partitions.min(MAX_RECORDS + 1), factor, state)?;
     if partitions > MOST_PLACED {
         return Err((ErrorCode::UnknownServerError, None));
@@ -225,8 +229,8 @@ fn assigned(topic: &CreatableTopic, state: &State<'_>) -> Result<Partitions, Api
     Ok(partitions)
 }
 
-/// What the new topic's keys will be, as a broker with the controller's configuration would have them; values as they
-/// were given (Kafka: `KafkaConfigSchema.resolveEffectiveTopicConfigs`).
+/// Returns the new topic's effective configs, using the controller's own configuration for the broker defaults. Values
+/// are returned as given (Kafka: `KafkaConfigSchema.resolveEffectiveTopicConfigs`).
 fn effective_configs(topic: &CreatableTopic, state: &State<'_>) -> Vec<CreatableTopicConfigs> {
     let describe = |key: &ConfigKey| {
         let asked = topic.configs.iter().rev().find(|c| c.name == key.name).and_then(|c| c.value.clone());

@@ -1,4 +1,4 @@
-//! DeleteTopics (key 20): by name, or since version 6 by id (Kafka: `ControllerApis.deleteTopics`).
+//! DeleteTopics (key 20): deletes topics by name or, since version 6, by ID (Kafka: `ControllerApis.deleteTopics`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,8 @@ use crate::{
 };
 
 impl Command for DeleteTopicsRequest {
-    /// Who may delete none at all may still delete some (`ControllerApis.deleteTopics`).
+    /// A principal without Delete on the cluster may still have it on individual topics
+    /// (`ControllerApis.deleteTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -32,7 +33,7 @@ impl Command for DeleteTopicsRequest {
         let mut batch = Batch::default();
         let mut responses = Vec::new();
         let (names, ids) = Provided::sort_out(self, &mut responses);
-        // The controller is asked what names and ids mean, and has no time for that.
+        // Kafka resolves names and IDs on the controller, which times out immediately.
         if self.timeout_ms <= 0 && !(names.once.is_empty() && ids.once.is_empty()) {
             return self.refuse(ErrorCode::RequestTimedOut).into();
         }
@@ -40,7 +41,7 @@ impl Command for DeleteTopicsRequest {
             topic if state.may(Resource::Cluster) || state.may(topic) => Ok(()),
             topic => Err(topic.denied()),
         };
-        // First by id, then by name: a name that means a topic which its id has meant already refuses both.
+        // Resolve IDs first, then names. A topic given by both its name and its ID is rejected.
         let mut found: BTreeMap<Uuid, &TopicImage> = BTreeMap::new();
         for id in ids.once {
             match state.image.topic_by_id(id) {
@@ -51,7 +52,7 @@ impl Command for DeleteTopicsRequest {
         let mut twice = ids.repeated;
         for &name in &names.once {
             let Some(topic) = state.image.topic(name) else {
-                // Who may not know of a topic is not told that there is none.
+                // Do not reveal to an unauthorized principal that the topic does not exist.
                 let error = check(name).err().unwrap_or(ErrorCode::UnknownTopicOrPartition);
                 responses.push(not_deleted(Some(name), Uuid::ZERO, error, None));
                 continue;
@@ -91,7 +92,7 @@ impl Command for DeleteTopicsRequest {
     }
 }
 
-/// By name or by id; version 6 has both.
+/// Returns the requested topics as name and ID pairs. Version 6 supports both.
 fn asked_to_delete(request: &DeleteTopicsRequest) -> impl Iterator<Item = (Option<&str>, Uuid)> {
     let by_name = request.topic_names.iter().map(|name| (Some(name.as_str()), Uuid::ZERO));
     by_name.chain(request.topics.iter().map(|t| (t.name.as_deref(), t.topic_id)))
@@ -102,7 +103,7 @@ fn not_deleted(name: Option<&str>, topic_id: Uuid, code: ErrorCode, message: Opt
     DeletableTopicResult { name, topic_id, error_code: code.code(), error_message }
 }
 
-/// What was said once, and what more often and is therefore not done.
+/// The items given once, and the duplicates, which are rejected.
 struct Provided<T> {
     once: BTreeSet<T>,
     repeated: BTreeSet<T>,
@@ -122,7 +123,7 @@ impl<T: Ord + Copy> Provided<T> {
 }
 
 impl Provided<Uuid> {
-    /// Names and ids. What is neither or both, and what is said twice, is refused here.
+    /// Splits the request into names and IDs. Rejects duplicates, and entries that have both or neither.
     fn sort_out<'a>(
         request: &'a DeleteTopicsRequest,
         responses: &mut Vec<DeletableTopicResult>,

@@ -1,4 +1,4 @@
-//! DescribeCluster (key 60) on the controller's listener: the quorum (KIP-700, KIP-919).
+//! DescribeCluster (key 60) on the controller listener: lists the quorum's voters (KIP-700, KIP-919).
 
 use super::Controller;
 use crate::{
@@ -21,7 +21,7 @@ impl Controller {
             BROKERS => {
                 let message =
                     "The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER";
-                // A client of version 0 has not heard of types of endpoints (KIP-919).
+                // Version 0 predates endpoint types (KIP-919).
                 let code = if to.version == 0 { ErrorCode::InvalidRequest } else { ErrorCode::MismatchedEndpointType };
                 return refused(code, message);
             }

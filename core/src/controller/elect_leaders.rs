@@ -1,5 +1,5 @@
-//! ElectLeaders (key 43): the preferred replica leads again, or, if nobody in sync is left, anybody that is alive
-//! (KIP-460; Kafka: `ReplicationControlManager.electLeaders`).
+//! ElectLeaders (key 43): a preferred election restores the preferred leader, and an unclean election picks any live
+//! replica if none is in sync (KIP-460; Kafka: `ReplicationControlManager.electLeaders`).
 
 use super::{
     api::{ApiError, Command, Decision, State, said_with},
@@ -41,7 +41,7 @@ impl Command for ElectLeadersRequest {
         };
         let needed = |result: &PartitionResult| result.error_code != ErrorCode::ElectionNotNeeded.code();
         let replica_election_results = match &self.topic_partitions {
-            // Of all partitions those are left out that have the leader they should have.
+            // When electing for all partitions, omit those that need no election from the response.
             None => state
                 .image
                 .topics()
@@ -71,7 +71,7 @@ impl Command for ElectLeadersRequest {
     }
 }
 
-/// The same for all that was named (Kafka: `ElectLeadersRequest.getErrorResponse`).
+/// Builds a response with `error` for every requested partition (Kafka: `ElectLeadersRequest.getErrorResponse`).
 fn refusal(request: &ElectLeadersRequest, error: ErrorCode, message: Option<&str>) -> ElectLeadersResponse {
     let error_code = error.code();
     let refused =

@@ -1,5 +1,5 @@
-//! Who leads a partition, who is in sync, and who is eligible: every change goes through here
-//! (Kafka: `PartitionChangeBuilder`, `ReplicationControlManager.generateLeaderAndIsrUpdates`; KIP-966).
+//! Computes every change to a partition's leader, ISR and ELR (Kafka: `PartitionChangeBuilder`,
+//! `ReplicationControlManager.generateLeaderAndIsrUpdates`; KIP-966).
 
 use super::{
     api::State,
@@ -21,35 +21,35 @@ use crate::{
 /// Kafka: `PartitionChangeBuilder.Election`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Election {
-    /// The first replica of the assignment, if it may.
+    /// Elect the first replica in the assignment, if it is electable.
     Preferred,
-    /// Whoever leads stays; else the first that may.
+    /// Keep the current leader if possible, or else elect the first electable replica.
     Online,
-    /// As online, and when nobody may, the first that is alive, whatever it has lost.
+    /// Like `Online`, but fall back to the first live replica, even if it is missing records.
     Unclean,
 }
 
-/// What a partition is to become. Fields left at their start change nothing.
+/// A builder for a partition's target state. Fields left at their initial values cause no change.
 pub(super) struct PartitionChange<'a> {
     pub partition: &'a PartitionRegistration,
     pub topic_id: Uuid,
     pub partition_id: i32,
     pub image: &'a MetadataImage,
-    /// Alive enough to lead.
+    /// Whether a broker is available to lead.
     pub acceptable: &'a dyn Fn(NodeId) -> bool,
     /// Effective `min.insync.replicas`.
     pub min_isr: usize,
     pub elr_enabled: bool,
     pub election: Election,
     pub target_isr: Vec<NodeId>,
-    /// All replicas while a reassignment is under way, and which of them come and go.
+    /// The target replicas, with those that a reassignment is adding and removing.
     pub target: Reassignment,
     pub target_recovery: i8,
-    /// It came back without having stopped cleanly, so it may have lost its last writes.
+    /// A broker that restarted after an unclean shutdown, and so may have lost its last writes.
     pub unclean_shutdown: Option<NodeId>,
 }
 
-/// How a leader was found.
+/// The rule by which the leader was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Found {
     Stays,
@@ -73,7 +73,7 @@ impl Found {
     }
 }
 
-/// How a change was decided. Whoever asked for the change knows the rest of the [`Why`].
+/// The election's part of a [`Why`]. The caller adds what triggered the change.
 pub(super) struct How {
     text: String,
     claim: Option<Claim>,
@@ -114,7 +114,7 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// The record, and how its leader was found; nothing when nothing changes.
+    /// Builds the change record and the reason for its leader. Returns `None` if nothing changes.
     pub(super) fn build(mut self) -> Option<(PartitionChangeRecord, How)> {
         let before = self.partition;
         let mut record = PartitionChangeRecord {
@@ -134,14 +134,14 @@ impl<'a> PartitionChange<'a> {
                 self.target_isr = vec![NodeId(leader)];
                 elr.retain(|&r| r.0 != leader);
             } else if !clean {
-                // Whoever leads now defines what is true. Records that only others have are lost.
+                // The new leader's log becomes authoritative. Records that only other replicas have are lost.
                 record.isr = Some(vec![leader]);
                 if before.leader_recovery_state != RECOVERING {
                     self.target_recovery = RECOVERING;
                 }
             }
         }
-        // Whoever lost replicas has to hear of it, and an epoch of its own keeps their fetches out
+        // Bump the leader epoch when replicas are removed, so that the leader notices and rejects their fetches
         // (`triggerLeaderEpochBumpForReplicaReassignmentIfNeeded`).
         if record.leader == NO_LEADER_CHANGE && !before.replicas.iter().all(|r| self.target.replicas.contains(r)) {
             record.leader = before.leader;
@@ -152,7 +152,8 @@ impl<'a> PartitionChange<'a> {
         if elr != before.elr {
             record.eligible_leader_replicas = Some(numbers(&elr));
         }
-        // Without ELR the last member stays in the ISR while nobody leads, or nobody could ever be elected again.
+        // Without ELR, the last member stays in the ISR of an offline partition. Otherwise no leader could ever be
+        // elected.
         let may_be_empty = self.elr_enabled || !self.target_isr.is_empty();
         if record.isr.is_none() && may_be_empty && self.target_isr != before.isr {
             record.isr = Some(numbers(&self.target_isr));
@@ -170,7 +171,7 @@ impl<'a> PartitionChange<'a> {
         (!is_no_op(&record)).then_some((record, How { text, claim }))
     }
 
-    /// Ends the reassignment when all replicas that are to stay are in sync (`completeReassignmentIfNeeded`).
+    /// Completes the reassignment once all target replicas are in sync (`completeReassignmentIfNeeded`).
     fn complete_reassignment(&mut self) -> bool {
         let Some((replicas, isr)) = self.target.complete(&self.target_isr) else { return false };
         self.target = Reassignment { replicas, ..Reassignment::default() };
@@ -178,7 +179,7 @@ impl<'a> PartitionChange<'a> {
         true
     }
 
-    /// What of the assignment changes (`setAssignmentChanges`). A replica keeps its directory.
+    /// Adds the assignment changes to the record (`setAssignmentChanges`). Existing replicas keep their directories.
     fn assign(&self, record: &mut PartitionChangeRecord) {
         let (before, target) = (self.partition, &self.target);
         let directory = |id: &NodeId| {
@@ -194,8 +195,8 @@ impl<'a> PartitionChange<'a> {
         record.adding_replicas = (target.adding != before.adding_replicas).then(|| numbers(&target.adding));
     }
 
-    /// Below the minimum, whoever leaves the ISR stays eligible: the high watermark stands still, so it has every
-    /// committed record. At the minimum or above, nobody is (KIP-966).
+    /// Computes the new ELR (KIP-966). While the ISR is below `min.insync.replicas` the high watermark cannot advance,
+    /// so a replica that leaves it has every committed record and stays eligible. Otherwise the ELR is empty.
     fn target_elr(&self) -> Vec<NodeId> {
         if !self.elr_enabled {
             return self.partition.elr.clone();
@@ -206,8 +207,8 @@ impl<'a> PartitionChange<'a> {
         let mut elr: Vec<NodeId> = self.partition.elr.iter().chain(&self.partition.isr).copied().collect();
         elr.sort_unstable();
         elr.dedup();
-        // Kafka keeps replicas in the ELR that a reassignment has just removed. Added again, such a one could be elected
-        // with the log that it has by then.
+        // Unlike Kafka, drop replicas that a reassignment just removed. If one were added again, it could be elected
+        // with an incomplete log.
         let remains = |r: &NodeId| self.target.replicas.contains(r) && !self.target_isr.contains(r);
         elr.retain(|r| remains(r) && Some(*r) != self.unclean_shutdown);
         elr
@@ -241,7 +242,7 @@ impl<'a> PartitionChange<'a> {
         if let Some(&first) = in_order.iter().find(|&&r| may_lead(r)) {
             return (first.0, how(first));
         }
-        // With nobody in sync and nobody eligible, the one that led last has lost least.
+        // With an empty ISR and ELR, the last known leader has lost the least data.
         if let [last] = self.partition.last_known_elr[..]
             && (elr.is_empty() || bug!(LastLeaderBeforeElr))
             && (self.elr_enabled && self.target_isr.is_empty() && acceptable(last))
@@ -256,7 +257,7 @@ impl<'a> PartitionChange<'a> {
         (NO_LEADER, Found::Nobody)
     }
 
-    /// With an empty ISR the last leader is written down, and forgotten when somebody leads again.
+    /// Records the last known leader when the ISR becomes empty, and clears it once there is a leader again.
     fn remember_last_leader(&self, record: &mut PartitionChangeRecord) {
         let before = self.partition;
         if !self.elr_enabled {
@@ -304,7 +305,7 @@ fn explain(leader: i32, found: Found, before: i32) -> String {
     }
 }
 
-/// Takes a broker out of every ISR and leadership.
+/// Removes a broker from every ISR and moves its leaderships.
 pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -336,7 +337,7 @@ pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, wh
     );
 }
 
-/// It came back without having stopped cleanly: it may not have what it once promised to have, so it leaves ISR and ELR
+/// Removes a broker from every ISR and ELR after an unclean shutdown, because it may have lost acknowledged records
 /// (KIP-966; Kafka: `ReplicationControlManager.handleBrokerShutdown`).
 pub(super) fn forget_unclean(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
@@ -353,8 +354,8 @@ pub(super) fn forget_unclean(broker: NodeId, state: &State<'_>, batch: &mut Batc
     );
 }
 
-/// The cluster forgets the broker: it leaves every ISR, and who counted on it in the ELR looks again
-/// (Kafka: `ReplicationControlManager.handleBrokerUnregistered`).
+/// Removes an unregistered broker from every ISR, and re-evaluates the partitions that have it in their ELR (Kafka:
+/// `ReplicationControlManager.handleBrokerUnregistered`).
 pub(super) fn forget(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
     remove_from_isrs(broker, state, batch, why);
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
@@ -368,7 +369,8 @@ pub(super) fn forget(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: 
     );
 }
 
-/// Gives partitions that nobody leads another try now that `broker` is alive, although the image still has it fenced.
+/// Retries the election for leaderless partitions, treating `broker` as alive although the image still shows it as
+/// fenced.
 pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
     let acceptable = |r: NodeId| r == broker || state.image.is_active(r);
     for_partitions(
@@ -381,8 +383,8 @@ pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// The preferred leader takes over where it may, every `leader.imbalance.check.interval.seconds`. KRaft pays no heed to
-/// the percentage (Kafka: `ReplicationControlManager.maybeBalancePartitionLeaders`).
+/// Elects preferred leaders where possible, every `leader.imbalance.check.interval.seconds`. KRaft ignores the
+/// imbalance percentage (Kafka: `ReplicationControlManager.maybeBalancePartitionLeaders`).
 pub(super) fn balance_leaders(state: &State<'_>, batch: &mut Batch) {
     let acceptable = |r: NodeId| state.image.is_active(r);
     for_partitions(
@@ -399,7 +401,7 @@ pub(super) fn balance_leaders(state: &State<'_>, batch: &mut Batch) {
     );
 }
 
-/// Topics that allow it get an unclean leader where they have none (Kafka: `maybeElectUncleanLeaders`).
+/// Runs unclean elections for leaderless partitions whose topics allow them (Kafka: `maybeElectUncleanLeaders`).
 pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
     let acceptable = |r: NodeId| state.image.is_active(r);
     for_partitions(
@@ -418,7 +420,7 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
 /// Kafka: `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`.
 const MAX_ELECTIONS: usize = 1000;
 
-/// Of the candidates those that are concerned, by name and number.
+/// Calls `act` on each candidate that matches `concerned`, in order of topic name and partition.
 fn for_partitions(
     state: &State<'_>,
     candidates: impl Iterator<Item = index::Key>,
@@ -442,7 +444,7 @@ fn push(change: PartitionChange<'_>, batch: &mut Batch, why: (Occasion, &str)) {
     }
 }
 
-/// Whether the registration's state is one that a leader may report (Kafka: `LeaderRecoveryState.of`).
+/// Whether `state` is a valid leader recovery state (Kafka: `LeaderRecoveryState.of`).
 pub(super) fn is_recovery_state(state: i8) -> bool {
     matches!(state, RECOVERED | RECOVERING)
 }

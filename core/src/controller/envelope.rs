@@ -1,5 +1,5 @@
-//! Envelope (key 58): a broker forwards what a client asked of it, with the client's own header and principal
-//! (KIP-590; Kafka: `EnvelopeUtils`).
+//! Envelope (key 58): a client request forwarded by a broker, with the client's own header and principal (KIP-590;
+//! Kafka: `EnvelopeUtils`).
 
 use bytes::Bytes;
 
@@ -18,7 +18,8 @@ use crate::{
 };
 
 impl Controller {
-    /// Handles what is in it as if the client had sent it here. `None`: the envelope itself cannot be read.
+    /// Handles the enclosed request as if the client had sent it directly. Returns `None` if the envelope itself is
+    /// malformed.
     pub(super) fn open_envelope(&mut self, ctx: &mut Ctx<'_>, to: Reply, body: &Bytes) -> Option<()> {
         if !self.may(&to, ApiKey::Envelope) {
             self.conns.answer_now(ctx, &to, to.frame_refused(Resource::Cluster.denied()));
@@ -28,7 +29,7 @@ impl Controller {
         match open(&envelope) {
             Ok(opened) => {
                 let to = to.within(opened.head, opened.principal);
-                // What cannot be read was forwarded unread: the envelope is to blame, not the connection.
+                // The enclosed request is malformed, so fail the envelope instead of closing the broker's connection.
                 if self.dispatch(ctx, to.clone(), &opened.body).is_none() {
                     self.conns.answer_now(ctx, &to, to.frame_refused(ErrorCode::InvalidRequest));
                 }
@@ -42,11 +43,11 @@ impl Controller {
 struct Opened {
     head: RequestHead,
     body: Bytes,
-    /// `User:alice`.
+    /// For example, `User:alice`.
     principal: String,
 }
 
-/// The error is that of the envelope.
+/// Unwraps an envelope. An error applies to the envelope, not to the enclosed request.
 fn open(envelope: &EnvelopeRequest) -> Result<Opened, ErrorCode> {
     let (head, body) = parse_request(&envelope.request_data).map_err(|_| ErrorCode::InvalidRequest)?;
     if !is_forwardable(head.api_key) {
@@ -62,7 +63,7 @@ fn open(envelope: &EnvelopeRequest) -> Result<Opened, ErrorCode> {
     Ok(Opened { head, body, principal })
 }
 
-/// What brokers forward of what the lab serves (Kafka: `ApiKeys.forwardable`).
+/// Whether brokers forward this API, among those that Kafka Lab serves (Kafka: `ApiKeys.forwardable`).
 pub(super) const fn is_forwardable(key: ApiKey) -> bool {
     use ApiKey::{
         AddRaftVoter, AlterClientQuotas, AlterConfigs, AlterPartitionReassignments, AlterUserScramCredentials,
@@ -88,7 +89,7 @@ pub(super) const fn is_forwardable(key: ApiKey) -> bool {
     )
 }
 
-/// Kafka's `DefaultPrincipalData`: version 0, type, name, whether a token authenticated it.
+/// Decodes Kafka's `DefaultPrincipalData`, version 0: type, name and a token-authenticated flag.
 fn principal(bytes: &Bytes) -> Option<String> {
     let mut reader = Reader::new(bytes);
     if reader.i16().ok()? != 0 {

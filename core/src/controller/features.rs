@@ -1,4 +1,4 @@
-//! Feature levels (KIP-584): whether a broker can do what the cluster has finalized, and what a new cluster begins with.
+//! Feature levels (KIP-584): checks that a broker supports the finalized levels, and bootstraps a new cluster's.
 
 use std::ops::RangeInclusive;
 
@@ -16,8 +16,8 @@ use crate::{
     },
 };
 
-/// Each finalized level must lie in what a node supports; what it does not mention it supports at level 0
-/// (Kafka: `ClusterControlManager.processRegistrationFeature`).
+/// Checks that every finalized level is in the node's supported range. A feature that the node does not list is
+/// supported only at level 0 (Kafka: `ClusterControlManager.processRegistrationFeature`).
 pub(super) fn check_supported(
     image: &MetadataImage,
     supported: impl Fn(&str) -> Option<RangeInclusive<i16>>,
@@ -26,8 +26,8 @@ pub(super) fn check_supported(
     if image.features().all(fits) { Ok(()) } else { Err(ErrorCode::UnsupportedVersion) }
 }
 
-/// What ELR needs when it is switched on: one `min.insync.replicas` for the whole cluster, since a value of one broker
-/// alone would break its promise (Kafka: `ConfigurationControlManager.maybeGenerateElrSafetyRecords`).
+/// Returns the records needed to enable ELR: a cluster-wide `min.insync.replicas` and no per-broker overrides, which
+/// would break its guarantee (Kafka: `ConfigurationControlManager.maybeGenerateElrSafetyRecords`).
 pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     let record = |resource_name: String, value: Option<String>| ConfigRecord {
@@ -47,8 +47,8 @@ pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
     batch
 }
 
-/// The first records of a new cluster, all or none: those of the bootstrap checkpoint, and what ELR needs
-/// (Kafka: `ActivationRecordsGenerator`).
+/// Returns a new cluster's first records as one metadata transaction: the bootstrap checkpoint, plus the ELR safety
+/// records (Kafka: `ActivationRecordsGenerator`).
 pub(super) fn bootstrap(image: &MetadataImage, records: &[MetadataRecord], config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     if image.feature_level(configs::METADATA_VERSION) > 0 {

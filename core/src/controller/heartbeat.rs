@@ -1,7 +1,7 @@
-//! Broker sessions: who was heard lately, and what a broker that is heard may become (KIP-631).
+//! Broker sessions and the state transitions that heartbeats trigger (KIP-631).
 //!
-//! A broker that is silent for `broker.session.timeout.ms` is fenced. The active controller looks for such brokers every
-//! eighth of that time, so the silence lasts a little longer than the session (Kafka: `BrokerHeartbeatTracker`,
+//! A broker that sends no heartbeat for `broker.session.timeout.ms` is fenced. The active controller checks every
+//! eighth of that time, so fencing happens slightly after the timeout (Kafka: `BrokerHeartbeatTracker`,
 //! `QuorumController.maybeFenceStaleBroker`).
 
 use std::collections::BTreeMap;
@@ -23,21 +23,21 @@ use crate::{
     },
 };
 
-/// What is known of a broker beside its registration; not in the log, and begun anew by each active controller.
+/// A broker's soft state. It is not in the metadata log, and each new active controller rebuilds it.
 #[derive(Clone, Debug)]
 pub(super) struct Session {
-    /// The registration it belongs to.
+    /// The broker epoch of its registration.
     pub epoch: i64,
-    /// `None`: registered, and never heard by this controller.
+    /// The time of the last heartbeat. `None` if the broker is registered but has not contacted this controller.
     pub last_contact: Option<Time>,
-    /// How far the broker has replayed the metadata log, by its last heartbeat.
+    /// The metadata offset reported in the last heartbeat.
     pub metadata_offset: i64,
-    /// Set while it shuts down: once every active broker has replayed the log up to here, none of them still sends
-    /// clients to it.
+    /// Set during controlled shutdown. Once all active brokers have replayed up to this offset, none directs clients to
+    /// this broker.
     pub controlled_shutdown_offset: Option<i64>,
-    /// Its last heartbeat reported its log directory as offline.
+    /// Whether the last heartbeat reported the log directory as offline.
     pub disk_is_full: bool,
-    /// The event that brought its last heartbeat: the cause of a fencing for silence.
+    /// The trace event of the last heartbeat, which is cited as the cause if the session expires.
     pub cause: Option<EventId>,
 }
 
@@ -47,8 +47,8 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Of a controller that has just become active: it has heard nobody, and gives every unfenced broker a whole session
-    /// to find it (Kafka: `ClusterControlManager.activate`).
+    /// Creates the sessions of a newly active controller. Every unfenced broker gets a full session timeout to find it
+    /// (Kafka: `ClusterControlManager.activate`).
     pub(super) fn begin(image: &MetadataImage, now: Time) -> Self {
         let mut sessions = Self::default();
         for broker in image.brokers() {
@@ -60,7 +60,7 @@ impl Sessions {
         sessions
     }
 
-    /// A new registration begins without a contact: the first heartbeat begins its session.
+    /// Tracks a new registration. Its session starts with the first heartbeat.
     pub(super) fn register(&mut self, id: NodeId, epoch: i64) {
         let same = self.brokers.get(&id).is_some_and(|s| s.epoch == epoch);
         if !same {
@@ -87,8 +87,8 @@ impl Sessions {
         }
     }
 
-    /// It was heard within the session time, fenced or not. Until that is over nobody else may take its id, so a broker
-    /// that was killed and restarted at once has to wait.
+    /// Whether the broker, fenced or not, sent a heartbeat within the session timeout. Until then no other process may
+    /// register its ID, so a broker that is killed and restarted immediately must wait.
     pub(super) fn is_valid(&self, broker: &BrokerRegistration, now: Time, session_ms: u64) -> bool {
         self.brokers
             .get(&broker.id)
@@ -97,7 +97,7 @@ impl Sessions {
             .is_some_and(|contact| now <= contact.plus_ms(session_ms))
     }
 
-    /// The next unfenced broker whose session has ended, and for how long it has been silent.
+    /// Returns the next unfenced broker whose session has expired, and the milliseconds since its last heartbeat.
     pub(super) fn find_stale(&self, image: &MetadataImage, now: Time, session_ms: u64) -> Option<(NodeId, u64)> {
         image.brokers().filter(|b| !b.fenced && !self.is_valid(b, now, session_ms)).find_map(|b| {
             let contact = self.brokers.get(&b.id).filter(|s| s.epoch == b.epoch)?.last_contact?;
@@ -105,7 +105,7 @@ impl Sessions {
         })
     }
 
-    /// How far the slowest active broker has replayed the log.
+    /// The lowest metadata offset among the active brokers.
     fn lowest_active_offset(&self, image: &MetadataImage) -> i64 {
         let active = image.brokers().filter(|b| b.is_active());
         active.filter_map(|b| self.brokers.get(&b.id)).map(|s| s.metadata_offset).min().unwrap_or(i64::MAX)
@@ -147,7 +147,7 @@ impl Command for BrokerHeartbeatRequest {
                 ControlState::ControlledShutdown => begin_controlled_shutdown(&broker, state, &mut batch),
             }
         } else if disk_is_full && current == ControlState::Unfenced {
-            // With every heartbeat, because partitions are created and other replicas catch up in the meantime.
+            // Repeat on every heartbeat, because new partitions appear and other replicas catch up in the meantime.
             election::hand_over(
                 id,
                 state,
@@ -232,14 +232,15 @@ pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut 
     batch.push(BrokerRegistrationChangeRecord { fenced: 1, ..change_of(broker) });
 }
 
-/// Unfences the broker and lets it lead what has no leader and waits for it (Kafka: `handleBrokerUnfenced`).
+/// Unfences the broker and retries the election for leaderless partitions (Kafka: `handleBrokerUnfenced`).
 fn unfence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     batch.push(BrokerRegistrationChangeRecord { fenced: -1, ..change_of(broker) });
     let why = format!("broker {} was unfenced", broker.id);
     election::elect_leaderless(broker.id, state, batch, (Occasion::Unfenced, &why));
 }
 
-/// Moves its leaderships and takes it out of every ISR while it still serves (Kafka: `handleBrokerInControlledShutdown`).
+/// Moves the broker's leaderships and removes it from every ISR while it is still serving (Kafka:
+/// `handleBrokerInControlledShutdown`).
 fn begin_controlled_shutdown(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     if !broker.in_controlled_shutdown {
         batch.push(BrokerRegistrationChangeRecord { in_controlled_shutdown: 1, ..change_of(broker) });

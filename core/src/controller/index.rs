@@ -1,7 +1,7 @@
-//! Which partitions a broker matters to, so that nothing that happens to one broker walks the partitions of all
-//! (Kafka: `BrokersToIsrs`, `ReplicationControlManager.imbalancedPartitions` and `topicsWithCollisionChars`).
+//! An index of partitions by broker, so that a broker event does not scan every partition (Kafka: `BrokersToIsrs`,
+//! `ReplicationControlManager.imbalancedPartitions` and `topicsWithCollisionChars`).
 //!
-//! It follows from the image of the active controller, and is kept beside it record by record.
+//! It is derived from the active controller's image and updated with each record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,23 +13,23 @@ use crate::{
     },
 };
 
-/// Topic and partition.
+/// A topic ID and partition index.
 pub(super) type Key = (Uuid, i32);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Index {
-    /// By broker: it is in the ISR, or it is eligible.
+    /// The partitions that have each broker in their ISR or ELR.
     members: BTreeMap<NodeId, BTreeSet<Key>>,
-    /// By leader; [`NO_LEADER`]: nobody leads.
+    /// The partitions by leader. Leaderless ones are under [`NO_LEADER`].
     led: BTreeMap<i32, BTreeSet<Key>>,
-    /// Somebody else than the first replica leads, or nobody.
+    /// The partitions that are not led by their preferred replica, including leaderless ones.
     imbalanced: BTreeSet<Key>,
-    /// Names with a character that metrics do not tell apart, by what metrics make of them.
+    /// The topic names that contain `.` or `_`, grouped by the name that metrics use for them.
     alike: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Index {
-    /// Of a controller that has just become active.
+    /// Builds the index from an image, when the controller becomes active.
     pub(super) fn of(image: &MetadataImage) -> Self {
         let mut index = Self::default();
         for topic in image.topics() {
@@ -38,7 +38,7 @@ impl Index {
         index
     }
 
-    /// Partitions that have the broker in their ISR or among the eligible.
+    /// Returns the partitions that have the broker in their ISR or ELR.
     pub(super) fn with_member(&self, broker: NodeId) -> impl Iterator<Item = Key> {
         self.members.get(&broker).into_iter().flatten().copied()
     }
@@ -60,7 +60,7 @@ impl Index {
         self.alike.get(&unified(name)?)?.iter().map(String::as_str).find(|other| *other != name)
     }
 
-    /// The image has changed; `image` is how it is now.
+    /// Updates the index for `change`, which has already been applied to `image`.
     pub(super) fn follow(&mut self, change: &Change, image: &MetadataImage) {
         match change {
             Change::TopicCreated(id) => self.add_topic(image.topic_by_id(*id).expect("it was just created")),
@@ -85,7 +85,7 @@ impl Index {
                 let now = image.partition_by_id(*topic_id, *partition).expect("it was just changed");
                 self.add(key, now);
             }
-            // Who was eligible is not told, and it is seldom cleared: everybody is asked.
+            // The change does not list the former ELR members. It is rare, so scan all brokers.
             Change::ElrCleared(partitions) => {
                 for key in partitions {
                     self.members.values_mut().for_each(|set| _ = set.remove(key));
@@ -141,7 +141,7 @@ fn take<K: Ord>(sets: &mut BTreeMap<K, BTreeSet<Key>>, of: &K, key: Key) {
     }
 }
 
-/// What metrics make of a name; `None` when they make nothing else of it.
+/// Returns the name as metrics spell it, or `None` if it has no collision characters.
 fn unified(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }

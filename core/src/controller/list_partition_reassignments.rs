@@ -1,5 +1,5 @@
-//! ListPartitionReassignments (key 46): which moves are under way, of everything or of chosen partitions (KIP-455;
-//! Kafka: `ReplicationControlManager.listPartitionReassignments`).
+//! ListPartitionReassignments (key 46): lists the ongoing reassignments of all or selected partitions (KIP-455; Kafka:
+//! `ReplicationControlManager.listPartitionReassignments`).
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ impl Command for ListPartitionReassignmentsRequest {
     }
 }
 
-/// `None`: nothing of this topic is on its way.
+/// Describes the ongoing reassignments among the `chosen` partitions, or returns `None` if there are none.
 fn ongoing(topic: &TopicImage, chosen: &[i32]) -> Option<OngoingTopicReassignment> {
     let reassigning = |&partition_index: &i32| {
         let partition = topic.partitions.get(&partition_index).filter(|p| p.is_reassigning())?;

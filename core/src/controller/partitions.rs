@@ -1,5 +1,5 @@
-//! New partitions: how many at once, on which brokers, who is in sync at the start
-//! (Kafka: `ReplicationControlManager.buildPartitionRegistration`, `validateManualPartitionAssignment`).
+//! Helpers for creating partitions: assignment validation, and the initial leader and ISR (Kafka:
+//! `ReplicationControlManager.buildPartitionRegistration`, `validateManualPartitionAssignment`).
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,8 @@ pub(super) fn all_fenced(factor: usize) -> ApiError {
     (ErrorCode::InvalidReplicationFactor, Some(message))
 }
 
-/// The directory of a new replica. With several the broker would choose and report (KIP-858); brokers of the lab have one.
+/// Returns the log directory for a new replica. A broker with several would choose one and report it (KIP-858), but
+/// Kafka Lab's brokers have only one.
 pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
     match image.broker(broker).map(|b| b.log_dirs.as_slice()) {
         Some([only]) => *only,
@@ -29,7 +30,8 @@ pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
     }
 }
 
-/// Brokers that are registered, each once (Kafka: `ReplicationControlManager.validateManualPartitionAssignment`).
+/// Checks that an assignment lists only registered brokers, each once (Kafka:
+/// `ReplicationControlManager.validateManualPartitionAssignment`).
 pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(), ApiError> {
     let refuse = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
     if brokers.is_empty() {
@@ -50,7 +52,7 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
     Ok(())
 }
 
-/// The same for a new partition, of which at least one broker must be alive.
+/// Builds a new partition from a manual assignment, which must be valid and include a live broker.
 pub(super) fn assigned_partition(
     id: i32,
     brokers: &[i32],
@@ -77,7 +79,8 @@ pub(super) fn assigned_partition(
     )
 }
 
-/// All live replicas are in sync, since the log is empty. `None`: none is alive.
+/// Builds a new partition with all live replicas in the ISR, since its log is empty. Returns `None` if no replica is
+/// alive.
 pub(super) fn new_partition(replicas: Vec<NodeId>, state: &State<'_>) -> Option<PartitionRegistration> {
     let isr: Vec<NodeId> = replicas.iter().copied().filter(|&r| state.image.is_active(r)).collect();
     let leader = isr.first()?.0;
@@ -96,7 +99,7 @@ pub(super) fn new_partition(replicas: Vec<NodeId>, state: &State<'_>) -> Option<
     })
 }
 
-/// Those that stand in the list more than once.
+/// Returns the items that appear more than once.
 pub(super) fn repeated<'a, T: Ord + Copy + 'a>(items: impl IntoIterator<Item = &'a T>) -> BTreeSet<T> {
     let mut seen = BTreeSet::new();
     items.into_iter().copied().filter(|item| !seen.insert(*item)).collect()

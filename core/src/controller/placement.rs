@@ -1,17 +1,18 @@
-//! Where new replicas go: striped over racks and brokers, from a random start (Kafka: `StripedReplicaPlacer`).
+//! Replica placement: stripes new replicas over racks and brokers, from a random start (Kafka: `StripedReplicaPlacer`).
 //!
-//! Racks take turns, and within a rack its brokers do. Each partition begins one rack and one broker further on, so that
-//! leaders spread evenly. The first replica is never a fenced broker; others may be when the unfenced ones run out.
+//! Placement is round-robin across racks, and across the brokers within a rack. Each partition starts one rack and one
+//! broker further on, so that leaders spread evenly. The first replica is never on a fenced broker; the others may be,
+//! if the unfenced brokers run out.
 
 use std::collections::BTreeMap;
 
 use super::api::{ApiError, State, error};
 use crate::{id::NodeId, random, wire::error::ErrorCode};
 
-/// So many partitions of one topic Kafka may find a place for, and fail only then. For more it runs out of memory.
+/// The most partitions of one topic that Kafka can place before rejecting the request. With more it runs out of memory.
 pub(super) const MOST_PLACED: usize = 100_000_000;
 
-/// One list of replicas per partition.
+/// Returns one replica list per partition.
 pub(super) fn place(
     partitions: usize,
     replication_factor: usize,
@@ -36,7 +37,7 @@ pub(super) fn place(
 }
 
 struct Racks {
-    /// Brokers without a rack share one.
+    /// Brokers without a rack are grouped into one.
     racks: Vec<Rack>,
     total: usize,
     unfenced: usize,
@@ -50,7 +51,7 @@ struct Rack {
     fenced: Ring,
 }
 
-/// Brokers in a circle that begins one further with every epoch.
+/// A circular list of brokers whose starting point advances by one with each epoch.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,
@@ -80,7 +81,7 @@ impl Racks {
     fn new(state: &mut State<'_>) -> Self {
         let mut by_name: BTreeMap<Option<String>, Rack> = BTreeMap::new();
         let (mut total, mut unfenced) = (0, 0);
-        // In order of ids, so rings are sorted.
+        // Brokers are iterated in ID order, so the rings are sorted.
         for broker in state.image.brokers().filter(|b| !b.in_controlled_shutdown) {
             let rack = by_name.entry(broker.rack.clone()).or_default();
             let ring = if broker.fenced { &mut rack.fenced } else { &mut rack.unfenced };
@@ -98,9 +99,9 @@ impl Racks {
         Self { racks, total, unfenced, epoch: 0, offset }
     }
 
-    /// Needs at least one unfenced broker, and as many brokers as replicas.
+    /// Places the next partition. Requires an unfenced broker, and at least as many brokers as replicas.
     fn next(&mut self, replication_factor: usize, rng: &mut fastrand::Rng) -> Vec<NodeId> {
-        // Every broker has begun a partition once: shuffle, or the same assignments would come again.
+        // Every broker has been the leader once. Shuffle, or the same assignments would repeat.
         if self.epoch == self.unfenced && self.unfenced > 1 {
             random::shuffle(rng, &mut self.racks);
             for ring in self.racks.iter_mut().flat_map(|r| [&mut r.fenced, &mut r.unfenced]) {
@@ -111,7 +112,7 @@ impl Racks {
         let (epoch, count) = (self.epoch, self.racks.len());
         self.offset %= count;
         let mut replicas = Vec::with_capacity(replication_factor);
-        // The leader: the first rack from here on that has an unfenced broker.
+        // The leader comes from the next rack that has an unfenced broker.
         let mut leader_rack = self.offset;
         loop {
             if let Some(broker) = self.racks[leader_rack].unfenced.next(epoch) {
@@ -120,7 +121,7 @@ impl Racks {
             }
             leader_rack = (leader_rack + 1) % count;
         }
-        // The leader's rack has had its first turn.
+        // The leader's rack skips its first turn.
         let mut skip = Some(leader_rack);
         let mut rack = self.offset;
         while replicas.len() < replication_factor {

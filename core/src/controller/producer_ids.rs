@@ -1,4 +1,5 @@
-//! AllocateProducerIds (key 67): brokers get producer ids in blocks (KIP-730; Kafka: `ProducerIdControlManager`).
+//! AllocateProducerIds (key 67): allocates blocks of producer IDs to brokers (KIP-730; Kafka:
+//! `ProducerIdControlManager`).
 
 use super::{
     api::{Command, Decision, State},

@@ -1,7 +1,7 @@
-//! AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (keys 80, 81, 82; KIP-853). The quorum of the lab is static, at
-//! kraft.version 0, and a request to change its voters is refused as Kafka refuses it at that level
-//! (`AddVoterHandler`, `RemoveVoterHandler`, `UpdateVoterHandler`; `KafkaRaftClient`). A voter of such a quorum may say
-//! again where it is, which changes nothing.
+//! AddRaftVoter, RemoveRaftVoter and UpdateRaftVoter (keys 80, 81, 82; KIP-853). Kafka Lab's quorum is static
+//! (kraft.version 0), so requests to change the voters are rejected as Kafka rejects them at that level
+//! (`AddVoterHandler`, `RemoveVoterHandler`, `UpdateVoterHandler`; `KafkaRaftClient`). An existing voter's
+//! UpdateRaftVoter succeeds but changes nothing.
 
 use bytes::Bytes;
 
@@ -21,19 +21,19 @@ use crate::{
     },
 };
 
-/// The listener that a voter must give an address for.
+/// The listener for which a voter must provide an endpoint.
 const LISTENER: &str = "CONTROLLER";
 
 type Refusal = (ErrorCode, String);
 
-/// What is said of it where nobody could be asked.
+/// Builds the AddRaftVoter error response for a request that could not be forwarded.
 pub(super) fn addition_refused(version: i16, correlation_id: i32, _: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
     let response =
         AddRaftVoterResponse { error_code: error.code(), error_message: said_with(error), ..Default::default() };
     Some(response_parts::<AddRaftVoterRequest>(version, correlation_id, &response))
 }
 
-/// What is said of it where nobody could be asked.
+/// Builds the RemoveRaftVoter error response for a request that could not be forwarded.
 pub(super) fn removal_refused(version: i16, correlation_id: i32, _: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
     let response =
         RemoveRaftVoterResponse { error_code: error.code(), error_message: said_with(error), ..Default::default() };
@@ -41,7 +41,7 @@ pub(super) fn removal_refused(version: i16, correlation_id: i32, _: &Bytes, erro
 }
 
 impl Controller {
-    /// `None`: the request cannot be read.
+    /// Handles a voter change request. Returns `None` if it is malformed.
     pub(super) fn change_voters(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         let denied = Resource::Cluster.denied();
         let allowed = if self.may(to, to.api_key) { Ok(()) } else { Err((denied, denied.message().to_owned())) };
@@ -78,7 +78,8 @@ impl Controller {
         Some(())
     }
 
-    /// A broker that forwarded the request looks for the leader itself.
+    /// Sends the response. If this node is not the leader, a forwarding broker gets NOT_CONTROLLER and finds the leader
+    /// itself.
     fn answer_voters<R: Request>(&mut self, ctx: &mut Ctx<'_>, to: &Reply, error: ErrorCode, response: &R::Response) {
         let frame = match error {
             ErrorCode::NotLeaderOrFollower => to.frame_not_controller::<R>(response),
@@ -150,7 +151,7 @@ impl Controller {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
         let supported = &request.k_raft_version_feature;
-        // The range must hold the level that the quorum is at, which is 0.
+        // The range must include the quorum's current level, which is 0.
         let supports = supported.min_supported_version == 0 && supported.max_supported_version >= 0;
         let reachable = request.listeners.iter().any(|l| l.name == LISTENER);
         if !is_voter_key(request.voter_id, request.voter_directory_id) || !reachable || !supports {
@@ -171,7 +172,7 @@ impl Controller {
     }
 }
 
-/// Voters are known by id and directory.
+/// Whether the node ID and directory ID form a valid voter key.
 fn is_voter_key(id: i32, directory: Uuid) -> bool {
     id >= 0 && !directory.is_zero()
 }

@@ -1,9 +1,10 @@
-//! A partition on its way to other replicas (KIP-455): for a while it has the old ones and the new ones
-//! (Kafka: `PartitionReassignmentReplicas`, `PartitionReassignmentRevert`).
+//! Partition reassignment (KIP-455). While it runs, the partition has both its old and its new replicas (Kafka:
+//! `PartitionReassignmentReplicas`, `PartitionReassignmentRevert`).
 
 use crate::{id::NodeId, metadata::registration::PartitionRegistration};
 
-/// All replicas of a partition, and which of them come and go. Both empty: nothing is under way.
+/// All replicas of a partition, and those being added and removed. If both lists are empty, no reassignment is in
+/// progress.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Reassignment {
     pub replicas: Vec<NodeId>,
@@ -12,7 +13,7 @@ pub(super) struct Reassignment {
 }
 
 impl Reassignment {
-    /// What the partition is at now.
+    /// Returns the partition's current reassignment state.
     pub(super) fn of(partition: &PartitionRegistration) -> Self {
         Self {
             replicas: partition.replicas.clone(),
@@ -21,7 +22,8 @@ impl Reassignment {
         }
     }
 
-    /// From the present replicas to `target`: the new ones come first, those that will go stay behind them until then.
+    /// Starts a reassignment from `present` to `target`. The target replicas come first, followed by those to be
+    /// removed.
     pub(super) fn to(present: &[NodeId], target: &[NodeId]) -> Self {
         let without = |from: &[NodeId], other: &[NodeId]| {
             let mut rest: Vec<NodeId> = from.iter().filter(|id| !other.contains(id)).copied().collect();
@@ -33,7 +35,7 @@ impl Reassignment {
         Self { replicas, adding: without(target, present), removing }
     }
 
-    /// Replicas and ISR at the end, if that is reached: everybody who stays is in sync.
+    /// Returns the final replicas and ISR, if all target replicas are in sync.
     pub(super) fn complete(&self, isr: &[NodeId]) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
         if self.adding.is_empty() && self.removing.is_empty() {
             return None;
@@ -45,14 +47,14 @@ impl Reassignment {
         done.then_some((replicas, isr))
     }
 
-    /// The replicas before the reassignment, and who of `isr` is among them.
+    /// Returns the replicas from before the reassignment, and those of them that are in `isr`.
     pub(super) fn revert(&self, isr: &[NodeId]) -> (Vec<NodeId>, Vec<NodeId>) {
         let old = |ids: &[NodeId]| ids.iter().filter(|id| !self.adding.contains(id)).copied().collect();
         (old(&self.replicas), old(isr))
     }
 }
 
-/// The replication factor that a reassignment leads to, or the present one.
+/// The replication factor after the ongoing reassignment, or the current one if there is none.
 pub(super) fn target_factor(partition: &PartitionRegistration) -> usize {
     let added = partition.adding_replicas.iter().filter(|id| !partition.replicas.contains(id));
     let all = partition.replicas.iter().chain(added);

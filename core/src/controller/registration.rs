@@ -1,4 +1,5 @@
-//! BrokerRegistration (key 62): a broker joins, and gets its epoch (KIP-631; Kafka: `ClusterControlManager.registerBroker`).
+//! BrokerRegistration (key 62): registers a broker and assigns its broker epoch (KIP-631; Kafka:
+//! `ClusterControlManager.registerBroker`).
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,7 @@ use crate::{
     },
 };
 
-/// No registration is known: no broker can have stopped cleanly from it.
+/// The epoch used when there is no previous registration. It never matches a clean shutdown marker.
 const UNKNOWN_EPOCH: i64 = -2;
 
 impl Command for BrokerRegistrationRequest {
@@ -32,7 +33,7 @@ impl Command for BrokerRegistrationRequest {
         }
         let mut record = record_of(self);
         let mut batch = Batch::default();
-        // The same incarnation again: its registration is amended, and it stays as fenced as it was.
+        // The same incarnation is registering again, so amend its registration and keep its fencing state.
         let same = existing.as_ref().filter(|b| b.incarnation_id == self.incarnation_id);
         if let Some(broker) = same {
             record.broker_epoch = broker.epoch;
@@ -61,12 +62,13 @@ fn check(
     if request.cluster_id != state.config.cluster_id {
         return Err(ErrorCode::InconsistentClusterId);
     }
-    // Negative ids mean "nobody" elsewhere.
+    // Negative IDs mean "no broker" elsewhere.
     if request.broker_id < 0 {
         return Err(ErrorCode::InvalidRequest);
     }
     if let Some(broker) = existing.filter(|b| b.incarnation_id != request.incarnation_id) {
-        // Two processes with one id, or one that was restarted before its old session ended; that passes by itself.
+        // Either two processes share an ID, or the broker restarted before its old session expired, which resolves
+        // itself.
         if state.sessions.is_valid(broker, state.now, state.config.broker_session_timeout_ms) {
             return Err(ErrorCode::DuplicateBrokerRegistration);
         }
@@ -93,14 +95,14 @@ fn check(
     })
 }
 
-/// Ids that mean "none" or "lost" (Kafka: `DirectoryId.reserved`).
+/// Whether this is a reserved directory ID, such as "unassigned" or "lost" (Kafka: `DirectoryId.reserved`).
 fn is_reserved(directory: Uuid) -> bool {
     let bytes = directory.0;
     bytes[..15].iter().all(|&b| b == 0) && bytes[15] < 100
 }
 
-/// What a new incarnation means for the partitions of the old one. `previous_broker_epoch` comes from the file that
-/// only a clean stop leaves behind (KIP-966).
+/// Removes the previous incarnation from all ISRs, and from all ELRs if its shutdown was unclean.
+/// `previous_broker_epoch` comes from the clean shutdown marker (KIP-966).
 fn leave_behind(
     request: &BrokerRegistrationRequest,
     existing: Option<&BrokerRegistration>,

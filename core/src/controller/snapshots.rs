@@ -1,4 +1,5 @@
-//! When the state is written down as a snapshot, so that the log below it can go (KIP-630; Kafka: `SnapshotGenerator`).
+//! Decides when to snapshot the metadata, so that the log before the snapshot can be deleted (KIP-630; Kafka:
+//! `SnapshotGenerator`).
 
 use bytes::Bytes;
 
@@ -8,7 +9,7 @@ use crate::{
     seam::{Ctx, Time},
 };
 
-/// What a record costs in the log beside its value, about.
+/// The approximate size of a record in the log, excluding its value.
 const RECORD_OVERHEAD: u64 = 20;
 
 #[derive(Clone, Debug)]
@@ -26,7 +27,7 @@ impl Snapshots {
         self.bytes_since += records.iter().map(|r| r.len() as u64 + RECORD_OVERHEAD).sum::<u64>();
     }
 
-    /// The state came from a snapshot, so there is one.
+    /// Resets the counters after the state was loaded from a snapshot.
     pub(super) fn loaded(&mut self, now: Time) {
         *self = Self::new(now);
     }
@@ -35,7 +36,7 @@ impl Snapshots {
         self.last.plus_ms(config.metadata_log_max_snapshot_interval_ms)
     }
 
-    /// An interval of 0 means never; without records there is nothing new to keep.
+    /// The time of the next periodic snapshot. `None` if the interval is 0 or there are no new records.
     pub(super) fn deadline(&self, config: &NodeConfig) -> Option<Time> {
         (config.metadata_log_max_snapshot_interval_ms > 0 && self.bytes_since > 0).then(|| self.due_at(config))
     }
