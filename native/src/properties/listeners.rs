@@ -21,7 +21,7 @@ const PROTOCOLS: [&str; 4] = [PLAINTEXT, "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 pub(super) struct Listeners {
     pub(super) broker: Vec<Listener>,
     pub(super) controller: Vec<Listener>,
-    /// The broker's. Empty on a node without the broker role.
+    /// The broker's advertised listeners. Empty on a node without the broker role.
     pub(super) advertised: Vec<Listener>,
     pub(super) advertised_controller: Vec<Listener>,
     pub(super) inter_broker_name: String,

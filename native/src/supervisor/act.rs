@@ -1,4 +1,4 @@
-//! What people ask of the nodes: to kill, stop, start and pause them, and to cut the links between them.
+//! User actions on a real cluster: killing, stopping, starting and pausing nodes, and injecting link faults.
 
 use lab_core::{
     id::NodeId,
@@ -60,7 +60,7 @@ impl Supervisor {
                 Ok(())
             }
             Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => {
-                // A client of its own on a thread of its own, like any other client of the cluster.
+                // Run it as an ordinary Kafka client, on a blocking thread.
                 let bootstrap = self.layout.file.bootstrap.clone();
                 tokio::task::spawn_blocking(move || {
                     let _ = reply.send(admin::perform(&bootstrap, action).map_err(|failure| failure.to_string()));
@@ -73,7 +73,8 @@ impl Supervisor {
         let _ = reply.send(result);
     }
 
-    /// What the clients of a lesson do, if there are any. Gives the reply back if it is not theirs to give.
+    /// Forwards an action to the lesson's clients. Returns the reply channel if there are none, or if the action is not
+    /// for them.
     fn act_of_class(
         &self,
         action: &Action,
@@ -125,7 +126,7 @@ impl Supervisor {
         self.known(id).and_then(|node| if node.runs() { Ok(node) } else { Err(format!("node {id} is not running")) })
     }
 
-    /// Does something to the process of a running node, and says so.
+    /// Records `event` and applies `change` to the process of a running node.
     fn change_process(
         &mut self,
         id: NodeId,
@@ -133,7 +134,7 @@ impl Supervisor {
         change: impl FnOnce(&mut NodeProcess),
     ) -> Result<(), String> {
         self.running(id)?;
-        // First, so that nothing that follows from it is older: the cluster may be quicker than this process.
+        // Record the event first, so that it is older than its effects: the cluster may react faster than this process.
         self.happened(id, event);
         change(self.running(id)?);
         Ok(())
@@ -144,7 +145,7 @@ impl Supervisor {
         self.waiting.push(Waiting { node, for_end, until: Instant::now() + DONE_WITHIN, reply });
     }
 
-    /// Answers those who wait for this node to end, or to come up.
+    /// Completes the requests that are waiting for this node to exit or start.
     pub(super) fn settle(&mut self, id: NodeId, ended: bool, result: Result<(), String>) {
         for waiting in self.waiting.extract_if(.., |waiting| waiting.node == id && waiting.for_end == ended) {
             let _ = waiting.reply.send(result.clone());
@@ -187,7 +188,7 @@ impl Supervisor {
     }
 }
 
-/// Why an action is the simulator's alone.
+/// Returns the reason that an action is supported only in the simulator.
 fn unable(action: &Action) -> &'static str {
     match action {
         Action::PowerLoss { .. } => "it would have to cut the power of this machine; Kill ends the process",
@@ -198,8 +199,8 @@ fn unable(action: &Action) -> &'static str {
         | Action::AnotherConsumer { .. }
         | Action::RemoveConsumer { .. }
         | Action::TellConsumer { .. } => {
-            "its consumers are programs of your own: start one with kafka-lab consume TOPIC --group GROUP"
+            "its consumers are separate programs: start one with kafka-lab consume TOPIC --group GROUP"
         }
-        _ => "only the simulator can",
+        _ => "only the simulator supports it",
     }
 }

@@ -1,4 +1,5 @@
-//! The socket in the cluster's folder by which the command line reaches a running supervisor: one JSON line each way.
+//! The control socket in the cluster directory, through which the CLI reaches a running supervisor. Each request and
+//! reply is one JSON line.
 
 use std::{
     fs::{self, Permissions},
@@ -58,7 +59,8 @@ pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
     if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
 }
 
-/// Socket names are at most 108 bytes long; on Linux, a longer one goes through the open folder.
+/// Returns a usable path to the socket. Socket paths are limited to 108 bytes, so on Linux a longer one goes through
+/// the directory's file descriptor.
 fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
     let path = dir.join("control.sock");
     if path.as_os_str().len() < 100 {
@@ -68,18 +70,18 @@ fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
         return Err(Failure::new(format!("{} is too long for a socket", path.display()))
             .next("Choose a --dir of at most 86 bytes."));
     }
-    let folder = fs::File::open(dir).doing(|| format!("cannot use the folder {}", dir.display()))?;
+    let folder = fs::File::open(dir).doing(|| format!("cannot use the directory {}", dir.display()))?;
     let fd = std::os::fd::AsRawFd::as_raw_fd(&folder);
     Ok((PathBuf::from(format!("/proc/self/fd/{fd}/control.sock")), Some(folder)))
 }
 
-/// Serves the socket until the process ends. The folder's lock is held, so an old socket is nobody's.
+/// Serves the socket until the process exits. The caller holds the directory's lock, so an existing socket is stale.
 pub fn serve(dir: &Path, handle: Handle) -> Outcome {
     let (path, _folder) = socket_path(dir)?;
     let _ = fs::remove_file(&path);
-    let listener = UnixListener::bind(&path).doing(|| format!("cannot make {}", path.display()))?;
-    // Whoever can write here can kill processes: the owner only.
-    fs::set_permissions(&path, Permissions::from_mode(0o600)).doing(|| format!("cannot protect {}", path.display()))?;
+    let listener = UnixListener::bind(&path).doing(|| format!("cannot create {}", path.display()))?;
+    // Access to the socket allows killing processes, so restrict it to the owner.
+    fs::set_permissions(&path, Permissions::from_mode(0o600)).doing(|| format!("cannot set the permissions of {}", path.display()))?;
     let own_id = dir_id(dir);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
@@ -105,14 +107,14 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
     Ok(())
 }
 
-/// Asks the supervisor of the cluster in `dir`.
+/// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
 pub fn ask(dir: &Path, request: &Request) -> Outcome<Reply> {
     let none = || {
         Failure::new(format!("no cluster is running in {}", dir.display()))
-            .next("Start one with `kafka-lab up`, or say where it is with --dir.")
+            .next("Start one with `kafka-lab up`, or specify its directory with --dir.")
     };
     let mut stream = connect(dir).ok_or_else(none)?;
-    let what = || "the supervisor does not answer".to_owned();
+    let what = || "the supervisor did not respond".to_owned();
     stream.set_read_timeout(Some(Duration::from_secs(30))).doing(what)?;
     let mut line = serde_json::to_vec(&Addressed { request: request.clone(), dir: dir_id(dir) }).expect("plain data");
     line.push(b'\n');

@@ -1,4 +1,4 @@
-//! How everybody else reaches the supervising task: messages, and the handle that sends them.
+//! The supervising task's interface: its messages, and the handle that sends them.
 
 use std::{sync::Arc, time::Duration};
 
@@ -21,10 +21,10 @@ use crate::{
     node::channel::{KeptFrame, News},
 };
 
-/// The topics of a lesson are made within this.
+/// The timeout for creating a lesson's topics.
 const TOPICS_WITHIN: Duration = Duration::from_secs(30);
 
-/// Everything that reaches the supervising task.
+/// A message to the supervising task.
 #[derive(Debug)]
 pub(crate) enum Message {
     News(NodeId, u64, News),
@@ -32,16 +32,16 @@ pub(crate) enum Message {
     Act(Action, oneshot::Sender<Result<(), String>>),
     Status(oneshot::Sender<Status>),
     Figures(oneshot::Sender<Vec<NodeFigures>>),
-    /// One more or one fewer watches the page.
+    /// A change in the number of the page's viewers.
     Watchers(i32),
     Frame(EventId, oneshot::Sender<Option<KeptFrame>>),
-    /// Clients of this scenario, in place of those of another; or of none.
+    /// Replaces the lesson's clients with those of this scenario, or stops them if `None`.
     Lesson(Option<Box<Scenario>>),
-    /// News of those clients.
+    /// A report from the clients of the lesson with this number.
     Told(u64, class::Told),
 }
 
-/// A way to the supervising task.
+/// A handle to the supervising task.
 #[derive(Clone, Debug)]
 pub struct Handle {
     pub(crate) messages: mpsc::UnboundedSender<Message>,
@@ -49,14 +49,14 @@ pub struct Handle {
     pub events: broadcast::Sender<Arc<Vec<Event>>>,
     pub cluster_id: String,
     pub bootstrap: String,
-    /// What the page offers in the simulator and not here.
+    /// The simulator features that are unavailable on this cluster.
     pub cannot: Arc<[Cannot]>,
-    /// Every broker has been registered and unfenced.
+    /// Whether every broker has been registered and unfenced.
     pub(crate) ready: watch::Receiver<bool>,
 }
 
 impl Handle {
-    /// Does what a person asks; the error is a sentence for them.
+    /// Performs a user's action. The error is a message for the user.
     pub async fn act(&self, action: Action) -> Result<(), String> {
         let (reply, answer) = oneshot::channel();
         let gone = || "the cluster is being stopped".to_owned();
@@ -64,25 +64,25 @@ impl Handle {
         answer.await.unwrap_or_else(|_| Err(gone()))
     }
 
-    /// The bytes of a frame whose `Sent` event was seen lately, if its node still has them.
+    /// Returns the bytes of a frame with a recent `Sent` event, if its node still has them.
     pub async fn frame(&self, frame: EventId) -> Option<KeptFrame> {
         let (reply, answer) = oneshot::channel();
         self.messages.send(Message::Frame(frame, reply)).ok()?;
         answer.await.ok().flatten()
     }
 
-    /// Ends the clients of an earlier lesson, makes the topics of this one's scenario and starts its clients, whose groups
-    /// have committed nothing then.
+    /// Starts a lesson: stops the previous lesson's clients, creates the scenario's topics, deletes its old groups and
+    /// starts its clients.
     pub async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
         let (bootstrap, topics) = (self.bootstrap.clone(), scenario.clone());
         let gone = || "the cluster is being stopped".to_owned();
-        // Brokers that have just come up answer for topics late, and not always in time.
+        // Brokers that have just started respond slowly to topic requests, which may then time out.
         self.ready.clone().wait_for(|ready| *ready).await.map_err(|_| gone())?;
         self.messages.send(Message::Lesson(None)).map_err(|_| gone())?;
         let began = Instant::now();
         let make = move || loop {
             match prepare::create_topics(&bootstrap, &topics) {
-                // A cluster that comes up cannot make topics yet.
+                // Retry, because a starting cluster cannot create topics yet.
                 Err(_) if began.elapsed() < TOPICS_WITHIN => std::thread::park_timeout(PUBLISH),
                 result => return result.and_then(|()| prepare::forget_groups(&bootstrap, &topics)),
             }
@@ -98,21 +98,21 @@ impl Handle {
         answer.await.ok()
     }
 
-    /// What `/metrics` shows.
+    /// Returns the metrics of all nodes, for `/metrics`.
     pub async fn figures(&self) -> Vec<NodeFigures> {
         let (reply, answer) = oneshot::channel();
         let _ = self.messages.send(Message::Figures(reply));
         answer.await.unwrap_or_default()
     }
 
-    /// Views are refreshed, and nodes send events, while the guard lives.
+    /// Registers a viewer. Views are refreshed and nodes send events while the guard is alive.
     pub fn watch(&self) -> Watching {
         let _ = self.messages.send(Message::Watchers(1));
         Watching(self.messages.clone())
     }
 }
 
-/// Somebody watches.
+/// A guard that counts as one viewer until it is dropped.
 #[derive(Debug)]
 pub struct Watching(mpsc::UnboundedSender<Message>);
 
@@ -122,17 +122,17 @@ impl Drop for Watching {
     }
 }
 
-/// What a cluster of this machine's own processes cannot do.
+/// The page's features that are unavailable on a local cluster, with the reasons.
 pub(super) fn cannot() -> Vec<Cannot> {
     let cannot = |what: &str, why: &str| Cannot { what: what.into(), why: why.into() };
     vec![
-        cannot("rewind", "a real cluster runs in real time and cannot go back"),
+        cannot("rewind", "a real cluster runs in real time and cannot be rewound"),
         cannot("fork", "a real cluster cannot be copied while it runs"),
         cannot("power_loss", "it would have to cut the power of this machine"),
         cannot("load", "load comes from a Kafka client, such as kafka-producer-perf-test"),
         cannot(
             "flight",
-            "messages between processes take microseconds: each is shown for longer than it was under way",
+            "messages between processes take microseconds: each is shown for longer than it was in flight",
         ),
     ]
 }

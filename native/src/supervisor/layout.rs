@@ -29,7 +29,7 @@ use crate::{
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
 pub(super) const CONFIG_FILE: &str = "server.properties";
 
-/// What `up` was asked for.
+/// The cluster requested by `up`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wish {
     pub brokers: u16,
@@ -44,7 +44,7 @@ pub struct Wish {
 }
 
 impl Wish {
-    /// The shape of an existing cluster.
+    /// Describes an existing cluster's topology.
     pub(crate) fn stored(file: &ClusterFile) -> Self {
         let count = |other: NodeKind| file.nodes.iter().filter(|node| node.kind != other).count() as u16;
         let first = file.nodes.iter().find(|node| node.kind != NodeKind::Controller);
@@ -91,7 +91,7 @@ impl Wish {
     }
 }
 
-/// `cluster.json`.
+/// The content of `cluster.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterFile {
     pub cluster_id: String,
@@ -114,11 +114,11 @@ pub struct NodeEntry {
     pub address: String,
     /// Always `node-ID` in the cluster directory. The file stores it as a relative path.
     pub dir: PathBuf,
-    /// While the node runs.
+    /// The process ID, while the node is running.
     pub pid: Option<u32>,
 }
 
-/// A node's kind in the words of `process.roles`.
+/// Serializes a node's kind as a `process.roles` value.
 pub mod process_roles {
     use super::{Deserialize, NodeKind};
 
@@ -137,12 +137,12 @@ pub mod process_roles {
     pub fn deserialize<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<NodeKind, D::Error> {
         let said = String::deserialize(deserializer)?;
         let kinds = [NodeKind::Broker, NodeKind::Controller, NodeKind::Combined];
-        let wrong = || serde::de::Error::custom(format!("roles {said:?} are not those of a node"));
+        let wrong = || serde::de::Error::custom(format!("invalid node roles {said:?}"));
         kinds.into_iter().find(|kind| text(*kind) == said).ok_or_else(wrong)
     }
 }
 
-/// A value that is not Kafka's default.
+/// A setting that differs from Kafka's default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PresetEntry {
     pub key: String,
@@ -156,19 +156,19 @@ impl From<PresetEntry> for Preset {
     }
 }
 
-/// A cluster's folder, locked: two supervisors never share one.
+/// A cluster's directory, locked so that two supervisors never share it.
 #[derive(Debug)]
 pub struct Layout {
     pub dir: PathBuf,
     pub file: ClusterFile,
-    /// The folder was there before, with its data.
+    /// Whether the cluster already existed, with its data.
     pub existed: bool,
     _lock: File,
 }
 
 const HOST: &str = "127.0.0.1";
 
-/// Where a cluster lives when nobody says otherwise: `kafka-lab` under the user's data folder.
+/// The default cluster directory: `kafka-lab` in the user's data directory.
 pub fn default_dir() -> PathBuf {
     let base = directories::BaseDirs::new().map(|dirs| dirs.data_dir().to_owned());
     base.unwrap_or_else(|| PathBuf::from(".")).join("kafka-lab")
@@ -224,8 +224,8 @@ impl Layout {
         if !dir.join(CLUSTER_FILE).exists() {
             Self::check_wish(dir, wish)?;
         }
-        fs::create_dir_all(dir).doing(|| format!("cannot make the folder {}", dir.display()))?;
-        let dir = dir.canonicalize().doing(|| format!("cannot use the folder {}", dir.display()))?;
+        fs::create_dir_all(dir).doing(|| format!("cannot create the directory {}", dir.display()))?;
+        let dir = dir.canonicalize().doing(|| format!("cannot use the directory {}", dir.display()))?;
         let lock = lock(&dir)?;
         let there = read(&dir)?;
         let existed = there.is_some();
@@ -243,7 +243,7 @@ impl Layout {
         });
         let configs = configs.collect::<Outcome<Vec<_>>>()?;
         for (entry, config) in layout.file.nodes.iter().zip(configs) {
-            fs::create_dir_all(&entry.dir).doing(|| format!("cannot make {}", entry.dir.display()))?;
+            fs::create_dir_all(&entry.dir).doing(|| format!("cannot create {}", entry.dir.display()))?;
             confine::claim_linked_data(&entry.dir)?;
             let path = entry.dir.join(CONFIG_FILE);
             if fs::read(&path).ok().as_ref() != Some(&config) {
@@ -282,7 +282,7 @@ impl Layout {
         confine::claim_linked_data(&entry.dir)
     }
 
-    /// Held while an old cluster's files are removed; fails when the cluster still runs.
+    /// Takes the lock that is held while an old cluster's files are removed. Fails if the cluster is still running.
     pub fn lock_for_removal(dir: &Path) -> Outcome<File> {
         lock(dir)
     }
@@ -295,7 +295,7 @@ impl Layout {
         replace_file(&self.dir.join(CLUSTER_FILE), text.as_bytes())
     }
 
-    /// An existing cluster keeps its shape: to be asked for another is a misunderstanding to be cleared up.
+    /// Fails if the requested topology differs from that of the existing cluster, which cannot be changed.
     fn agree(&self, wish: &Wish) -> Outcome {
         let wanted = plan(&self.dir, wish)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
@@ -308,12 +308,12 @@ impl Layout {
             };
             let dir = self.dir.display();
             return Err(Failure::new(format!(
-                "{dir} holds a cluster of another shape\n  there:  {}\n  wanted: {}",
+                "{dir} holds a cluster with a different topology\n  existing:  {}\n  requested: {}",
                 list(&self.file),
                 list(&wanted)
             ))
             .next(
-                "Leave out the flags that differ, give another --dir, or begin anew with --fresh (its data is lost).",
+                "Omit the flags that differ, use another --dir, or start over with --fresh, which deletes its data.",
             ));
         }
         Ok(())
@@ -330,7 +330,8 @@ impl Layout {
         Ok(server_properties(&self.file, entry, wish).into_bytes())
     }
 
-    /// Formats the data folders that are not formatted yet: all of a new cluster's, or those a user has emptied.
+    /// Formats the data directories that are not formatted yet: all of a new cluster's, or those that a user has
+    /// emptied.
     pub fn format_nodes(&self) -> Outcome {
         for entry in &self.file.nodes {
             let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
@@ -341,7 +342,7 @@ impl Layout {
         Ok(())
     }
 
-    /// The nodes as addresses that other nodes connect to.
+    /// Returns every address at which a node can be reached, with its ID.
     pub fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
         let mut endpoints = Vec::new();
         for entry in &self.file.nodes {
@@ -404,7 +405,7 @@ fn lock(dir: &Path) -> Outcome<File> {
     let path = dir.join(".lock");
     confine::reject_link(&path)?;
     let file = File::options().create(true).truncate(false).write(true).open(&path);
-    let file = file.doing(|| format!("cannot use the folder {}", dir.display()))?;
+    let file = file.doing(|| format!("cannot use the directory {}", dir.display()))?;
     flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
         Failure::new(format!("a cluster is already running in {}", dir.display()))
             .next("`kafka-lab status` shows it; stop it first, or give another --dir and --port.")
@@ -416,7 +417,7 @@ fn controller_port(wish: &Wish, index: u16) -> u16 {
     wish.port.saturating_add(100).saturating_add(index)
 }
 
-/// Combined node ids count from one.
+/// Returns the 0-based index of a combined node, whose IDs start at 1.
 fn combined_index(entry: &NodeEntry) -> u16 {
     (entry.id.0 - 1) as u16
 }
@@ -432,16 +433,16 @@ fn voters(wish: &Wish) -> String {
     voters.collect::<Vec<_>>().join(",")
 }
 
-/// The cluster that was wished for.
+/// Plans the nodes and addresses of the requested cluster.
 fn plan(dir: &Path, wish: &Wish) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {
-        return Err(Failure::usage("a cluster has at least one broker and one controller"));
+        return Err(Failure::usage("a cluster needs at least one broker and one controller"));
     }
     if wish.brokers > 99 || wish.controllers > 99 {
         return Err(Failure::usage("at most 99 brokers and 99 controllers: their ids and ports would overlap"));
     }
     if u32::from(wish.port) + 100 + u32::from(wish.controllers.max(wish.brokers)) > 65_535 || wish.port == 0 {
-        return Err(Failure::usage(format!("--port {} leaves no room: ports up to {0}+199 are used", wish.port))
+        return Err(Failure::usage(format!("--port {} is out of range: ports up to {0}+199 are used", wish.port))
             .next("Choose a port from 1 to 65336. `kafka-lab dev --port 0` picks free ports."));
     }
     let entry = |id: u16, kind: NodeKind, port: u16| NodeEntry {
@@ -474,7 +475,7 @@ fn plan(dir: &Path, wish: &Wish) -> Outcome<ClusterFile> {
     })
 }
 
-/// What differs from Kafka's defaults so that a small cluster is usable.
+/// Returns the settings that differ from Kafka's defaults to make a small cluster usable.
 pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
     let copies = brokers.min(3).to_string();
     let mut wanted = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];

@@ -1,7 +1,8 @@
-//! A cluster of processes: starts them, watches them, does to them what people ask, and ends them in order.
+//! Supervises a cluster of node processes: starts and monitors them, applies users' actions, and shuts them down in
+//! order.
 //!
-//! One task owns all state and takes messages ([`Message`]); everybody else holds a [`Handle`]. "Paused" and "down" come
-//! from here, never from a node's last word.
+//! One task owns all state and processes [`Message`]s; all other code uses a [`Handle`]. The "paused" and "down" states
+//! come from the supervisor, never from a node's last report.
 
 mod act;
 mod confine;
@@ -39,11 +40,11 @@ use crate::{
     node::channel::{KeptFrame, News, Order},
 };
 
-/// How often watchers get a new view.
+/// The interval at which viewers get a new view.
 const PUBLISH: Duration = Duration::from_millis(150);
-/// A node that was asked for a report and does not answer is shown as it was.
+/// The timeout for a requested report, after which the node's previous report is used.
 const REPORT_WITHIN: Duration = Duration::from_millis(700);
-/// Who asked for a node to end or to come up is answered within this.
+/// The timeout for a request to stop or start a node.
 const DONE_WITHIN: Duration = Duration::from_secs(12);
 
 /// The supervising task's state.
@@ -57,25 +58,25 @@ pub struct Supervisor {
     publish_view: watch::Sender<Arc<ClusterView>>,
     events: broadcast::Sender<Arc<Vec<Event>>>,
     event_count: u64,
-    /// Events that go out with the next tick.
+    /// Events to be published on the next tick.
     untold: Vec<Event>,
     watchers: i32,
     waiting: Vec<Waiting>,
     asked: Vec<Asked>,
     frames: Vec<PendingFrame>,
-    /// Every broker has been registered and unfenced.
+    /// Whether every broker has been registered and unfenced.
     ready: watch::Sender<bool>,
     failed: Option<Failure>,
     recording: bool,
     metrics_port: Option<u16>,
     metrics_host: Option<String>,
-    /// The way to the clients of a lesson, and how many lessons there were.
+    /// The channel to the current lesson's clients (`class`), and a counter that identifies that lesson (`classes`).
     class: Option<mpsc::UnboundedSender<class::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
 }
 
-/// Somebody waits for a node to end or to come up.
+/// A request that is waiting for a node to exit or start.
 struct Waiting {
     node: NodeId,
     for_end: bool,
@@ -89,7 +90,7 @@ struct PendingFrame {
     reply: oneshot::Sender<Option<KeptFrame>>,
 }
 
-/// Somebody wants to know what the nodes say now.
+/// A status or metrics request that is waiting for the nodes' reports.
 struct Asked {
     missing: Vec<NodeId>,
     until: Instant,
@@ -144,12 +145,12 @@ impl Supervisor {
         (supervisor, handle)
     }
 
-    /// Starts all nodes and runs until `stop` resolves; then ends them. `on_ready` is called once, when every broker is
+    /// Starts all nodes, runs until `stop` resolves, then stops them. Calls `on_ready` once, when every broker is
     /// registered and unfenced.
     pub async fn run(mut self, stop: impl Future<Output = ()>, on_ready: impl FnOnce()) -> Outcome {
         self.layout.file.supervisor_pid = Some(std::process::id());
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
-        // Controllers first: brokers find a quorum when they look for one.
+        // Start the controllers first, so that the brokers find a quorum.
         let (controllers, brokers): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| !self.nodes[id].is_broker());
         for id in controllers.into_iter().chain(brokers) {
             if let Err(failure) = self.start(id) {
@@ -181,22 +182,22 @@ impl Supervisor {
         self.failed.map_or(Ok(()), Err)
     }
 
-    /// Where the page is, for `cluster.json`.
+    /// Sets the page's address, for `cluster.json`.
     pub fn set_http(&mut self, address: String) {
         self.layout.file.http = Some(address);
     }
 
-    /// Whether nodes that start from now on are recorded.
+    /// Sets whether nodes started from now on are recorded.
     pub fn set_recording(&mut self, recording: bool) {
         self.recording = recording;
     }
 
-    /// Where nodes that start from now on serve their own figures, counted from this port.
+    /// Sets the first of the ports on which nodes started from now on serve their metrics.
     pub fn set_metrics_port(&mut self, port: Option<u16>) {
         self.metrics_port = port;
     }
 
-    /// The address that those ports bind, instead of 127.0.0.1.
+    /// Sets the address that the metrics ports bind, instead of 127.0.0.1.
     pub(crate) fn set_metrics_host(&mut self, host: Option<String>) {
         self.metrics_host = host;
     }
@@ -209,7 +210,7 @@ impl Supervisor {
             Message::Status(reply) => self.ask(Reply::Status(reply)),
             Message::Figures(reply) => self.ask(Reply::Figures(reply)),
             Message::Frame(frame, reply) => {
-                // Who asks tells of both ways, so the id names the node that has the bytes.
+                // The requesting node reports both directions, so the event ID names the node that has the bytes.
                 if let Some(node) = self.nodes.get(&frame.node()).filter(|node| node.runs()) {
                     node.order(Order::Frame { frame });
                     self.frames.push(PendingFrame { frame, until: Instant::now() + REPORT_WITHIN, reply });
@@ -221,7 +222,7 @@ impl Supervisor {
                 let tell = move |told| drop(messages.send(Message::Told(me, told)));
                 let bootstrap = self.layout.file.bootstrap.clone();
                 self.clients.clear();
-                // The clients of the lesson before end with their sender.
+                // Dropping the old sender stops the previous lesson's clients.
                 self.class = scenario.map(|scenario| class::start(*scenario, bootstrap, self.clock, tell));
             }
             Message::Told(of, told) if of == self.classes => {
@@ -281,10 +282,10 @@ impl Supervisor {
         let expected = node.end_expected;
         let log = (node.log_path(), node.log_tail());
         node.ended();
-        info!("node {id} has ended: {how}");
+        info!("node {id} exited: {how}");
         if !expected {
             let end = format!("The end of {}:\n  {}", log.0.display(), log.1);
-            warn!("node {id} ended by itself ({how}). {end}");
+            warn!("node {id} exited unexpectedly ({how}). {end}");
             if !*self.ready.borrow() && self.failed.is_none() {
                 self.failed = Some(
                     Failure::new(format!("node {id} did not start. {end}"))
@@ -297,7 +298,7 @@ impl Supervisor {
         self.settle(
             id,
             false,
-            Err(format!("node {id} ended while it started. The end of {}:\n  {}", log.0.display(), log.1)),
+            Err(format!("node {id} exited during startup. The end of {}:\n  {}", log.0.display(), log.1)),
         );
         self.has_told(id);
         self.save();
@@ -324,14 +325,14 @@ impl Supervisor {
     fn tick(&mut self) {
         let now = Instant::now();
         for late in self.waiting.extract_if(.., |waiting| waiting.until < now) {
-            let what = if late.for_end { "has not ended yet" } else { "has not come up yet" };
+            let what = if late.for_end { "has not exited yet" } else { "has not come up yet" };
             let _ = late.reply.send(Err(format!("node {} {what}; `kafka-lab status` shows its state", late.node)));
         }
         self.answer();
-        // Dropped, they answer that the bytes are not kept.
+        // Dropping an expired request tells its caller that the frame is unavailable.
         self.frames.retain(|pending| pending.until > now);
         if !self.untold.is_empty() {
-            // Whoever listened may have gone just now.
+            // The last subscriber may just have disconnected.
             let _ = self.events.send(Arc::new(std::mem::take(&mut self.untold)));
         }
         if self.watchers > 0 {
@@ -339,7 +340,7 @@ impl Supervisor {
         }
     }
 
-    /// Has every node say what it believes, and answers when all have or when it has taken too long.
+    /// Requests a report from every responsive node, and replies once all have reported or the timeout expires.
     fn ask(&mut self, reply: Reply) {
         let alive = self.nodes.values().filter(|n| n.runs() && n.state != ProcessState::Paused);
         let missing: Vec<NodeId> = alive.map(NodeProcess::id).collect();
@@ -348,7 +349,7 @@ impl Supervisor {
         self.answer();
     }
 
-    /// The node has said all, or says no more.
+    /// Stops waiting for a node that has sent a full report or has exited.
     fn has_told(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
         self.answer();
@@ -359,7 +360,7 @@ impl Supervisor {
         let due: Vec<Asked> =
             self.asked.extract_if(.., |asked| asked.missing.is_empty() || asked.until < now).collect();
         for asked in due {
-            // Whoever asked may be gone.
+            // The caller may be gone.
             match asked.reply {
                 Reply::Status(reply) => drop(reply.send(self.status())),
                 Reply::Figures(reply) => drop(reply.send(self.figures())),
@@ -380,7 +381,7 @@ impl Supervisor {
         status
     }
 
-    /// What is known now.
+    /// Builds the cluster view from the latest reports.
     fn view(&self) -> ClusterView {
         let nodes = self.nodes.values().map(|node| NodeView {
             id: node.id(),
@@ -417,7 +418,7 @@ impl Supervisor {
         figures.collect()
     }
 
-    /// Every broker is registered, with the epoch it knows itself, and unfenced.
+    /// Whether every broker is unfenced and registered with its current broker epoch.
     fn all_ready(&self) -> bool {
         let view = self.view();
         let Some(active) = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref()) else {
@@ -430,7 +431,7 @@ impl Supervisor {
         })
     }
 
-    /// Something happened to a process or a link.
+    /// Records an event about a process or a link.
     fn happened(&mut self, node: NodeId, kind: EventKind) {
         let id = EventId::new(NodeId(0), self.event_count + 1);
         self.tell_events(vec![Event { id, at: self.clock.time(), node, cause: None, kind }]);
@@ -453,7 +454,8 @@ impl Supervisor {
     }
 }
 
-/// The first broker's is `first`; the others are as far from it as their listeners are from the first broker's.
+/// Returns a node's metrics port. Broker 1 uses `first`, and the other nodes have the same offsets from it as their
+/// listener ports.
 pub fn metrics_port(first: u16, node: NodeId) -> Outcome<u16> {
     let port = i32::from(first) + node.0 - 1;
     u16::try_from(port).map_err(|_| {

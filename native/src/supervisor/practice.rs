@@ -30,12 +30,12 @@ pub(crate) fn dir() -> PathBuf {
     layout::default_dir().with_file_name("kafka-lab-practice")
 }
 
-/// A first port from which this many clusters find all their ports free.
+/// Finds a base port from which `clusters` clusters have all their ports free.
 pub(crate) fn free_ports(brokers: u16, controllers: u16, clusters: u16) -> Outcome<u16> {
     let offsets = (0..brokers).chain((0..controllers).map(|i| 100 + i));
     let offsets: Vec<u16> = offsets.flat_map(|offset| (0..clusters).map(move |i| i * PORT_RANGE + offset)).collect();
     let free = |port: u16| offsets.iter().all(|offset| TcpListener::bind(("127.0.0.1", port + offset)).is_ok());
-    // Below the ports that outgoing connections get.
+    // Stay below the ephemeral port range.
     let mut tried = (0..200).map(|_| 21_000 + (crate::node::random_u64() % 10_000) as u16);
     tried.find(|&port| free(port)).ok_or_else(|| Failure::new("no free ports were found on 127.0.0.1"))
 }

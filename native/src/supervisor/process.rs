@@ -1,4 +1,4 @@
-//! One node as an operating-system process: started with a socket pair as its standard input, watched until it ends.
+//! One node as an operating-system process, started with a socket as its standard input and monitored until it exits.
 
 use std::{fs::File, os::fd::OwnedFd, os::unix::net::UnixStream as StdUnixStream, path::PathBuf, process::Stdio};
 
@@ -19,20 +19,20 @@ use crate::{
 /// The host and port on which a node serves its own metrics.
 type Metrics<'a> = (Option<&'a str>, u16);
 
-/// A node as its supervisor knows it.
+/// The supervisor's state for one node.
 #[derive(Debug)]
 pub(super) struct NodeProcess {
     pub(super) entry: NodeEntry,
     pub(super) state: ProcessState,
     pub(super) pid: Option<u32>,
-    /// Counts starts; news of an earlier process is ignored.
+    /// The number of starts, used to ignore messages from an earlier process.
     pub(super) start: u64,
     pub(super) orders: Option<mpsc::UnboundedSender<Order>>,
     pub(super) report: Option<Report>,
     pub(super) report_at: Time,
-    /// How long its log was when it was started.
+    /// The length of the node's log when it was started.
     log_from: usize,
-    /// Somebody asked for its end; else it ended by itself.
+    /// Whether the node was asked to stop or was killed, as opposed to exiting on its own.
     pub(super) end_expected: bool,
 }
 
@@ -68,7 +68,7 @@ impl NodeProcess {
     }
 
     fn command(&self, cluster_id: &str, origin_us: u64, record: bool, metrics: Option<Metrics<'_>>) -> Command {
-        // Linux can still start this program after its file was replaced. Elsewhere, the one on the PATH has to do.
+        // Linux can still start this program after its file was replaced. Elsewhere, fall back to the one on the PATH.
         let fallback = if cfg!(target_os = "linux") { "/proc/self/exe" } else { "kafka-lab" };
         let program = std::env::current_exe().ok().filter(|path| path.exists());
         let mut command = Command::new(program.unwrap_or_else(|| fallback.into()));
@@ -91,7 +91,7 @@ impl NodeProcess {
         command
     }
 
-    /// Starts the process; its news and its end come as messages.
+    /// Starts the process. Its reports and its exit arrive as messages on `tell`.
     pub(super) fn spawn(
         &mut self,
         cluster_id: &str,
@@ -125,7 +125,7 @@ impl NodeProcess {
             while let Some(news) = lines.next::<News>().await {
                 match news {
                     Ok(news) => drop(tell_news.send(Message::News(id, start, news))),
-                    Err(error) => tracing::warn!("node {id} said something that cannot be read: {error}"),
+                    Err(error) => tracing::warn!("cannot parse a message from node {id}: {error}"),
                 }
             }
         });
@@ -149,11 +149,11 @@ impl NodeProcess {
 
     pub(super) fn signal(&self, signal: Signal) -> bool {
         let pid = self.pid.and_then(|pid| Pid::from_raw(pid as i32));
-        // The process is reaped by a task of this thread, which then clears `pid`: the number is never another's.
+        // The process is reaped by a task on this thread, which then clears `pid`, so the PID cannot have been reused.
         pid.is_some_and(|pid| kill_process(pid, signal).is_ok())
     }
 
-    /// SIGTERM, and SIGCONT for one that is paused and would not notice it.
+    /// Sends SIGTERM, then SIGCONT so that a paused node can handle it.
     pub(super) fn ask_to_stop(&mut self) {
         self.end_expected = true;
         self.state = ProcessState::Stopping;
@@ -167,14 +167,14 @@ impl NodeProcess {
         }
     }
 
-    /// The process is gone.
+    /// Records that the process has exited.
     pub(super) fn ended(&mut self) {
         self.pid = None;
         self.orders = None;
         self.state = ProcessState::Down;
     }
 
-    /// The last lines of its log since it was started, for people to see why it ended.
+    /// Returns the last lines logged since the node started, to show why it exited.
     pub(super) fn log_tail(&self) -> String {
         let text = std::fs::read(self.log_path()).unwrap_or_default();
         let text = String::from_utf8_lossy(text.get(self.log_from..).unwrap_or_default());

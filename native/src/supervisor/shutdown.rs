@@ -1,4 +1,5 @@
-//! Ending all nodes within 10 seconds, whatever state they are in: brokers hand over first, then the controllers end.
+//! Stops all nodes within 10 seconds, whatever their state. Brokers hand over their partitions first, then the
+//! controllers stop.
 
 use std::time::Duration;
 
@@ -8,11 +9,11 @@ use tracing::warn;
 
 use super::{Message, Supervisor};
 
-/// Brokers may hand over for this long (a node gives up by itself after 6 s).
+/// The time allowed for the brokers' controlled shutdown. A node times out on its own after 6 s.
 const BROKERS_WITHIN: Duration = Duration::from_millis(6700);
-/// What still runs after this is killed.
+/// Nodes that are still running after this time are killed.
 const ALL_WITHIN: Duration = Duration::from_millis(9000);
-/// A killed process is reaped at once; this is for a kernel that is busy.
+/// The deadline for reaping killed processes. Reaping is normally immediate, so this matters only on a busy host.
 const REAPED_WITHIN: Duration = Duration::from_millis(9800);
 
 impl Supervisor {
@@ -34,7 +35,8 @@ impl Supervisor {
         nodes.for_each(super::process::NodeProcess::ask_to_stop);
     }
 
-    /// Goes on taking messages until the nodes that `which` names (by being brokers) have ended.
+    /// Keeps processing messages until the selected nodes have exited or the deadline passes. `which` receives whether
+    /// a node is a broker.
     async fn wait_until(&mut self, deadline: Instant, which: impl Fn(bool) -> bool) {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {
