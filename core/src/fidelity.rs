@@ -1,14 +1,15 @@
 //! The differences between the lab and Apache Kafka 4.3.1. The page displays these lists.
 //!
-//! Whoever simplifies something adds a line here in the same change; whoever builds it takes the line away.
+//! A change that introduces a simplification must add an entry here, and a change that removes one must delete its
+//! entry.
 
 use crate::{seam::Listener, wire::api::ApiKey};
 
-/// One thing that Kafka does otherwise.
+/// One difference from Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Simplification {
     pub area: Area,
-    /// What the lab does, and what Kafka does.
+    /// A description of the lab's behavior and of Kafka's.
     pub text: &'static str,
 }
 
@@ -20,7 +21,7 @@ pub enum Area {
     Replication,
     Clients,
     Configuration,
-    /// Not there at all.
+    /// Features that are not implemented.
     Missing,
 }
 
@@ -271,12 +272,13 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(Area::Missing, "Lesson questions always use a simulated cluster, even when the lesson runs on a real one."),
 ];
 
-/// The lines of one area, in order.
+/// Returns the entries of one area, in order.
 pub fn of_area(area: Area) -> impl Iterator<Item = &'static str> {
     SIMPLIFICATIONS.iter().filter(move |s| s.area == area).map(|s| s.text)
 }
 
-/// The differences between answers that `cargo xtask compare` knows: the APIs, and why. Its table is the one source.
+/// Returns the known differences between the lab's and Kafka's responses, as the affected APIs and the reason. Reads
+/// the same table as `cargo xtask compare`.
 pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)> {
     let lines = KNOWN_DIFFERENCES.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines.filter_map(|line| Some((line.split_once('|')?.0.trim(), line.rsplit_once('|')?.1.trim())))
@@ -284,7 +286,8 @@ pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)>
 
 const KNOWN_DIFFERENCES: &str = include_str!("known_differences.txt");
 
-/// Every request that this kind of listener answers, with its versions: `Fetch 4-18`. From the tables the server uses.
+/// Returns every API that this kind of listener serves, with its versions, such as `Fetch 4-18`. Uses the server's own
+/// tables.
 pub fn served(listener: Listener) -> Vec<String> {
     let name = |(key, versions): (ApiKey, std::ops::RangeInclusive<i16>)| {
         format!("{key:?} {}-{}", versions.start(), versions.end())

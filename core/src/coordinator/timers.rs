@@ -1,4 +1,4 @@
-//! The timers of coordinators: each has a name in its partition, and setting it again moves it (`CoordinatorTimer`).
+//! Coordinator timers, keyed by partition and name. Setting a timer again reschedules it (`CoordinatorTimer`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ impl<Name> Default for Timers<Name> {
 }
 
 impl<Name: Clone + Ord> Timers<Name> {
-    /// `cause`: the event by which it was set; what happens when it is due goes back to that.
+    /// Sets or reschedules a timer. `cause` is the event that set it, and is traced as the cause when it fires.
     pub fn set(&mut self, partition: i32, name: Name, at: Time, cause: Option<EventId>) {
         let id = (partition, name);
         if let Some((before, _)) = self.by_name.insert(id.clone(), (at, cause)) {
@@ -26,7 +26,7 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.due.insert((at, id));
     }
 
-    /// Forgets the timer of that name, if it is set.
+    /// Cancels the named timer, if it is set.
     pub fn cancel(&mut self, partition: i32, name: &Name) {
         let id = (partition, name.clone());
         if let Some((at, _)) = self.by_name.remove(&id) {
@@ -34,7 +34,7 @@ impl<Name: Clone + Ord> Timers<Name> {
         }
     }
 
-    /// Forgets the timers of a partition that are about something.
+    /// Cancels the partition's timers whose name satisfies `about`.
     pub fn cancel_all(&mut self, partition: i32, about: impl Fn(&Name) -> bool) {
         let gone = |(of, name): &(i32, Name)| *of == partition && about(name);
         self.by_name.retain(|id, _| !gone(id));
@@ -45,12 +45,12 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.due.first().map(|&(at, _)| at)
     }
 
-    /// When the timer of that name is due.
+    /// Returns the time at which the named timer is due.
     pub fn when(&self, partition: i32, name: &Name) -> Option<Time> {
         self.by_name.get(&(partition, name.clone())).map(|&(at, _)| at)
     }
 
-    /// Takes out one that is due.
+    /// Removes and returns the earliest timer, if it is due.
     pub fn pop(&mut self, now: Time) -> Option<((i32, Name), Option<EventId>)> {
         self.deadline().filter(|at| *at <= now)?;
         let (_, id) = self.due.pop_first()?;

@@ -1,4 +1,5 @@
-//! The disk as logic sees it: a page cache that is readable at once, and durability that is asked for.
+//! The disk interface of the state machines. Writes go to a page cache and are readable immediately; durability
+//! requires an explicit sync.
 
 mod mem;
 pub mod suite;
@@ -9,17 +10,17 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// A file opened through [`Disk::open`]; the number holds while the process lives.
+/// A handle from [`Disk::open`]. It does not outlive the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FileId(pub u32);
 
 impl FileId {
-    /// Leads to no file: all that is done with it fails, but closing it is fine.
+    /// An invalid handle. Closing it does nothing, and other operations fail.
     pub const NONE: Self = Self(u32::MAX);
 }
 
-/// A stretch of a file as it was when the slice was taken. `generation` changes with every truncation of the file: a
-/// driver that finds another generation when it comes to send must close the connection rather than send torn batches.
+/// A byte range of a file. The file's `generation` changes on every truncation. If it differs at send time, the driver
+/// must close the connection rather than send torn batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileSlice {
     pub file: FileId,
@@ -28,7 +29,7 @@ pub struct FileSlice {
     pub len: u32,
 }
 
-/// A piece of a frame: bytes in memory, or a stretch of a file, so that a native driver may copy file to socket.
+/// A part of a frame: bytes in memory, or a file range that a native driver can copy directly to the socket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
     Bytes(Bytes),
@@ -48,16 +49,16 @@ impl Part {
     }
 }
 
-/// What [`crate::seam::Output::Sync`] makes durable.
+/// The file that [`crate::seam::Output::Sync`] makes durable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SyncTarget {
-    /// The bytes of an open file.
+    /// The contents of an open file.
     File(FileId),
-    /// A file written by [`Disk::replace`] and its name: file, then directory.
+    /// A file written by [`Disk::replace`]: syncs its contents, then its directory entry.
     Path(String),
 }
 
-/// What a disk refuses. It is part of a recording, so it is data.
+/// A disk error. It is plain data, because recordings contain it.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum DiskError {
     #[error("no such file: {0}")]
@@ -71,7 +72,7 @@ pub enum DiskError {
 }
 
 impl DiskError {
-    /// Nothing is broken: what is refused now may be done later.
+    /// Whether the error is transient, so that a retry may succeed.
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::Full | Self::TooManyOpenFiles)
     }
@@ -79,22 +80,23 @@ impl DiskError {
 
 pub type DiskResult<T> = Result<T, DiskError>;
 
-/// Paths are relative, `/`-separated and never contain `..`. What was written is readable at once. A process crash
-/// loses nothing that was written; a power loss drops or tears what was not synced.
+/// A file system. Paths are relative, `/`-separated and never contain `..`. Writes are readable immediately. A process
+/// crash loses no written data; a power loss drops or tears unsynced data.
 pub trait Disk {
     /// Opens a file for reading and appending; creates it (and its directories) when missing.
     fn open(&mut self, path: &str) -> DiskResult<FileId>;
     fn close(&mut self, file: FileId);
     fn len(&self, file: FileId) -> DiskResult<u64>;
-    /// Appends the parts as one write and returns the position where it starts. A failed append leaves the length as it was.
+    /// Appends the parts as one write and returns its start position. A failed append leaves the length unchanged.
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64>;
-    /// Up to `len` bytes from `position`; fewer at the end of the file.
+    /// Reads up to `len` bytes from `position`, or fewer at the end of the file.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
-    /// Shortens the file and begins a new generation. After a power loss the old bytes may be back, but not beside a file that was
-    /// made later: logs count on a file system that journals both in their order, as Kafka's do.
+    /// Truncates the file and starts a new generation. A power loss may undo the truncation, but then also undoes any
+    /// later file creation: like Kafka's, these logs rely on a file system that journals both in order.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
-    /// Makes the file `len` long, with zeros behind what is written; 0 takes them away. They count for nothing while it is open,
-    /// and are part of it for whoever opens it after a crash. A disk that gains nothing by it does nothing.
+    /// Pads the file with zeros to `len` bytes; a `len` of 0 removes the padding. The padding is invisible while the
+    /// file is open, but is part of the file when it is reopened after a crash. Does nothing on a disk that would not
+    /// benefit.
     fn preallocate(&mut self, _file: FileId, _len: u64) -> DiskResult<()> {
         Ok(())
     }
@@ -106,15 +108,16 @@ pub trait Disk {
     }
     /// Sets the modification time. If that fails, the file keeps the time of its last write.
     fn set_modified_ms(&mut self, _file: FileId, _ms: i64) {}
-    /// Whole content of a small file.
+    /// Reads the whole of a small file.
     fn read(&self, path: &str) -> DiskResult<Bytes>;
-    /// Replaces a small file in one step (write aside, rename). With `durable`, the bytes reach the platter before the
-    /// rename does, so that after a power loss the file is either old or new; the rename itself needs a `Sync`.
+    /// Atomically replaces a small file by writing a temporary file and renaming it. With `durable`, the contents are
+    /// synced before the rename, so that a power loss leaves either the old or the new file. The rename itself needs a
+    /// `Sync`.
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()>;
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()>;
-    /// Removes a file or a directory with all in it. Missing is fine.
+    /// Removes a file, or a directory recursively. A missing path is not an error.
     fn remove(&mut self, path: &str) -> DiskResult<()>;
-    /// Names (not paths) directly in `dir`, sorted; empty when it does not exist. A directory exists as long as a file
-    /// lies in it or below: an empty one is listed by no disk.
+    /// Returns the sorted names (not paths) directly in `dir`, or none if it does not exist. A directory exists only
+    /// while it contains a file at some depth, so no implementation lists an empty one.
     fn list(&self, dir: &str) -> DiskResult<Vec<String>>;
 }

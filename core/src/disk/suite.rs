@@ -1,8 +1,8 @@
-//! What every disk promises, as one function that panics when a promise is broken. Both disks run it in their tests.
+//! A conformance test of the `Disk` contract, which panics on a violation. Both implementations run it in their tests.
 
 use super::{Disk, DiskError};
 
-/// Runs on an empty disk and leaves files behind.
+/// Runs the test. Requires an empty disk and leaves files behind.
 pub fn check(disk: &mut dyn Disk) {
     files_grow_and_shrink(disk);
     small_files_are_replaced_whole(disk);
@@ -44,7 +44,7 @@ fn files_grow_and_shrink(disk: &mut dyn Disk) {
     assert_eq!(disk.append(file, &[b"..."]), Ok(5));
     assert_eq!(disk.read_at(file, 0, 99).expect("inside"), "hello...");
 
-    // Large enough for every kind of chunk.
+    // Large enough to span several chunks.
     let large: Vec<u8> = (0..100_000_u32).map(|i| (i % 251) as u8).collect();
     let at = disk.append(file, &[&large[..70_000], &large[70_000..]]).expect("space");
     assert_eq!(disk.read_at(file, at + 60_000, 30_000).expect("inside"), large[60_000..90_000]);
@@ -69,7 +69,7 @@ fn small_files_are_replaced_whole(disk: &mut dyn Disk) {
     assert_eq!(disk.read("meta.properties").expect("written"), "v=2");
     disk.replace("deep/er/file", b"", false).expect("directories are made");
     assert_eq!(disk.read("deep/er/file").expect("written"), "");
-    // An open file keeps what it had.
+    // An open handle still sees the old content.
     let file = disk.open("meta.properties").expect("exists");
     disk.replace("meta.properties", b"other", false).expect("space");
     assert_eq!(disk.read_at(file, 0, 9).expect("still open"), "v=2");
@@ -87,13 +87,13 @@ fn names(disk: &mut dyn Disk) {
 
     let file = disk.open("t-0/a.log").expect("exists");
     disk.rename("t-0/a.log", "t-0/a.log.deleted").expect("a file");
-    disk.append(file, &[b"!"]).expect("an open file does not mind");
+    disk.append(file, &[b"!"]).expect("an open file survives a rename");
     assert_eq!(disk.read("t-0/a.log.deleted").expect("moved"), "t-0/a.log!");
     disk.rename("t-0", "t-0.gone-delete").expect("a directory");
     assert_eq!(disk.list("t-0").expect("missing is empty"), Vec::<String>::new());
     assert_eq!(disk.read("t-0.gone-delete/b.log").expect("moved with it"), "t-0/b.log");
     assert_eq!(disk.read("t-01/d").expect("only its neighbour moved"), "t-01/d");
-    disk.append(file, &[b"?"]).expect("an open file does not mind");
+    disk.append(file, &[b"?"]).expect("an open file survives a rename");
     assert!(matches!(disk.rename("t-0", "t-9"), Err(DiskError::NotFound(_))));
 
     disk.replace("hollow/in/file", b"", false).expect("space");

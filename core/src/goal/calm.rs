@@ -1,4 +1,4 @@
-//! Whether something is still under way. Much can be said of a cluster only once it has come to rest.
+//! Detects whether a cluster or group is quiescent. Many goals are meaningful only once it is.
 
 use super::{groups, paths};
 use crate::{
@@ -6,7 +6,8 @@ use crate::{
     view::{ClusterView, ConsumerView, GroupState, NodeView, PartitionView, ProcessState, RegistrationView},
 };
 
-/// Who runs serves, who is down is known to be, every copy on a broker that runs is in sync, and no link is cut or slow.
+/// Whether the cluster is quiescent: running brokers are unfenced, stopped brokers are fenced or shutting down, every
+/// replica on a running broker is in sync, and no link is cut or slow.
 pub(super) fn cluster(view: &ClusterView) -> bool {
     let Some(active) = view.active_controller().filter(|node| node.process == ProcessState::Alive) else {
         return false;
@@ -33,7 +34,7 @@ fn is_served(view: &ClusterView, p: &PartitionView) -> bool {
         && paths::leader(view, p).is_some_and(|leader| leader.is_leader && leader.leader_epoch == p.leader_epoch)
 }
 
-/// Its members are those of its consumers that run, and each has what this generation gave it.
+/// Whether the group is stable, its members are exactly its running consumers, and each is in the current generation.
 pub(super) fn group(view: &ClusterView, id: &str) -> bool {
     let Some(group) = groups::group(view, id) else { return false };
     let runs = |c: &&ConsumerView| c.group_id.as_deref() == Some(id) && c.process != ProcessState::Down;

@@ -1,4 +1,5 @@
-//! From an expression and the evidence to a value. Deterministic: no clock, no order of arrival, no randomness.
+//! Evaluates an expression against the evidence. Deterministic: the result does not depend on a clock, arrival order or
+//! randomness.
 
 use std::cmp::Ordering;
 
@@ -13,7 +14,7 @@ use super::{
 /// The work of a function call or a property, many of which summarize the whole view.
 const CALL_WORK: usize = 20;
 
-/// What names mean while an expression is evaluated.
+/// The evaluation context: the evidence, the variable bindings and the work budget.
 #[derive(Clone)]
 pub struct Scope<'a> {
     pub(super) evidence: &'a Evidence,
@@ -32,7 +33,7 @@ impl<'a> Scope<'a> {
         self
     }
 
-    /// Those without a name.
+    /// Evaluates the positional arguments.
     pub(super) fn values(&self, args: &[Arg]) -> Result<Vec<Value>, GoalError> {
         args.iter().filter(|a| a.name.is_none()).map(|a| a.value.value(self)).collect()
     }
@@ -48,12 +49,12 @@ impl Expr {
         thing(self, scope).map(Thing::plain)
     }
 
-    /// Of a list; what is not there has none.
+    /// Evaluates the expression as a list. `none` counts as an empty list.
     pub(super) fn items(&self, scope: &Scope<'_>) -> Result<Vec<Value>, GoalError> {
         match self.value(scope)? {
             Value::List(items) => Ok(items),
             Value::None => Ok(Vec::new()),
-            other => Err(GoalError::new(self.at, format!("{} is no list", other.kind()), "give a list here")),
+            other => Err(GoalError::new(self.at, format!("{} is not a list", other.kind()), "use a list here")),
         }
     }
 }
@@ -105,7 +106,7 @@ fn node<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, GoalError> {
             }
         },
         Node::Event { .. } => {
-            Err(GoalError::new(expr.at, "an event is not a value", "ask ever(...), count(...) or last(...) of it"))
+            Err(GoalError::new(expr.at, "an event is not a value", "pass it to ever(...), count(...) or last(...)"))
         }
         Node::Each { each, item, list, only } => {
             let mut out = Vec::new();
@@ -152,13 +153,13 @@ fn binary(at: usize, op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>) -> Result<Va
         (Value::Text(x), y) if op == Op::Add => Ok(format!("{x}{y}").into()),
         (Value::None, _) | (_, Value::None) => Ok(Value::None),
         _ => {
-            let problem = format!("{} and {} cannot be joined so", left.kind(), right.kind());
+            let problem = format!("this operator cannot combine {} and {}", left.kind(), right.kind());
             Err(GoalError::new(at, problem, "use numbers here"))
         }
     }
 }
 
-/// Comparing with what is not there is false, except for asking whether it is there.
+/// Evaluates a comparison, or returns `None` if `op` is not one. An ordering comparison with `none` is false.
 fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
     let order = left.order(right);
     Some(match op {
@@ -177,7 +178,7 @@ fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
     })
 }
 
-/// Whether something that happened is what an event expression asks for.
+/// Whether `fact` matches an event pattern with this name and these conditions.
 pub(super) fn fits(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
     let holds = |(c, wanted): &(&Condition, Value)| compare(c.op, &fact.field(&c.field), wanted) == Some(true);
     fact.name == name && conditions.iter().all(holds)

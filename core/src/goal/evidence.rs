@@ -1,7 +1,7 @@
-//! What has been seen of a cluster since a lesson began: the newest view, views that were given a name, and facts.
+//! The observed history of a cluster since a lesson began: the latest view, named views, and facts.
 //!
-//! Whoever watches a cluster feeds it: [`Evidence::observe`] after every stretch of time, [`Evidence::rewind`] when the
-//! person goes back. It never looks at a cluster by itself, so a real one and a simulated one are the same to it.
+//! The caller feeds it with [`Evidence::observe`] as time advances, and calls [`Evidence::rewind`] when the learner
+//! goes back in time. It never accesses a cluster itself, so it works the same for real and simulated ones.
 
 use std::collections::BTreeMap;
 
@@ -13,12 +13,12 @@ use crate::{
     view::ClusterView,
 };
 
-/// What the person did beside the cluster.
+/// The learner's actions that do not affect the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Learner {
-    /// Single steps through events.
+    /// Number of single steps taken through events.
     pub stepped: i64,
-    /// For each question answered: the text of the answer, and whether it was right.
+    /// The text of the answer to each answered question, and whether it was correct.
     pub answers: BTreeMap<String, (String, bool)>,
 }
 
@@ -28,21 +28,21 @@ pub struct Evidence {
     pub(super) marks: BTreeMap<String, ClusterView>,
     pub(super) facts: Vec<Fact>,
     pub learner: Learner,
-    /// Events looked at so far, as numbered by the world.
+    /// The number of the next event to observe, in the world's numbering.
     seen: u64,
-    /// What `held` asks about: the expression by its place in memory of text, and when it changed.
+    /// The conditions of `held(...)`, keyed by their structure, with the times at which each one's value changed.
     held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
 }
 
 impl Evidence {
-    /// Begins to watch: what was before `view` is not part of it. The view is the mark `start`.
+    /// Starts observing at `view`, which becomes the mark `start`. Earlier events are excluded.
     pub fn begin(view: &ClusterView) -> Self {
         let mut evidence = Self { view: view.clone(), seen: view.events, ..Self::default() };
         evidence.mark("start");
         evidence
     }
 
-    /// Gives the present view a name for `was(name)`.
+    /// Saves the current view under `name`, for `was(name)`.
     pub fn mark(&mut self, name: &str) {
         self.marks.insert(name.into(), self.view.clone());
     }
@@ -51,7 +51,7 @@ impl Evidence {
         self.marks.contains_key(name)
     }
 
-    /// Watches for how long the conditions of `held(...)` in this goal have been true.
+    /// Starts tracking how long each `held(...)` condition in `goal` has been true.
     pub fn watch(&mut self, goal: &Expr) {
         goal.visit(&mut |expr| {
             if let Node::Call { on: None, name, args } = &expr.node
@@ -63,7 +63,7 @@ impl Evidence {
         });
     }
 
-    /// Time went on: `events` are those since the last call, beginning with number [`Self::seen`].
+    /// Records a new view and the events since the last call, which must start at number [`Self::seen`].
     pub fn observe<'a>(&mut self, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.view = view.clone();
         for event in events {
@@ -83,12 +83,12 @@ impl Evidence {
         }
     }
 
-    /// Number of the next event wanted.
+    /// Returns the number of the next expected event.
     pub fn seen(&self) -> u64 {
         self.seen
     }
 
-    /// The person went back in time: what came later has not happened. `events` is the number of events until then.
+    /// Rewinds to `view`, discarding everything observed after it. `events` is the number of events up to that point.
     pub fn rewind(&mut self, view: &ClusterView, events: u64) {
         self.facts.retain(|fact| fact.event < events);
         self.seen = self.seen.min(events);
@@ -107,7 +107,7 @@ impl Evidence {
         &self.facts
     }
 
-    /// For how long a watched condition has been true without a break, in milliseconds.
+    /// Returns how long a watched condition has been continuously true, in milliseconds.
     pub(super) fn held_ms(&self, condition: &Expr) -> Option<u64> {
         let (_, changes) = self.held.get(&key(condition))?;
         let (since, holds) = changes.last()?;
@@ -119,19 +119,20 @@ impl Evidence {
         found.map_or(Value::None, |p| p.acks.as_str().into())
     }
 
-    /// The group of a reader.
+    /// Returns the consumer's group id.
     pub(super) fn group_of(&self, consumer: NodeId) -> Value {
         let found = self.view.consumers().find(|c| c.id == consumer).and_then(|c| c.group_id.as_deref());
         found.map_or(Value::None, Value::from)
     }
 
-    /// How long the application of a reader works on each record.
+    /// Returns the time that the consumer's application spends on each record.
     pub(super) fn processing_ms(&self, consumer: NodeId) -> Value {
         let found = self.view.consumers().find(|c| c.id == consumer);
         found.map_or(Value::None, |c| Value::Int(c.processing_ms as i64))
     }
 
-    /// How often applications of this group have worked off a record. Without a group: applications without one.
+    /// Counts how often the group's applications have processed a record. If `group` is `none`, counts applications
+    /// without a group.
     pub(super) fn processed(&self, group: &Value, partition: &TopicPartition, offset: i64) -> i64 {
         let same = |fact: &&Fact| {
             fact.name == "Processed"
@@ -142,7 +143,7 @@ impl Evidence {
         self.facts.iter().filter(same).count() as i64
     }
 
-    /// Size of the in-sync set when the newest fact was seen.
+    /// Returns the size of the ISR as of the latest fact.
     pub(super) fn isr_size(&self, partition: &TopicPartition) -> Value {
         let about =
             |fact: &&Fact| matches!(fact.name, "LeaderElected" | "IsrShrink" | "IsrExpand") && is(fact, partition);
@@ -156,7 +157,8 @@ impl Evidence {
         found.map_or(Value::None, |h| Value::Int(h.partition.isr.len() as i64))
     }
 
-    /// The epoch in which a leader appended this offset, as far as that was seen. Another broker may believe that it leads too.
+    /// Returns the epoch in which `leader` appended this offset, if that was observed. The broker must match, because
+    /// another may also consider itself the leader.
     pub(super) fn appended_epoch(&self, partition: &TopicPartition, leader: i32, offset: i64) -> Value {
         let covers = |fact: &&Fact| {
             fact.name == "Appended"
@@ -169,7 +171,7 @@ impl Evidence {
         self.facts.iter().rev().find(covers).map_or(Value::None, |fact| fact.field("epoch"))
     }
 
-    /// The key of a record that some replica still shows.
+    /// Returns a record's key, if the record is still in some replica's view.
     pub(super) fn key_at(&self, partition: &TopicPartition, offset: i64) -> Value {
         let replicas = self.view.nodes.iter().filter_map(|node| node.broker.as_ref()?.replica(partition));
         let record = replicas.flat_map(|r| &r.tail).find(|record| record.offset == offset);
@@ -182,7 +184,8 @@ pub(super) fn is(fact: &Fact, partition: &TopicPartition) -> bool {
         && fact.field("partition") == Value::Int(partition.partition.into())
 }
 
-/// Two expressions that read the same are the same condition, wherever they stand.
+/// Builds a key from the expression's structure, so that identical conditions match regardless of their position in the
+/// text.
 fn key(expr: &Expr) -> String {
     let mut key = String::new();
     expr.visit(&mut |e| {

@@ -1,6 +1,6 @@
-//! What an expression is, once it is read: pieces, each knowing where in the text it begins.
+//! The syntax tree of a goal expression, with source positions.
 
-/// A piece of a goal, and where in the text it begins.
+/// An expression and its start position in the text.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expr {
     pub(super) at: usize,
@@ -16,7 +16,7 @@ pub(super) enum Node {
     List(Vec<Expr>),
     /// A variable, or a property of the cluster.
     Name(String),
-    /// In a pattern: a variable, or else the word itself, as in `kind: isr`.
+    /// In a pattern: a variable if one has this name, otherwise a string literal, as in `kind: isr`.
     Bare(String),
     Field(Box<Expr>, String),
     Index(Box<Expr>, Box<Expr>),
@@ -74,7 +74,7 @@ pub(super) enum Op {
 }
 
 impl Op {
-    /// Text and how strongly it binds.
+    /// Each operator's text and precedence.
     pub(super) const ALL: [(&'static str, Self, u8); 14] = [
         ("||", Self::Or, 1),
         ("&&", Self::And, 2),
@@ -94,7 +94,7 @@ impl Op {
 }
 
 impl Expr {
-    /// The conditions that must all hold, each to be a box of its own: `a && b && c`.
+    /// Splits `a && b && c` into its clauses, each of which is shown as its own checkbox.
     pub fn clauses(&self) -> Vec<&Self> {
         match &self.node {
             Node::Binary(Op::And, a, b) => [a.clauses(), b.clauses()].concat(),
@@ -102,7 +102,7 @@ impl Expr {
         }
     }
 
-    /// Everything inside, outermost first.
+    /// Visits this expression and all its descendants in pre-order.
     pub(super) fn visit<'a>(&'a self, see: &mut dyn FnMut(&'a Self)) {
         see(self);
         self.for_each_child(&mut |child| child.visit(see));

@@ -1,8 +1,8 @@
-//! The language of goals: what a lesson wants to be true, and what a question asks, over views and events alone.
+//! The goal language: expressions for a lesson's goals and questions, evaluated over views and events.
 //!
-//! It sees [`crate::view::ClusterView`] and [`crate::trace::Event`] and nothing else, so one goal is checked in the
-//! simulator and on real processes. It is here and not with the lessons because its words are those of `view` and
-//! `trace`: whoever renames a field meets the compiler in the same crate.
+//! An expression sees only [`crate::view::ClusterView`] and [`crate::trace::Event`], so the same goal works in the
+//! simulator and on real processes. The module is in this crate, rather than with the lessons, because its names mirror
+//! `view` and `trace`: renaming a field there causes a compile error here.
 //!
 //! ```text
 //! ever(LeaderElected{kind: isr}) && lost(acks=all) == 0
@@ -12,9 +12,9 @@
 //! len(group("billing").members) == 5 && group("billing").owner("orders", 0) != none
 //! ```
 //!
-//! Read `expr` (what an expression is), `parse` (how it is read), `properties` and `functions` (what there is), `names`
-//! (what is said of a name that there is not), `facts` (events by the names that lessons use), `evidence` (what has been
-//! seen) and `eval`.
+//! Suggested reading order: `expr` (the syntax tree), `parse` (the parser), `properties` and `functions` (the
+//! built-ins), `names` (name checking), `facts` (events under their lesson names), `evidence` (the observed history)
+//! and `eval`.
 
 mod calm;
 mod eval;
@@ -43,7 +43,7 @@ pub use vocabulary::{Words, vocabulary};
 
 use thiserror::Error;
 
-/// What is wrong with an expression, where, and what to do about it.
+/// An error in an expression: its position, the problem and a hint for fixing it.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{problem}; {cure}")]
 pub struct GoalError {

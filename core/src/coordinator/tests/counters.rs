@@ -1,4 +1,4 @@
-//! The smallest coordinator that uses all of the runtime: counters by name, which can be told to end after a while.
+//! A minimal coordinator that exercises the whole runtime: named counters that can expire on a timer.
 
 use std::collections::BTreeMap;
 
@@ -19,14 +19,14 @@ pub(super) struct Counters {
     values: BTreeMap<String, i64>,
 }
 
-/// What a counter has come to; without a value it is gone.
+/// A record with a counter's new value, or a tombstone if the value is `None`.
 #[derive(Clone, Debug)]
 pub(super) struct Counted {
     pub name: String,
     pub value: Option<i64>,
 }
 
-/// Said to somebody, because of an event.
+/// A response to a client, with the event that caused it.
 #[derive(Clone, Debug)]
 pub(super) struct Answer {
     pub who: String,
@@ -43,7 +43,7 @@ impl Counters {
         );
     }
 
-    /// Nothing is written, and nothing is told that could still be lost.
+    /// Reads a counter. Appends no records, but responds only once earlier writes are committed.
     pub fn read(&mut self, env: &mut Env<Self>, who: &str, name: &str) {
         let text = self.values.get(name).map_or("none".into(), |value| format!("{name}={value}"));
         env.append(Vec::new(), answer(env, who, text));

@@ -1,17 +1,17 @@
-//! The runtime as text: `core/testdata/coordinator/*.txt`, with [`Counters`] for a coordinator and one partition, whose log is
-//! here. Lines are numbered, so that what comes of them later can name them. Of several commands in a line, the broker does what
-//! is asked of it after the last.
+//! Scripted tests of the coordinator runtime (`core/testdata/coordinator/*.txt`), with [`Counters`] as the coordinator
+//! and one partition whose log the harness holds. Lines are numbered, so that later output can refer to the line that
+//! caused it. If a line has several commands, the broker's effects run after the last.
 //!
-//! | command | what it does |
+//! | command | effect |
 //! |---|---|
-//! | `elect EPOCH`, `resign` | the broker leads the partition, or no longer |
-//! | `load` [`batches=N`] | replays the next batches of the log, or all |
-//! | `add WHO COUNTER N`, `read WHO COUNTER` | requests |
-//! | `end COUNTER MS`, `keep COUNTER` | sets a timer, or forgets it |
-//! | `replicate` | every in-sync replica has the whole log |
-//! | `lose` | what not every one has is gone |
-//! | `refuse ERROR` | the log does not take the next write |
-//! | `wait MS` | lets time pass |
+//! | `elect EPOCH`, `resign` | the broker gains or loses leadership of the partition |
+//! | `load` [`batches=N`] | replays the next N batches of the log, or all |
+//! | `add WHO COUNTER N`, `read WHO COUNTER` | sends a request |
+//! | `end COUNTER MS`, `keep COUNTER` | sets or cancels a timer |
+//! | `replicate` | advances the high watermark to the log end |
+//! | `lose` | truncates the log to the high watermark |
+//! | `refuse ERROR` | fails the next write |
+//! | `wait MS` | advances time |
 
 mod counters;
 
@@ -118,7 +118,7 @@ impl World {
         self.now_ms = until;
     }
 
-    /// Does what a broker does.
+    /// Acts as the broker: executes the runtime's effects until none remain.
     fn settle(&mut self) {
         loop {
             for partition in self.runtime.waiting() {

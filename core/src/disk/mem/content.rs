@@ -1,11 +1,11 @@
-//! What is in a file: bytes that clones share until one of them writes.
+//! File contents, stored as copy-on-write chunks.
 
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-/// Contents are kept in chunks of this many bytes. Only the last, unfinished chunk is copied when clones part, which they do at each
-/// sync and each keyframe.
+/// Chunk size in bytes. A write after a clone, which happens at every sync and keyframe, copies only the last, partial
+/// chunk.
 const CHUNK: usize = 4 << 10;
 
 /// Bytes in shared chunks: all but the last are full.
@@ -27,7 +27,7 @@ impl Content {
             tail.extend_from_slice(&bytes[..take]);
             bytes = &bytes[take..];
             if tail.len() == CHUNK {
-                // A copy, since the tail has grown by doubling and may have room for twice as much.
+                // Copy the bytes, because the tail grows by doubling and may have twice the capacity needed.
                 let full = Bytes::copy_from_slice(tail);
                 tail.clear();
                 Arc::make_mut(&mut self.chunks).push(full);
@@ -56,7 +56,7 @@ impl Content {
         out.freeze()
     }
 
-    /// Takes the chunks of `other` for its own where they are equal: from the end, back to those that it took before.
+    /// Replaces chunks with the equal chunks of `other`, working backwards until one differs or is already shared.
     pub(super) fn share(&mut self, other: &Self) {
         for at in (0..self.chunks.len().min(other.chunks.len())).rev() {
             let (own, others) = (&self.chunks[at], &other.chunks[at]);

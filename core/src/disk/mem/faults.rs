@@ -1,4 +1,4 @@
-//! What goes wrong with a disk: crashes, losses of power, no room, files that cannot be read, bits that rot.
+//! Disk fault injection: crashes, power loss, a full disk, unreadable files and bit rot.
 
 use super::{Content, MemDisk, is_under};
 use crate::{
@@ -7,15 +7,15 @@ use crate::{
 };
 
 impl MemDisk {
-    /// The process died: its open files are closed, everything it wrote is there.
+    /// Simulates a process crash: closes all open files and keeps all written data.
     pub fn process_crash(&mut self) {
         self.handles.clear();
         self.recount();
     }
 
-    /// The power failed. Everything synced is there; of the rest, any prefix of what was appended to a file may be
-    /// (sometimes with garbage where its last bytes should be), and the first so many of the creations, truncations, renames and
-    /// removals since the last sync of a path: journaling file systems keep their order.
+    /// Simulates a power loss. All synced data survives. Each file keeps a random prefix of its unsynced appends,
+    /// sometimes with garbage at the end. A random prefix of the creations, truncations, renames and removals since the
+    /// last path sync also survives, because journaling file systems keep them in order.
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
         self.handles.clear();
         let kept = random::index(rng, self.journal.len() + 1);
@@ -36,17 +36,17 @@ impl MemDisk {
         self.recount();
     }
 
-    /// From now on nothing can be appended (`true`), as on a full file system.
+    /// Sets whether writes fail as on a full file system.
     pub fn set_full(&mut self, full: bool) {
         self.full = full;
     }
 
-    /// Limits the bytes of all files together.
+    /// Limits the total size of all files.
     pub fn set_capacity(&mut self, bytes: Option<u64>) {
         self.capacity = bytes;
     }
 
-    /// Every access to `path` (or to what lies in it) fails from now on, with `why`; `None` heals it.
+    /// Makes every access to `path`, or to anything below it, fail with `why`. `None` clears the fault.
     pub fn break_file(&mut self, path: &str, why: Option<&str>) {
         match why {
             Some(why) => self.broken.insert(path.into(), why.into()),
@@ -54,7 +54,7 @@ impl MemDisk {
         };
     }
 
-    /// Changes a byte where it lies, durably: bit rot, for tests. Past the end nothing happens.
+    /// Durably overwrites one byte, to simulate bit rot in tests. Does nothing past the end of the file.
     pub fn corrupt(&mut self, path: &str, position: u64, byte: u8) {
         if let Some(file) = self.names.get(path).and_then(|file| self.files.get_mut(file)) {
             let mut bytes = file.content.read(0, usize::MAX).to_vec();
@@ -91,8 +91,8 @@ impl MemDisk {
     }
 }
 
-/// Keeps a random prefix of what was appended after the first `safe` bytes; one time in four its last bytes are garbage, as when a
-/// file grew on the platter before its bytes got there.
+/// Keeps a random prefix of the data after the first `safe` bytes. One time in four, its last bytes are zeroed, as when
+/// a file's size reaches the disk before its data.
 fn tear(content: &mut Content, safe: usize, rng: &mut fastrand::Rng) {
     let len = content.len();
     if len <= safe {

@@ -1,8 +1,8 @@
-//! A disk in memory that forgets like a real one.
+//! An in-memory disk that loses data as a real one does.
 //!
-//! What was written is readable at once and survives the death of the process ([`MemDisk::process_crash`]). What was
-//! not synced may be gone, or half there, when the power fails ([`MemDisk::power_loss`]): tails of files, truncations,
-//! and changes of names, in their order. Cloning is cheap, because contents are shared until one side writes.
+//! Writes are readable immediately and survive a process crash ([`MemDisk::process_crash`]). A power loss
+//! ([`MemDisk::power_loss`]) may drop or partially apply anything unsynced: file tails, truncations and directory
+//! changes, the last two in order. Cloning is cheap, because contents are copy-on-write.
 
 mod content;
 mod faults;
@@ -16,16 +16,17 @@ use bytes::Bytes;
 use self::content::Content;
 use super::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// A disk in memory. See the module.
+/// An in-memory [`Disk`]. See the module documentation.
 #[derive(Clone, Debug, Default)]
 pub struct MemDisk {
     files: BTreeMap<u64, MemFile>,
     names: BTreeMap<String, u64>,
-    /// The names as they would be found after a power loss: what directory syncs have made safe.
+    /// The directory entries that have been synced, and so survive a power loss.
     synced_names: BTreeMap<String, u64>,
-    /// Changes of names since then, in order: as on a journaling file system, a power loss keeps some first ones.
+    /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// Truncations are in the same journal: a file that was made after one does not survive without it.
+    /// Unsynced truncations, ordered with the journal: a file created after a truncation survives only if the
+    /// truncation does.
     cuts: Vec<Cut>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -39,20 +40,20 @@ pub struct MemDisk {
     clock_ms: Option<i64>,
 }
 
-/// A path leads to a file from now on, or to none.
+/// A directory change: the path now refers to this file, or to none.
 type NameChange = (String, Option<u64>);
 
-/// A truncation of what was synced.
+/// A truncation of synced data.
 #[derive(Clone, Debug)]
 struct Cut {
     file: u64,
     len: usize,
-    /// So many changes of names in the journal came before it.
+    /// Number of journal entries that precede it.
     after: usize,
 }
 
-/// So many changes of names wait for a sync; then the oldest half reaches the platter by itself, as it does after some
-/// seconds on a real disk. Each holds on to its file, in every keyframe.
+/// Maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it would after a few
+/// seconds on a real disk. The limit bounds memory, because each entry keeps its file alive in every keyframe.
 const JOURNAL: usize = 128;
 
 #[derive(Clone, Debug, Default)]
@@ -60,13 +61,13 @@ struct MemFile {
     content: Content,
     /// Content at the last sync.
     synced: Content,
-    /// This many bytes of `content` are those of `synced`: fewer than all of them after a truncation, and then a power
-    /// loss may bring the old bytes back.
+    /// Length of the prefix that `content` shares with `synced`. After a truncation it is less than the length of
+    /// `synced`, and a power loss may restore the old bytes.
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
-    /// Names and handles that lead to it now, and names that may lead to it after a loss of power. Without either it is
-    /// gone; counted, so that no change walks all files.
+    /// Reference counts: `present` counts current names and handles, and `durable` the names that may exist after a
+    /// power loss. The file is dropped when both are zero. Counting avoids scanning all files on each change.
     present: u32,
     durable: u32,
 }
@@ -83,7 +84,7 @@ impl MemDisk {
         Self::default()
     }
 
-    /// A disk with these files, all of them durable.
+    /// Creates a disk with these files, all durable.
     pub fn with_files(files: impl IntoIterator<Item = (String, Bytes)>) -> Self {
         let mut disk = Self::new();
         for (path, bytes) in files {
@@ -102,12 +103,13 @@ impl MemDisk {
         self.clock_ms = Some(wall_ms);
     }
 
-    /// Path and content of every file, in order of the paths.
+    /// Returns the path and content of every file, sorted by path.
     pub fn image(&self) -> Vec<(String, Bytes)> {
         self.names.iter().map(|(path, file)| (path.clone(), self.files[file].content.read(0, usize::MAX))).collect()
     }
 
-    /// Keeps once what files of the same path have in common on these disks, as replicas have. No content changes.
+    /// Deduplicates the memory of equal content in files with the same path on these disks, such as replicas. Contents
+    /// are unchanged.
     pub fn share<'a>(disks: impl Iterator<Item = &'a mut Self>) {
         let mut longest: BTreeMap<&str, Content> = BTreeMap::new();
         for Self { names, files, .. } in disks {
@@ -133,7 +135,7 @@ impl MemDisk {
             SyncTarget::Path(path) => {
                 self.check_broken(path)?;
                 let Some(&file) = self.names.get(path) else {
-                    // What was renamed away or removed: the directory still says so durably.
+                    // The path was renamed or removed. Syncing the directory makes that durable.
                     self.sync_names(usize::MAX);
                     return Ok(());
                 };
@@ -144,7 +146,7 @@ impl MemDisk {
         Ok(())
     }
 
-    /// Bytes of all files.
+    /// Returns the total size of all files.
     pub fn used(&self) -> u64 {
         self.used
     }
@@ -154,8 +156,8 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
     }
 
-    /// What of a file from `position` on would outlive a loss of power whatever happens, and the file's generation: while
-    /// that stays, bytes are only added.
+    /// Returns the file's generation and its bytes from `position` on that are certain to survive a power loss. Within
+    /// one generation, bytes are only appended.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
         let file = &self.files[self.names.get(path)?];
         Some((file.generation, file.content.read(position, file.safe.saturating_sub(position))))
@@ -171,7 +173,7 @@ impl MemDisk {
         Ok(&self.files[&file])
     }
 
-    /// `path` itself and what lies below it, found without looking at all names.
+    /// Returns `path` and all paths below it, without scanning every name.
     fn names_under(&self, path: &str) -> Vec<String> {
         let itself = self.names.get_key_value(path).into_iter();
         // `0` is the next character after `/`.
@@ -192,7 +194,7 @@ impl MemDisk {
         self.files.get_mut(&file).expect("names and handles point at files").set_synced();
     }
 
-    /// The first `count` changes of names are durable, and the truncations before the last of them.
+    /// Makes the first `count` directory changes durable, with the truncations that precede the last of them.
     fn sync_names(&mut self, count: usize) {
         let count = count.min(self.journal.len());
         for cut in std::mem::take(&mut self.cuts) {
@@ -235,7 +237,7 @@ impl MemDisk {
         }
     }
 
-    /// A name or a handle no longer leads to it.
+    /// Drops one reference to the file from a name or handle.
     fn release(&mut self, file: u64) {
         let held = self.files.get_mut(&file).expect("names and handles point at files");
         held.present -= 1;
@@ -262,7 +264,7 @@ impl MemDisk {
         }
     }
 
-    /// Counts anew what leads to each file, and drops what nothing leads to: after changes that touch all of them.
+    /// Recomputes all reference counts and drops unreferenced files. Used after changes that affect every file.
     fn recount(&mut self) {
         for file in self.files.values_mut() {
             (file.present, file.durable) = (0, 0);
@@ -279,7 +281,7 @@ impl MemDisk {
     }
 }
 
-/// `path` is `dir` or lies below it.
+/// Whether `path` is `dir` or is below it.
 fn is_under(path: &str, dir: &str) -> bool {
     path.strip_prefix(dir).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
@@ -386,7 +388,7 @@ impl Disk for MemDisk {
             return Err(DiskError::NotFound(from.into()));
         }
         for path in moved {
-            // The new name first: no crash finds neither.
+            // Link the new name first, so that a crash never leaves the file with neither name.
             self.link(format!("{to}{}", &path[from.len()..]), self.names[&path]);
             self.unlink(path);
         }
@@ -414,7 +416,7 @@ impl Disk for MemDisk {
                 names.push(name.into());
             }
         }
-        // A directory sorts by its slash among the paths, by its name alone here.
+        // Sort again: in path order, a directory's name is followed by a slash, which changes its position.
         names.sort();
         names.dedup();
         Ok(names)

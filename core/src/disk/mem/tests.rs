@@ -1,4 +1,4 @@
-//! What is kept, lost and torn, and that clones part ways.
+//! Tests of which data `MemDisk` keeps, loses and tears, and of clone independence.
 
 use super::*;
 use crate::disk::suite;
@@ -40,7 +40,7 @@ fn a_power_loss_keeps_what_was_synced() {
     }
 }
 
-/// Each of the things that may happen does happen under some seed.
+/// Every possible outcome occurs for some seed.
 #[test]
 fn a_power_loss_takes_what_was_not_synced() {
     let (mut lost, mut torn, mut kept, mut zeros) = (0, 0, 0, 0);
@@ -105,7 +105,7 @@ fn faults_are_errors_and_change_nothing() {
     assert_eq!(disk.read("d/a").unwrap(), "helloxy");
 }
 
-/// Or a log would come back with records that were cut off, and behind them those that took their place.
+/// Otherwise a log could recover with its truncated records, followed by the records that replaced them.
 #[test]
 fn a_file_made_after_a_truncation_does_not_survive_without_it() {
     let outcomes = (0..100).map(|seed| {
