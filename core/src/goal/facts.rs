@@ -1,4 +1,5 @@
-//! Events by the names that lessons use: what a person would say happened, rather than which machine traced it.
+//! Facts: trace events translated into the names that lessons use, which describe what happened rather than which
+//! component traced it.
 
 use super::{Value, evidence::Evidence, groups::member_name};
 use crate::{
@@ -8,10 +9,10 @@ use crate::{
     wire::error::ErrorCode,
 };
 
-/// One of [`EVENTS`], as it happened.
+/// One occurrence of an event type in [`EVENTS`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fact {
-    /// Number of the event it came from, counted from the beginning of the world.
+    /// Number of the source event, counted from the start of the world.
     pub event: u64,
     pub at: Time,
     pub name: &'static str,
@@ -30,23 +31,25 @@ impl Fact {
     }
 }
 
-/// What lessons call an event.
+/// An event type of the goal language.
 pub(super) struct Told {
     pub name: &'static str,
-    /// Beside `at_ms` and `at_us`, which are known of all. Topics are names, partitions, nodes and offsets are numbers.
+    /// The field names, besides `at_ms` and `at_us`, which every fact has. Topics are strings; partitions, nodes and
+    /// offsets are numbers.
     pub fields: &'static [&'static str],
-    /// How often a traced event was that: mostly never. `Evidence` is what was seen before.
+    /// Returns the fields of each fact that a trace event yields, usually none. `Evidence` holds the earlier history.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
-/// A row is a name, the traced events that it stands for, and its fields. With `each` it happened once for each item.
+/// Defines the event types. Each row has a name, the trace events that it matches, and its fields. With `each`, a row
+/// yields one fact per item.
 macro_rules! events {
     ($event:ident, $known:ident; $(
         $name:literal: $pattern:pat $(if $guard:expr)? => $(each $item:ident in $items:expr =>)? {
             $($field:ident: $value:expr),* $(,)?
         }
     )*) => {
-        /// Where one event has several names, they happened in this order.
+        /// All event types. If one trace event yields several facts, they are recorded in this order.
         #[allow(unused_variables)]
         pub(super) const EVENTS: &[Told] = &[$(Told {
             name: $name,
@@ -294,7 +297,7 @@ events! { event, known;
     }
 }
 
-/// What an event means to a lesson: nothing, one thing, or several. `known` is what was seen before it.
+/// Translates a trace event into zero or more facts. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
     let told =
         |told: &Told| (told.tell)(event, known).into_iter().map(|fields| (told.name, fields)).collect::<Vec<_>>();
@@ -309,25 +312,25 @@ fn names(partitions: &[TopicPartition]) -> Vec<String> {
     partitions.iter().map(ToString::to_string).collect()
 }
 
-/// At most this many records of one read become facts of their own.
+/// Limits the number of records in one read that become individual facts.
 const READ_MOST: i64 = 1000;
 
 fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(READ_MOST))
 }
 
-/// A server and a reader are two things to lose.
+/// Whether the event's node is a server. Stopping a server and stopping a client are different facts.
 fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }
 
-/// Fetches of records: those of brokers and consumers, not of the metadata log.
+/// Whether the frame belongs to a broker's or consumer's fetch of topic data, rather than of the metadata log.
 fn is_fetch(frame: &FrameFacts, known: &Evidence) -> bool {
     let is_controller = |end: NodeId| known.view.kind(end) == Some(NodeKind::Controller);
     frame.api_key == 1 && !frame.background && !is_controller(frame.from) && !is_controller(frame.to)
 }
 
-/// The client that did it: `P1`, `A`, as in views.
+/// Returns the name of the event's client as views show it, such as `P1` or `A`.
 fn client(event: &Event, known: &Evidence) -> String {
     known.view.known(event.node).map_or_else(|| known.view.name(event.node), |(_, name)| name.into())
 }

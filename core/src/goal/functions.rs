@@ -1,4 +1,4 @@
-//! The functions of the language. A row is a name, how it is written, and what it does.
+//! The built-in functions. Each row has a name, a usage string and an implementation.
 
 use std::cmp::Ordering;
 
@@ -14,26 +14,26 @@ use crate::client::partition_for_key;
 
 pub(super) struct Function {
     pub name: &'static str,
-    /// For errors.
+    /// The usage string shown in error messages.
     pub usage: &'static str,
-    /// Values without a name.
+    /// The minimum and maximum number of positional arguments.
     pub least: usize,
     pub most: usize,
-    /// How many of them, from the first on, are events and not values.
+    /// Number of leading arguments that are event patterns rather than values.
     pub patterns: usize,
     pub named: &'static [&'static str],
     pub gives: Gives,
     pub call: for<'a> fn(&Call<'_, 'a>) -> Given<'a>,
 }
 
-/// What a function comes to, as far as it matters for what may follow it.
+/// A function's static result type, which determines the properties that may follow it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Gives {
     Value,
     Cluster,
-    /// What it was given.
+    /// The type of its argument.
     Same,
-    /// One of the events that it was asked about; given a list, one of its values.
+    /// An event if the argument is an event pattern, or a value if it is a list.
     EventOrValue,
 }
 
@@ -63,7 +63,7 @@ impl Function {
 }
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    // About what happened.
+    // Functions of the history.
     function("ever", "ever(Event{field: value})", (1, 1), |c| plain(!c.happened(0)?.is_empty())).about_events(1),
     function("never", "never(Event{field: value})", (1, 1), |c| plain(c.happened(0)?.is_empty())).about_events(1),
     function("count", "count(Event{field: value})", (1, 1), |c| plain(c.happened(0)?.len())).about_events(1),
@@ -104,7 +104,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         plain(records::distinct_partitions(c.evidence(), &c.filter()?))
     })
     .named(&["topic", "key"]),
-    // About values.
+    // Functions of values.
     function("len", "len(list)", (1, 1), |c| {
         plain(match c.value(0)? {
             Value::Text(text) => text.chars().count(),
@@ -119,7 +119,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     function("sort", "sort(list)", (1, 1), |c| {
         let mut all = c.list(0)?;
-        // Sorting needs a total order, also where numbers and words are mixed.
+        // Sorting needs a total order, even when numbers and strings are mixed.
         all.sort_by(|a, b| a.kind().cmp(b.kind()).then_with(|| order(a, b)));
         plain(all)
     }),
@@ -168,7 +168,7 @@ fn order(a: &Value, b: &Value) -> Ordering {
     a.order(b).unwrap_or(Ordering::Equal)
 }
 
-/// What a function is given. How many values there are was checked when the expression was read.
+/// The arguments and scope of a function call. The argument count was checked at parse time.
 pub(super) struct Call<'e, 'a> {
     pub args: &'e [Arg],
     pub scope: &'e Scope<'a>,
@@ -200,18 +200,18 @@ impl<'a> Call<'_, 'a> {
         self.expr(i).items(self.scope)
     }
 
-    /// The items of the only list, or the values, but for those that are not there.
+    /// Returns the items of a single list argument, or else the arguments, without any that are `none`.
     fn present(&self) -> Result<Vec<Value>, GoalError> {
         let mut all = if self.args.len() == 1 { self.list(0)? } else { self.scope.values(self.args)? };
         all.retain(|value| *value != Value::None);
         Ok(all)
     }
 
-    /// The facts that an event expression asks for, in order.
+    /// Returns the facts that match the event pattern in argument `i`, in order.
     fn happened(&self, i: usize) -> Result<Vec<&'a Fact>, GoalError> {
         let event = self.expr(i);
         let Node::Event { name, conditions } = &event.node else {
-            return Err(GoalError::new(event.at, "this is no event", "write an event such as LeaderElected{}"));
+            return Err(GoalError::new(event.at, "expected an event", "write an event such as LeaderElected{}"));
         };
         let wanted: Result<Vec<_>, GoalError> =
             conditions.iter().map(|c| Ok((c, c.value.value(self.scope)?))).collect();
@@ -220,7 +220,7 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| fits(fact, name, &wanted)).collect())
     }
 
-    /// Of as many events or values as there are the one that is `wanted`.
+    /// Selects one of the matching events or list items. `wanted` maps their count to an index.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> Given<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.happened(0)?;
@@ -238,7 +238,7 @@ impl<'a> Call<'_, 'a> {
             match arg.name.as_deref() {
                 Some("topic") => filter.topic = Some(value),
                 Some("key") => filter.key = Some(value),
-                // acks=1 is a number to the parser and a word to Kafka.
+                // The parser reads `acks=1` as a number, but the setting is a string.
                 Some("acks") => filter.acks = Some(value.to_string().into()),
                 _ => {}
             }
@@ -255,7 +255,7 @@ fn was<'a>(call: &Call<'_, 'a>) -> Given<'a> {
     Ok(call.evidence().marks.get(&mark).map_or(Thing::Plain(Value::None), Thing::Cluster))
 }
 
-/// Milliseconds from the last of the first kind to the first of the second kind after it.
+/// Returns the milliseconds from the last fact in `from` to the first later fact in `to`.
 fn between(from: &[&Fact], to: &[&Fact]) -> Option<u64> {
     let start = from.last()?;
     let end = to.iter().find(|fact| fact.event > start.event)?;

@@ -1,4 +1,4 @@
-//! Consumer groups: what `group("billing")` and its members say of themselves, as their coordinator has it.
+//! The properties of `group("billing")` and its members, as the group's coordinator reports them.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,11 @@ use crate::{
     view::{ClusterView, GroupView, MemberView, ProcessState},
 };
 
-/// The letters of a UUID, and the hyphen before it: a member id is the `client.id`, or the `group.instance.id`, and one
+/// Length of a member id's suffix: a hyphen and a UUID, which follow the `client.id` or `group.instance.id`
 /// (`ClassicGroup.generateMemberId`).
 const UUID: usize = 37;
 
-/// What people call a member: its consumer's name, else its id without the part that is drawn.
+/// Returns a member's display name: its consumer's name, or else its id without the random suffix.
 pub(super) fn member_name(view: &ClusterView, id: &str) -> String {
     if let Some(consumer) = view.consumers().find(|c| c.member_id.as_deref() == Some(id)) {
         return consumer.name.clone();
@@ -31,7 +31,7 @@ pub(super) fn member(view: &ClusterView, group_id: &str, name: &str) -> Option<M
     group(view, group_id)?.members.into_iter().find(|member| member_name(view, &member.id) == name)
 }
 
-/// Names of those members that are `wanted`, in order. A group that nobody coordinates has none.
+/// Returns the sorted names of the members that satisfy `wanted`, or `None` if no broker coordinates the group.
 pub(super) fn member_names(view: &ClusterView, id: &str, wanted: fn(&&MemberView) -> bool) -> Option<Vec<String>> {
     let group = group(view, id)?;
     let mut names: Vec<String> =
@@ -40,7 +40,7 @@ pub(super) fn member_names(view: &ClusterView, id: &str, wanted: fn(&&MemberView
     Some(names)
 }
 
-/// Who reads a partition.
+/// Returns the name of the member that is assigned the partition.
 pub(super) fn owner(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<String> {
     let reads = |member: &MemberView| member.partitions.iter().any(|p| p.name == *partition);
     let owner = group(view, id)?.members.into_iter().find(reads)?;
@@ -51,7 +51,7 @@ pub(super) fn committed(view: &ClusterView, id: &str, partition: &TopicPartition
     group(view, id)?.committed.iter().find(|(p, _)| p == partition).map(|(_, offset)| *offset)
 }
 
-/// Of a partition that it neither reads nor has committed, a group has no lag.
+/// Returns the group's lag on a partition, or `None` if it has neither an assignment nor a committed offset for it.
 pub(super) fn lag(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<i64> {
     let committed = committed(view, id, partition);
     if committed.is_none() && owner(view, id, partition).is_none() {
@@ -61,13 +61,13 @@ pub(super) fn lag(view: &ClusterView, id: &str, partition: &TopicPartition) -> O
     Some((found.high_watermark - committed.unwrap_or(0)).max(0))
 }
 
-/// How many partitions the offsets of all groups are in.
+/// Returns the number of `__consumer_offsets` partitions.
 pub(super) fn offsets_partitions(view: &ClusterView) -> i32 {
     paths::of_topic(view, OFFSETS_TOPIC).len() as i32
 }
 
-/// For how long partitions that the group had shared out were read by nobody, added up over the partitions, since the
-/// evidence began. Only members that tell of themselves count: those of the simulator do.
+/// Returns the time for which the group's previously assigned partitions had no consumer, summed over partitions, since
+/// observation began. Counts only members that report their own state, as simulated consumers do.
 pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
     let mut readers: BTreeMap<String, Value> = BTreeMap::new();
     let start = evidence.marks.get("start").unwrap_or(&evidence.view);

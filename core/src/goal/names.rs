@@ -1,5 +1,5 @@
-//! Names in an expression: properties of things, functions, events and their fields. A name that does not exist is
-//! found when a lesson is read and not when a learner gets there, and the error says the nearest one that does.
+//! Name checking for properties, functions, events and event fields. An unknown name is reported when the lesson is
+//! loaded rather than when a learner reaches it, and the error suggests the closest known name.
 
 use super::{
     GoalError,
@@ -9,7 +9,7 @@ use super::{
     properties::{Kind, NOT_BUILT, of, property},
 };
 
-/// What an expression stands for; the first wrong name in it is the error.
+/// Checks all names in `expr` and returns its kind, or an error for the first invalid name.
 pub(super) fn check(expr: &Expr, scope: &mut Vec<String>) -> Result<Kind, GoalError> {
     match &expr.node {
         Node::None | Node::Bool(_) | Node::Int(_) | Node::Text(_) | Node::Bare(_) => Ok(Kind::Value),
@@ -26,7 +26,7 @@ pub(super) fn check(expr: &Expr, scope: &mut Vec<String>) -> Result<Kind, GoalEr
             for property in of(Kind::Cluster) {
                 known.push(property);
             }
-            GoalError::new(expr.at, format!("nothing here is called {name:?}"), nearest(name, known.iter().copied()))
+            GoalError::new(expr.at, format!("unknown name {name:?}"), nearest(name, known.iter().copied()))
         }),
         Node::Field(on, name) => {
             let kind = check(on, scope)?;
@@ -77,22 +77,22 @@ fn check_call(at: usize, name: &str, args: &[Arg], scope: &mut Vec<String>) -> R
     not_built(at, name)?;
     let Some(function) = function_of(name) else {
         let known = FUNCTIONS.iter().map(|f| f.name).chain(of(Kind::Cluster));
-        return Err(GoalError::new(at, format!("there is no function {name:?}"), nearest(name, known)));
+        return Err(GoalError::new(at, format!("unknown function {name:?}"), nearest(name, known)));
     };
     let misused = |at: usize, problem: String| Err(GoalError::new(at, problem, format!("write {}", function.usage)));
     let positional = args.iter().filter(|a| a.name.is_none());
     let count = positional.clone().count();
     if count < function.least || count > function.most {
-        return misused(at, format!("{name} does not take {count} values"));
+        return misused(at, format!("{name} does not take {count} arguments"));
     }
     for (arg, value) in args.iter().filter_map(|a| Some((a.name.as_ref()?, &a.value))) {
         if !function.named.contains(&arg.as_str()) {
-            return misused(value.at, format!("{name} has no {arg:?}"));
+            return misused(value.at, format!("{name} has no argument {arg:?}"));
         }
     }
     for arg in positional.take(function.patterns) {
         if !matches!(arg.value.node, Node::Event { .. }) && function.gives != Gives::EventOrValue {
-            return misused(arg.value.at, format!("{name} asks about an event"));
+            return misused(arg.value.at, format!("{name} expects an event"));
         }
     }
     Ok(match function.gives {
@@ -107,12 +107,12 @@ fn check_event(at: usize, name: &str, conditions: &[Condition], scope: &mut Vec<
     not_built(at, name)?;
     let Some(event) = EVENTS.iter().find(|event| event.name == name) else {
         let cure = nearest(name, EVENTS.iter().map(|event| event.name));
-        return Err(GoalError::new(at, format!("no event is called {name:?}"), cure));
+        return Err(GoalError::new(at, format!("unknown event {name:?}"), cure));
     };
     for condition in conditions {
         check(&condition.value, scope)?;
         if !event.fields.contains(&condition.field.as_str()) {
-            let problem = format!("{name} has no {:?}", condition.field);
+            let problem = format!("{name} has no field {:?}", condition.field);
             return Err(GoalError::new(
                 condition.value.at,
                 problem,
@@ -124,12 +124,12 @@ fn check_event(at: usize, name: &str, conditions: &[Condition], scope: &mut Vec<
 }
 
 fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
-    // What an event says differs from event to event, and a plain value may turn out to be one.
+    // The event type is not known statically, so accept a field of any event.
     if matches!(kind, Kind::Event) {
         let known = EVENTS.iter().flat_map(|event| event.fields.iter().copied()).chain(["at_ms", "at_us"]);
         return match known.clone().any(|field| field == name) {
             true => Ok(Kind::Value),
-            false => Err(GoalError::new(at, format!("no event says {name:?}"), nearest(name, known))),
+            false => Err(GoalError::new(at, format!("no event has a field {name:?}"), nearest(name, known))),
         };
     }
     if let Some(property) = property(kind, name) {
@@ -139,7 +139,7 @@ fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
     let other = if name.ends_with('(') { shown.to_string() } else { format!("{name}(") };
     if property(kind, &other).is_some() {
         let cure = if name.ends_with('(') { format!("write .{shown}") } else { format!("write .{shown}(...)") };
-        return Err(GoalError::new(at, format!("{shown:?} is not written so"), cure));
+        return Err(GoalError::new(at, format!("{shown:?} is used with the wrong syntax"), cure));
     }
     let what = match kind {
         Kind::Value => "a plain value",
@@ -160,14 +160,14 @@ fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
         Kind::Event => "an event",
     };
     let cure = match kind {
-        Kind::Value => "take it away".to_string(),
+        Kind::Value => "remove it".to_string(),
         Kind::Brokers => "write brokers[1], or len(brokers)".to_string(),
         _ => nearest(shown, of(kind)),
     };
-    Err(GoalError::new(at, format!("{what} has no {shown:?}"), cure))
+    Err(GoalError::new(at, format!("{what} has no property {shown:?}"), cure))
 }
 
-/// `did you mean "leader"?`, or all that there is.
+/// Builds a hint: `did you mean "leader"?`, or else a list of all known names.
 fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str> + Clone) -> String {
     match closest(name, known.clone()) {
         Some(best) => format!("did you mean {best:?}?"),
@@ -175,12 +175,12 @@ fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str> + Clone) -> Stri
             let mut all: Vec<&str> = known.collect();
             all.sort_unstable();
             all.dedup();
-            if all.is_empty() { "there are none".into() } else { format!("there are {}", all.join(", ")) }
+            if all.is_empty() { "there are none".into() } else { format!("expected one of {}", all.join(", ")) }
         }
     }
 }
 
-/// The known name that somebody may have meant.
+/// Returns the known name closest to `name`, if it is close enough to be a typo.
 pub(crate) fn closest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let (most, lower) = (1 + name.len() / 4, name.to_lowercase());
     // The distance is at least the difference in length, so a very long name costs no comparisons.
@@ -190,7 +190,7 @@ pub(crate) fn closest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> O
     close.filter(|(d, _)| *d <= most).map(|(_, best)| best)
 }
 
-/// How many letters must change (Levenshtein).
+/// Returns the Levenshtein distance.
 fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();

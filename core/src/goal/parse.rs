@@ -1,4 +1,4 @@
-//! From text to an expression. Total: any text gives an expression or an error, and nests no deeper than [`DEEP`].
+//! The parser. Any input yields an expression or an error, and nesting is limited to [`DEEP`] levels.
 
 use super::{
     GoalError,
@@ -6,11 +6,11 @@ use super::{
     limits, names,
 };
 
-/// How deep parentheses may go: far beyond what people write, far within the stack of a browser.
+/// Maximum nesting depth: far more than real goals need, and well within a browser's stack.
 const DEEP: usize = 40;
 
 impl Expr {
-    /// Reads an expression that may use `variables`. Every name in it is known and used as what it is.
+    /// Parses an expression that may use `variables`, and checks that every name exists and is used correctly.
     pub fn parse(text: &str, variables: &[&str]) -> Result<Self, GoalError> {
         limits::check_length(text)?;
         let mut parser = Parser { text, at: 0, depth: 0, scope: variables.iter().map(ToString::to_string).collect() };
@@ -69,13 +69,13 @@ impl<'a> Parser<'a> {
 
     fn unexpected(&mut self, wanted: &str) -> GoalError {
         let found = match self.peek() {
-            None => "the expression ends".to_string(),
+            None => "end of the expression".to_string(),
             Some(c) if c.is_alphanumeric() => {
-                format!("{:?} stands", self.rest().split(|c: char| !is_word(c)).next().unwrap_or_default())
+                format!("{:?}", self.rest().split(|c: char| !is_word(c)).next().unwrap_or_default())
             }
-            Some(c) => format!("{c:?} stands"),
+            Some(c) => format!("{c:?}"),
         };
-        GoalError::new(self.at, format!("{found} where something else belongs"), format!("write {wanted} here"))
+        GoalError::new(self.at, format!("unexpected {found}"), format!("write {wanted} here"))
     }
 
     fn word(&mut self) -> Option<&'a str> {
@@ -108,7 +108,7 @@ impl<'a> Parser<'a> {
     fn expr(&mut self, least: u8) -> Result<Expr, GoalError> {
         self.depth += 1;
         if self.depth > DEEP {
-            return Err(GoalError::new(self.at, "this nests too deep", "split it into two goals"));
+            return Err(GoalError::new(self.at, "the expression is nested too deeply", "split it into two goals"));
         }
         let mut left = self.unary()?;
         while let Some((text, op, strength)) = self.op().filter(|(.., strength)| *strength > least) {
@@ -126,7 +126,7 @@ impl<'a> Parser<'a> {
         let at = self.at;
         self.depth += 1;
         if self.depth > DEEP {
-            return Err(GoalError::new(at, "this nests too deep", "split it into two goals"));
+            return Err(GoalError::new(at, "the expression is nested too deeply", "split it into two goals"));
         }
         let node = if self.rest().starts_with('!') && !self.rest().starts_with("!=") {
             self.at += 1;
@@ -194,14 +194,14 @@ impl<'a> Parser<'a> {
                     }
                     _ if word.starts_with(|c: char| c.is_uppercase()) => {
                         self.want("{").map_err(|e| GoalError {
-                            cure: format!("write the event with braces, {word}{{}}, or begin the name small"),
+                            cure: format!("write the event with braces, {word}{{}}, or start the name in lowercase"),
                             ..e
                         })?;
                         Node::Event { name: word, conditions: self.conditions()? }
                     }
                     _ if self.take("{") => {
-                        let cure = format!("write {}{{...}}: events have capitals", capitals(&word));
-                        return Err(GoalError::new(at, format!("no event is written {word:?}"), cure));
+                        let cure = format!("write {}{{...}}: event names are capitalized", capitals(&word));
+                        return Err(GoalError::new(at, format!("{word:?} is not an event name"), cure));
                     }
                     _ => Node::Name(word),
                 }
@@ -217,12 +217,12 @@ impl<'a> Parser<'a> {
         let rest = self.rest();
         let end = rest
             .find('"')
-            .ok_or_else(|| GoalError::new(at, "this word has no end", "close it with a quotation mark"))?;
+            .ok_or_else(|| GoalError::new(at, "unterminated string", "close it with a quotation mark"))?;
         self.at += end + 1;
         Ok(rest[..end].to_string())
     }
 
-    /// A number, or a time in milliseconds: `3`, `250ms`, `5s`.
+    /// Parses a number, or a duration converted to milliseconds: `3`, `250ms`, `5s`.
     fn number(&mut self) -> Result<i64, GoalError> {
         let at = self.at;
         let rest = self.rest();
@@ -237,20 +237,20 @@ impl<'a> Parser<'a> {
             _ => {
                 return Err(GoalError::new(
                     at,
-                    format!("{unit:?} is no unit of time"),
-                    "write ms, s or min, or put a space or operator between",
+                    format!("{unit:?} is not a time unit"),
+                    "write ms, s or min, or put a space or operator after the number",
                 ));
             }
         };
         let number = rest[..digits].replace('_', "").parse::<i64>().ok().and_then(|n| n.checked_mul(scale));
-        number.ok_or_else(|| GoalError::new(at, "this number is too large", "numbers end at 2^63"))
+        number.ok_or_else(|| GoalError::new(at, "this number is too large", "use a number below 2^63"))
     }
 
-    /// After `[`.
+    /// Parses a list or a comprehension, after the `[`.
     fn list(&mut self) -> Result<Node, GoalError> {
         let mut items = Vec::new();
         while !self.take("]") {
-            // The variable of "for" is known before it is read.
+            // In a comprehension, this expression uses the `for` variable before it is declared.
             items.push(self.expr(0)?);
             if items.len() == 1 && self.take_word("for") {
                 let item = self.name()?;
@@ -279,7 +279,7 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// After `(`.
+    /// Parses an argument list, after the `(`.
     fn args(&mut self) -> Result<Vec<Arg>, GoalError> {
         let mut args = Vec::new();
         while !self.take(")") {
@@ -304,7 +304,7 @@ impl<'a> Parser<'a> {
         Ok(args)
     }
 
-    /// After `{`.
+    /// Parses an event pattern's conditions, after the `{`.
     fn conditions(&mut self) -> Result<Vec<Condition>, GoalError> {
         let mut conditions = Vec::new();
         while !self.take("}") {
@@ -326,12 +326,13 @@ impl<'a> Parser<'a> {
         Ok(conditions)
     }
 
-    /// A value in a pattern or after `name=`. A bare word that is no variable is meant literally: `kind: isr`. Which it is
-    /// is known only where it is evaluated: the variable of `[... for x in ...]` stands after its uses.
+    /// Parses a value in a pattern or after `name=`. A bare word that is not a variable is a string literal: `kind:
+    /// isr`. This is resolved during evaluation, because the variable of `[... for x in ...]` is declared after its
+    /// uses.
     fn operand(&mut self) -> Result<Expr, GoalError> {
         self.blank();
         let at = self.at;
-        // A word that begins large would be an event anywhere else; here it is a name: `reader: A`.
+        // A capitalized word is an event everywhere else, but here it is a name: `reader: A`.
         if let Some(word) = self.word().filter(|word| word.starts_with(|c: char| c.is_uppercase())) {
             let node = Node::Bare(word.to_string());
             return Ok(Expr { at, node });
@@ -345,14 +346,14 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// A bare name that is meant as itself: `was(start)`.
+/// Converts a bare name into a string literal, as in `was(start)`.
 fn literal(expr: &mut Expr) {
     if let Node::Name(word) = &expr.node {
         expr.node = Node::Text(word.clone());
     }
 }
 
-/// `record_processed` is `RecordProcessed`.
+/// Converts snake case to Pascal case: `record_processed` becomes `RecordProcessed`.
 fn capitals(word: &str) -> String {
     let part = |part: &str| part.chars().take(1).map(|c| c.to_ascii_uppercase()).chain(part.chars().skip(1)).collect();
     word.split('_').map(part).collect::<Vec<String>>().concat()

@@ -1,5 +1,5 @@
-//! Things of a view, and the way from one to the next: `t("orders").p(0).r(2).leo`. What each says of itself is in
-//! `properties`.
+//! The objects in a view and the paths between them, such as `t("orders").p(0).r(2).leo`. Their properties are defined
+//! in `properties`.
 
 use super::{
     Evidence, Fact, Learner, Value, groups,
@@ -14,7 +14,8 @@ use crate::{
     },
 };
 
-/// What an expression stands for while it is evaluated. Things that do not exist are `Plain(None)`.
+/// The result of evaluating a subexpression: a plain value or an object of the view. An object that does not exist is
+/// `Plain(None)`.
 #[derive(Clone)]
 pub(super) enum Thing<'a> {
     Plain(Value),
@@ -35,14 +36,14 @@ pub(super) enum Thing<'a> {
     Happened(&'a Fact),
 }
 
-/// What a property is given.
+/// The arguments of a property access, and the evidence.
 pub(super) struct Asked<'a> {
     pub evidence: &'a Evidence,
     pub args: Vec<Value>,
 }
 
 impl Asked<'_> {
-    /// The first, as a word.
+    /// Returns the first argument as a string.
     pub fn text(&self) -> String {
         self.args.first().map(ToString::to_string).unwrap_or_default()
     }
@@ -55,14 +56,14 @@ impl Asked<'_> {
         self.int(i)?.try_into().ok().map(NodeId)
     }
 
-    /// A topic and a number.
+    /// Returns the first two arguments as a topic and partition.
     pub fn partition(&self) -> Option<TopicPartition> {
         Some(TopicPartition::new(self.text(), self.int(1)?.try_into().ok()?))
     }
 }
 
 impl<'a> Thing<'a> {
-    /// As a plain value: a broker is its id, brokers are their ids.
+    /// Converts to a plain value. For example, a broker becomes its id, and `brokers` a list of ids.
     pub fn plain(self) -> Value {
         match self {
             Self::Plain(value) => value,
@@ -103,7 +104,7 @@ impl<'a> Thing<'a> {
         }
     }
 
-    /// What is behind a name, which ends in `(` if something was given with it. What is not there has nothing.
+    /// Returns the property `name`, which ends in `(` if it takes arguments. Every property of `none` is `none`.
     pub fn property(self, name: &str, asked: &Asked<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));
@@ -111,7 +112,7 @@ impl<'a> Thing<'a> {
         property(self.kind(), name).map_or(Self::Plain(Value::None), |property| (property.get)(self, asked))
     }
 
-    /// What is at `[index]`.
+    /// Returns the element at `[index]`.
     pub fn at(self, index: &Value) -> Self {
         let found = match self {
             Self::Brokers(view) => {
@@ -140,7 +141,7 @@ pub(super) fn active(view: &ClusterView) -> Option<&ControllerView> {
     view.active_controller()?.controller.as_ref()
 }
 
-/// What the active controller holds true of a broker.
+/// Returns the broker's registration on the active controller.
 pub(super) fn registration(view: &ClusterView, broker: NodeId) -> Option<&RegistrationView> {
     active(view)?.active.as_ref()?.brokers.iter().find(|b| b.id == broker)
 }
@@ -169,7 +170,7 @@ pub(super) fn leader<'a>(view: &'a ClusterView, p: &PartitionView) -> Option<&'a
     view.replica(NodeId(p.leader), &p.name)
 }
 
-/// How long ago a broker's replica was last caught up, as its leader sees it.
+/// Returns the time since the broker's replica was last caught up, according to its leader.
 pub(super) fn lag_ms(view: &ClusterView, broker: NodeId, replica: &ReplicaView) -> Option<u64> {
     let all = view.nodes.iter().filter_map(|n| n.broker.as_ref()).flat_map(|b| &b.replicas);
     let mut leaders = all.filter(|l| l.is_leader && l.name == replica.name);
@@ -180,7 +181,7 @@ pub(super) fn link(view: &ClusterView, a: NodeId, b: NodeId) -> Option<&LinkView
     view.links.iter().find(|l| (l.a, l.b) == (a, b) || (l.b, l.a) == (a, b))
 }
 
-/// A setting: the lab's own where it differs from Kafka's, else Kafka's default. Numbers come as numbers.
+/// Returns a setting: the lab's preset if there is one, otherwise Kafka's default. Numbers and booleans are parsed.
 pub(super) fn config(view: &ClusterView, key: &str) -> Value {
     let preset = view.presets.iter().find(|p| p.key == key).map(|p| p.value.clone());
     match preset.or_else(|| default_value(key)) {

@@ -1,4 +1,4 @@
-//! The properties of things. A row is a name and what it comes to; what is said of a wrong name is in `names`.
+//! The properties of each kind of object. Each row has a name and a getter. Errors for unknown names are in `names`.
 
 use super::{
     Value, calm, groups,
@@ -10,10 +10,10 @@ use crate::{
     view::{ProcessState, TransactionPhase},
 };
 
-/// What an expression stands for, as far as it matters for what may follow it.
+/// An expression's static type, which determines the properties that may follow it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A plain value, or not known before it is evaluated.
+    /// A plain value, or a type that is unknown until evaluation.
     Value,
     Cluster,
     Brokers,
@@ -35,16 +35,17 @@ pub enum Kind {
 
 pub(super) struct Property {
     pub of: Kind,
-    /// Those that are given something end in `(`.
+    /// The name, ending in `(` if the property takes arguments.
     pub name: &'static str,
     pub is: Kind,
     pub get: for<'a> fn(Thing<'a>, &Asked<'a>) -> Thing<'a>,
 }
 
-/// `name: value` comes to a plain value, `name is Kind: thing` to something that has properties itself, if it is there.
+/// Defines the properties. `name: value` yields a plain value; `name is Kind: thing` yields an optional object with its
+/// own properties.
 macro_rules! properties {
     ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
-        /// No row needs all that there is.
+        /// All properties. No getter uses every variable.
         #[allow(unused_variables)]
         const PROPERTIES: &[&[Property]] = &[$(&[$(Property {
             of: Kind::$of,
@@ -206,32 +207,32 @@ pub(super) fn property(of: Kind, name: &str) -> Option<&'static Property> {
     PROPERTIES.iter().copied().flatten().find(|property| property.of == of && property.name == name)
 }
 
-/// The names of what a thing has.
+/// Returns the property names of `kind`.
 pub(super) fn of(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
     of_written(kind).map(|name| name.trim_end_matches('('))
 }
 
-/// As [`of`]; those that are given something end in `(`.
+/// Like [`of`], but names of properties that take arguments end in `(`.
 pub(super) fn of_written(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
     PROPERTIES.iter().copied().flatten().filter(move |property| property.of == kind).map(|property| property.name)
 }
 
-/// What teachers ask about and this lab does not have, or has under another name, with what to do instead. Functions,
-/// events and names.
+/// Functions, events and names that lesson authors may try, but that are unsupported or named differently. Each has an
+/// error message and a hint.
 pub(super) const NOT_BUILT: &[(&str, &str, &str)] = &[
-    ("share", "share groups (KIP-932) are not built", "ask about a consumer group: group(\"billing\")"),
-    ("ShareState", "share groups (KIP-932) are not built", "ask about a consumer group: group(\"billing\")"),
-    ("LockExpired", "share groups (KIP-932) are not built", "ask about a consumer group: group(\"billing\")"),
-    ("Redelivered", "what is done twice is told by Processed", "write Processed{group: billing, times >= 2}"),
-    ("RecordProcessed", "goals call it Processed", "write Processed{group: billing, offset: 0}"),
-    ("record_processed", "goals call it Processed", "write Processed{group: billing, offset: 0}"),
-    ("redelivered", "it is a group that does records again", "write group(\"billing\").redelivered"),
-    ("skipped", "it is a group that skips records", "write group(\"billing\").skipped"),
-    ("txn", "it is a producer that has a transaction", "write prod(\"P1\").transaction"),
-    ("TxnAborted", "goals call it TransactionEnd", "write TransactionEnd{committed: false}"),
+    ("share", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
+    ("ShareState", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
+    ("LockExpired", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
+    ("Redelivered", "the Processed event reports redeliveries", "write Processed{group: billing, times >= 2}"),
+    ("RecordProcessed", "this event is named Processed in goals", "write Processed{group: billing, offset: 0}"),
+    ("record_processed", "this event is named Processed in goals", "write Processed{group: billing, offset: 0}"),
+    ("redelivered", "redelivered is a property of a group", "write group(\"billing\").redelivered"),
+    ("skipped", "skipped is a property of a group", "write group(\"billing\").skipped"),
+    ("txn", "the transaction is a property of a producer", "write prod(\"P1\").transaction"),
+    ("TxnAborted", "this event is named TransactionEnd in goals", "write TransactionEnd{committed: false}"),
     (
         "metric",
-        "goals do not know metrics",
-        "ask what the view says, such as prod(\"P1\").acked or group(\"billing\").lag",
+        "goals do not support metrics",
+        "use a property of the view, such as prod(\"P1\").acked or group(\"billing\").lag",
     ),
 ];

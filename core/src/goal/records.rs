@@ -1,4 +1,4 @@
-//! Records followed from the producer to the log and to a reader, put together from facts.
+//! Tracks records from producer to log to consumer, based on facts.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -8,18 +8,18 @@ use crate::{
     view::{ClusterView, ConsumerView, GroupView, PartitionView, ProcessState},
 };
 
-/// A record that the applications of a group did not work off exactly once.
+/// A record that a group's applications did not process exactly once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mishap {
     pub partition: TopicPartition,
     pub offset: i64,
     pub group: String,
-    /// Else the group has committed it, and nobody has done it.
+    /// Whether the record was processed more than once. If not, it was skipped: committed but never processed.
     pub is_done_again: bool,
 }
 
 impl Evidence {
-    /// The very records that `redelivered` and `skipped` of each group count.
+    /// Returns the records that each group's `redelivered` and `skipped` properties count.
     pub fn mishaps(&self) -> Vec<Mishap> {
         let mut mishaps = Vec::new();
         for group in self.view.groups() {
@@ -34,7 +34,7 @@ impl Evidence {
     }
 }
 
-/// Which records a question is about.
+/// Selects the records that a function applies to.
 #[derive(Default)]
 pub(super) struct Filter {
     pub topic: Option<Value>,
@@ -49,8 +49,9 @@ impl Filter {
     }
 }
 
-/// Acknowledged records that the present leader of their partition does not have. (offset, epoch) names a record: two
-/// logs that agree on it agree on everything before it (KIP-101). A partition without leader has lost nothing yet.
+/// Counts the acknowledged records that their partition's current leader does not have. Offset and epoch identify a
+/// record: two logs that agree on them agree on all earlier records (KIP-101). A partition without a leader counts as
+/// having lost nothing yet.
 pub(super) fn lost(evidence: &Evidence, filter: &Filter) -> i64 {
     let mut lost = 0;
     for ack in evidence.facts.iter().filter(|f| f.name == "ProduceAck" && filter.takes(f)) {
@@ -82,8 +83,8 @@ pub(super) fn lost(evidence: &Evidence, filter: &Filter) -> i64 {
     lost
 }
 
-/// Records that a topic holds more than once: one key, value and producer twice in a partition. Whether idempotence was
-/// missing is seen by it (KIP-98). A view shows the newest records of a log; older ones are not counted.
+/// Counts duplicates in a topic: records with the same key, value and producer in one partition, which indicate missing
+/// idempotence (KIP-98). Only the latest records of each log are in the view, so older ones are not counted.
 pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
     let of_topic = evidence.view.headline().into_iter().map(|h| h.partition).filter(|p| p.name.topic == topic);
     let in_partition = |p: PartitionView| {
@@ -95,7 +96,7 @@ pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
     of_topic.map(in_partition).sum()
 }
 
-/// Whether some reader got two records in another order than the one in which they were handed to the producers.
+/// Whether any consumer received two records in a different order than they were passed to the producers.
 pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     let sent = sending_order(evidence);
     let mut newest: BTreeMap<String, usize> = BTreeMap::new();
@@ -110,7 +111,7 @@ pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     false
 }
 
-/// How many partitions got records of this key (or of any).
+/// Counts the partitions that received records matching the filter.
 pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
     let mut found: Vec<(String, Option<i64>)> = evidence
         .facts
@@ -123,19 +124,19 @@ pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
     found.len() as i64
 }
 
-/// Records that applications of the group worked off more than once since the evidence began: after a crash the next one
-/// begins at the committed offset.
+/// Returns the records that the group's applications processed more than once since observation began, as when a
+/// consumer resumes from the committed offset after a crash.
 pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) -> Vec<Place> {
     let again = |fact: &&Fact| fact.name == "Processed" && fact.at <= view.at && fact.field("times") == Value::Int(2);
     evidence.facts.iter().filter(again).filter(|fact| fact.field("group") == Value::from(group)).map(place).collect()
 }
 
-/// Records that the group was given since the evidence began, has committed, and that no application of it has worked off:
-/// nobody will. Applications that take no time over a record are done with it at once, and tell nothing of that.
+/// Returns the records that were delivered to the group since observation began and committed, but never processed.
+/// Applications with no processing time are excluded, because they finish immediately and emit no `Processed` event.
 pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<Place> {
     let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
     let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);
-    // Who still runs comes to what it was given.
+    // A consumer that is still running will process the records that it received.
     let will_be_done = |given: &Fact| {
         let reader = given.field("reader");
         let is = |c: &&ConsumerView| reader == Value::from(c.name.as_str());
@@ -161,8 +162,8 @@ fn place(fact: &Fact) -> Place {
     (fact.field("topic").to_string(), fact.field("partition").as_int(), fact.field("offset").as_int())
 }
 
-/// Where each record ended up, and as which of all that were sent. A producer's records of a partition are acknowledged
-/// in the order in which it got them.
+/// Maps each record's location to its position in the overall send order. A producer's records for one partition are
+/// acknowledged in the order in which they were sent.
 fn sending_order(evidence: &Evidence) -> BTreeMap<Place, usize> {
     let mut waiting: BTreeMap<(String, String, Option<i64>), VecDeque<usize>> = BTreeMap::new();
     let mut sent = BTreeMap::new();

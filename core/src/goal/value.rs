@@ -1,8 +1,9 @@
-//! Plain values of the goal language: numbers, words, truths and lists of them.
+//! Plain values of the goal language: numbers, strings, booleans and lists.
 
 use std::{cmp::Ordering, fmt};
 
-/// What an expression comes to. `None` is what is not there: a partition without a leader, an event that never happened.
+/// The result of an expression. `None` represents absence, such as the leader of an offline partition or an event that
+/// never happened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Value {
     #[default]
@@ -14,7 +15,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// Only `true` is true; what is not there is not.
+    /// Whether this is `true`. Every other value, including `none`, is false.
     pub fn is_true(&self) -> bool {
         *self == Self::Bool(true)
     }
@@ -30,18 +31,18 @@ impl Value {
         }
     }
 
-    /// What kind of thing this is, for errors.
+    /// Returns the name of this value's type, for error messages. `sort` also orders mixed lists by it.
     pub(super) fn kind(&self) -> &'static str {
         match self {
             Self::None => "none",
-            Self::Bool(_) => "a truth",
+            Self::Bool(_) => "a truth value",
             Self::Int(_) => "a number",
             Self::Text(_) => "a word",
             Self::List(_) => "a list",
         }
     }
 
-    /// Numbers with numbers, words with words; anything else has no order.
+    /// Compares two numbers or two strings. Other pairs are unordered.
     pub(super) fn order(&self, other: &Self) -> Option<Ordering> {
         match (self, other) {
             (Self::Int(a), Self::Int(b)) => Some(a.cmp(b)),

@@ -1,4 +1,4 @@
-//! All there is to ask, as `kafka-lab lesson words` prints it for those who write lessons.
+//! The goal language reference that `kafka-lab lesson words` prints for lesson authors.
 
 use super::{
     facts::EVENTS,
@@ -6,14 +6,14 @@ use super::{
     properties::{Kind, of_written},
 };
 
-/// What a thing is called, and what can be asked of it.
+/// One section of the reference: a heading and the names under it.
 pub struct Words {
-    /// `a partition`, `functions`, `events`.
+    /// The heading, such as `a partition`, `functions` or `events`.
     pub of: &'static str,
     pub words: Vec<String>,
 }
 
-/// Every name of the language: of things by their kind, then functions as they are written, then events with their fields.
+/// Returns every name in the language: properties by object kind, then function usages, then events with their fields.
 pub fn vocabulary() -> Vec<Words> {
     let of_things = KINDS.iter().map(|&(of, kind)| Words { of, words: of_written(kind).map(String::from).collect() });
     let functions = FUNCTIONS.iter().map(|function| function.usage.to_owned()).collect();

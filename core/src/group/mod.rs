@@ -1,11 +1,11 @@
-//! Consumer groups, the classic protocol: who is a member, who reads which partition, and how far each group has read
-//! (Kafka: `GroupCoordinatorService`, `GroupMetadataManager`, `OffsetMetadataManager`).
+//! Consumer groups with the classic protocol: membership, partition assignment and committed offsets (Kafka:
+//! `GroupCoordinatorService`, `GroupMetadataManager`, `OffsetMetadataManager`).
 //!
-//! A broker coordinates the groups whose partition of `__consumer_offsets` it leads. A [`Shard`] holds the groups of one
-//! partition and stands upon the runtime of `coordinator`, which writes its records; only when every in-sync replica has them
-//! does anybody hear of what they hold.
+//! A broker coordinates the groups whose `__consumer_offsets` partition it leads. A [`Shard`] holds the groups of one
+//! partition and runs on the runtime in `coordinator`, which writes its records. Clients see the effect of a record
+//! only after every in-sync replica has it.
 
-// What a group leaves in the log.
+// The records that groups write to the log.
 pub mod record;
 
 // One group of the classic protocol, and the timers of groups.
@@ -25,7 +25,7 @@ mod offset_delete;
 mod offset_fetch;
 mod txn_offset_commit;
 
-// All of them.
+// The coordinator service across all partitions.
 pub mod effect;
 pub mod service;
 
@@ -47,13 +47,13 @@ pub use self::{
 pub use crate::deprecated::group::{client_error, coordinator, member, placement, timers};
 use crate::reply::Reply;
 
-/// The topic that coordinators keep their state in.
+/// The topic in which group coordinators store their state.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
-/// The member id of who has none yet.
+/// The member id that a client sends before it has been given one.
 pub const UNKNOWN_MEMBER_ID: &str = "";
 
-/// A group's client as its broker knows it: what goes into the list of members.
+/// The client that sent a JoinGroup request, with the details stored in its member entry.
 #[derive(Clone, Debug)]
 pub struct Caller {
     pub reply: Reply,
@@ -61,17 +61,17 @@ pub struct Caller {
     pub host: String,
 }
 
-/// What every step of a group may use.
+/// The context that is passed to every group operation.
 pub(crate) type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 
 impl Env<'_, '_> {
-    /// Answers at once.
+    /// Responds immediately, without waiting for a write.
     pub fn answer(&mut self, mut reply: Reply, answer: impl Into<Answer>) {
         reply.cause = self.ctx.out.cause();
         self.tell(Effect::Answer(reply, answer.into()));
     }
 
-    /// A fresh member id (`ClassicGroup.generateMemberId`).
+    /// Generates a new member id (`ClassicGroup.generateMemberId`).
     pub fn member_id(&mut self, prefix: &str) -> String {
         let mut bytes = [0_u8; 16];
         self.rng.fill(&mut bytes);
