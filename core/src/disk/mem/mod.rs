@@ -16,7 +16,7 @@ use bytes::Bytes;
 use self::content::Content;
 use super::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// An in-memory [`Disk`]. See the module documentation.
+/// An in-memory disk. See the module documentation.
 #[derive(Clone, Debug, Default)]
 pub struct MemDisk {
     files: BTreeMap<u64, MemFile>,
