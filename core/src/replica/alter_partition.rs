@@ -1,5 +1,5 @@
-//! Asking the controller for another ISR (KIP-497): all partitions that want one in one request, one request at a time
-//! (Kafka: `DefaultAlterPartitionManager`, `Partition.submitAlterPartition`).
+//! Proposes ISR changes to the controller (KIP-497). All pending changes go in one AlterPartition request, with one
+//! request in flight at a time (Kafka: `DefaultAlterPartitionManager`, `Partition.submitAlterPartition`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,16 +24,16 @@ use crate::{
     },
 };
 
-/// As Kafka waits before it asks again.
+/// The retry backoff, as in Kafka.
 const RETRY_MS: u64 = 50;
 
 #[derive(Clone, Debug, Default)]
 pub struct AlterPartitionManager {
-    /// Wanted and not yet sent.
+    /// Partitions with an ISR change that has not been sent yet.
     waiting: BTreeSet<PartitionKey>,
-    /// Sent and not yet answered, and what was asked.
+    /// The proposals in the request in flight, if any.
     asked: Option<BTreeMap<PartitionKey, Asked>>,
-    /// Nothing is asked before: the last answer was an error.
+    /// The end of the backoff after an error.
     not_before: Option<Time>,
 }
 
@@ -55,7 +55,7 @@ impl AlterPartitionManager {
 }
 
 impl ReplicaManager {
-    /// A follower fetched: should it join the ISR?
+    /// Proposes adding a follower to the ISR if its fetch shows that it has caught up.
     pub(super) fn maybe_expand_isr(
         &mut self,
         ctx: &mut Ctx,
@@ -73,7 +73,7 @@ impl ReplicaManager {
         self.alter_partition.waiting.insert(key);
     }
 
-    /// The timer: which of its in-sync replicas lag too far behind?
+    /// Proposes removing lagging followers from the ISR. Called by the periodic ISR check.
     pub(super) fn shrink_isr(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         let lag_max_ms = self.config.replica_lag_time_max_ms;
         let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return };
@@ -82,7 +82,7 @@ impl ReplicaManager {
         let super::partition::Role::Leader(leadership) = &mut partition.role else { return };
         let Some(pending) = leadership.shrinkage(self.local, leader_end, ctx.now.mono, lag_max_ms) else { return };
         if let IsrChange::Shrink { out, lag_ms } = &pending.change {
-            // Time alone led here: nothing that happened before in this input did.
+            // The timer caused this, not any earlier event of this input.
             ctx.out.note_because(None, || EventKind::IsrShrinkAsked {
                 partition: name.clone(),
                 out: out.clone(),
@@ -93,7 +93,7 @@ impl ReplicaManager {
         self.alter_partition.waiting.insert(key);
     }
 
-    /// The request to send now, if there is something to ask and no question is open.
+    /// Returns the next AlterPartition request, if changes are pending and no request is in flight or backing off.
     pub fn isr_question(&mut self, now: Time) -> Option<AlterPartitionRequest> {
         let questions = &mut self.alter_partition;
         if questions.asked.is_some() || questions.waiting.is_empty() || questions.not_before.is_some_and(|at| now < at)
@@ -117,9 +117,9 @@ impl ReplicaManager {
                     .into_iter()
                     .map(|(id, broker_epoch)| BrokerState { broker_id: id.0, broker_epoch })
                     .collect(),
-                // A leader takes its own log for the truth from its first moment on, so after an unclean election its
-                // first question also ends the recovery (Kafka: `Partition.makeLeader`, KIP-704). Otherwise the
-                // controller would refuse every larger ISR.
+                // A leader treats its own log as authoritative from the start, so after an unclean election its first
+                // request also ends recovery (Kafka: `Partition.makeLeader`, KIP-704). Otherwise the controller would
+                // reject every ISR expansion.
                 leader_recovery_state: RECOVERED,
                 partition_epoch,
             });
@@ -133,7 +133,7 @@ impl ReplicaManager {
         Some(AlterPartitionRequest { broker_id: self.local.0, broker_epoch: self.broker_epoch, topics })
     }
 
-    /// The controller's answer, or the reason why there is none.
+    /// Handles the controller's AlterPartition response, or the error that prevented one.
     pub fn isr_answered(
         &mut self,
         ctx: &mut Ctx,
@@ -153,7 +153,7 @@ impl ReplicaManager {
                 }
             }
         }
-        // Not answered: the question stands.
+        // Retry the proposals that the response did not cover.
         for (key, asked) in asked {
             if self.still_pending(key, &asked) {
                 self.ask_again(ctx, key);
@@ -169,7 +169,7 @@ impl ReplicaManager {
         })
     }
 
-    /// `Partition.handleAlterPartitionUpdate` and `handleAlterPartitionError`.
+    /// Handles the result for one partition (`Partition.handleAlterPartitionUpdate` and `handleAlterPartitionError`).
     fn one_answered(
         &mut self,
         ctx: &mut Ctx,
@@ -179,7 +179,7 @@ impl ReplicaManager {
         answer: &ResponsePartitionData,
     ) {
         if !self.still_pending(key, asked) {
-            // The metadata log was faster.
+            // The metadata log has already delivered a newer state.
             return;
         }
         let partition = self.partitions.get_mut(&key).expect("it is pending");
@@ -197,12 +197,13 @@ impl ReplicaManager {
                 self.advance_high_watermark(ctx, image, key);
                 self.touch(ctx, key);
             }
-            // The controller knows better who may be in the ISR: back to what it confirmed last.
+            // The controller did not apply the change, so revert to the last committed ISR.
             ErrorCode::IneligibleReplica | ErrorCode::OperationNotAttempted => {
                 leadership.pending = None;
                 self.advance_high_watermark(ctx, image, key);
             }
-            // It has news for us that the metadata log will bring. Until then the larger set stays in force.
+            // The controller has newer state, which the metadata log will deliver. Until then the maximal ISR stays in
+            // effect.
             ErrorCode::UnknownTopicOrPartition
             | ErrorCode::UnknownTopicId
             | ErrorCode::FencedLeaderEpoch

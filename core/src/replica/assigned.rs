@@ -1,4 +1,4 @@
-//! Which replicas this broker has, as the controller says: made, claimed from what was on the disk, and deleted
+//! Applies the controller's replica assignments: creates replicas, claims logs found on disk, and deletes replicas
 //! (`ReplicaManager.applyDelta`).
 
 use std::collections::BTreeMap;
@@ -18,8 +18,8 @@ use crate::{
     seam::Ctx,
 };
 
-/// What the controller spoke of and this broker has not done yet, with the event that told. Whatever has to go comes
-/// first: what comes may need its folder.
+/// Partitions whose metadata change has not been applied yet, with the causing event. Deletions sort first, because a
+/// new replica may need the same directory.
 pub(super) type Told = BTreeMap<(Fate, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,7 +29,7 @@ pub(super) enum Fate {
 }
 
 impl ReplicaManager {
-    /// The controller spoke of these partitions: see [`Self::catch_up`].
+    /// Queues partitions whose metadata changed, for [`Self::catch_up`].
     pub fn told(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
         let fate = |key: &PartitionKey| match image.partition_by_id(key.topic_id, key.partition) {
             Some(_) => Fate::There,
@@ -38,24 +38,24 @@ impl ReplicaManager {
         self.told.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
     }
 
-    /// Makes, changes and deletes replicas as the controller said, a bounded number in one step, so that with thousands of them
-    /// heartbeats and answers go out meanwhile. Kafka does it on a thread of its own; there too clients may know of a partition
-    /// before its leader does.
+    /// Applies a bounded number of queued changes, so that heartbeats and responses continue while thousands are
+    /// pending. Kafka does this on a separate thread; there too, clients may learn of a partition before its leader
+    /// does.
     pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         for _ in 0..STEP {
             let Some(((_, key), cause)) = self.told.pop_first() else { break };
-            // Siblings: none of these causes the next.
+            // Restore each change's own cause, since none of them causes the next.
             ctx.out.because(cause);
             self.apply(ctx, image, key);
         }
     }
 
-    /// There is more to do.
+    /// Whether queued changes remain.
     pub fn is_behind(&self) -> bool {
         !self.told.is_empty()
     }
 
-    /// The controller spoke of this partition, or its topic is gone.
+    /// Applies the current metadata of one partition, removing the replica if it is no longer assigned here.
     pub fn apply(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         let topic = image.topic_by_id(key.topic_id);
         let registration = topic.and_then(|t| t.partitions.get(&key.partition));
@@ -115,7 +115,7 @@ impl ReplicaManager {
             let high_watermark = self.checkpointed.take(name).unwrap_or(0);
             return Ok(Partition::new(key, name.clone(), dir, log, high_watermark, settings));
         }
-        // A folder of that name belongs to a topic that was deleted while this broker was away.
+        // An existing directory of this name belongs to a topic that was deleted while this broker was down.
         if let Some(&stale) = self.unclaimed_dirs.get(&dir) {
             self.drop_unclaimed(ctx.disk, stale);
         }
@@ -171,7 +171,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Removes what the controller does not know of, once the whole metadata log was read (Kafka: stray replicas).
+    /// Removes logs that are not assigned to this broker, once the whole metadata log has been read (Kafka: stray
+    /// replicas).
     pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         self.deferred.dirs.clear();
         let strays: Vec<PartitionKey> = self.unclaimed.keys().copied().collect();

@@ -1,5 +1,5 @@
-//! Choosing the dirtiest log and cleaning it, a step at a time (`LogCleaner.CleanerThread`, `LogCleanerManager`). There is one
-//! cleaner, as with Kafka's default of `log.cleaner.threads`.
+//! Selects the dirtiest log and compacts it step by step (`LogCleaner.CleanerThread`, `LogCleanerManager`). There is
+//! one cleaner, matching Kafka's default for `log.cleaner.threads`.
 
 use std::{collections::BTreeSet, ops::Bound};
 
@@ -24,12 +24,12 @@ use crate::{
 
 #[derive(Clone, Debug)]
 pub(super) struct LogCleaner {
-    /// Nobody else is looked at.
+    /// The compacted partitions, which are the only ones scanned.
     compacted: BTreeSet<PartitionKey>,
-    /// Looks at all compacted logs for the dirtiest.
+    /// The scan of all compacted logs for the dirtiest.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
-    /// The log that is to be cleaned as soon as it is durable.
+    /// The log to clean once its flush completes.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
     /// `log.cleaner.backoff.ms`, and the metadata offset at which it was read.
@@ -62,7 +62,7 @@ impl LogCleaner {
         }
     }
 
-    /// Whether the topic of a replica is compacted was found out, or has changed.
+    /// Records whether a replica's topic is compacted.
     pub(super) fn configured(&mut self, key: PartitionKey, is_compacted: bool) {
         if is_compacted {
             self.compacted.insert(key);
@@ -94,7 +94,7 @@ impl LogCleaner {
         if self.running.is_some() { Time::MAX } else { self.walk.next }
     }
 
-    /// A log is durable up to its end.
+    /// Resumes cleaning if the cleaner was waiting for this log's flush.
     pub(super) fn flushed(&mut self, key: PartitionKey, now: Time) {
         if self.awaited == Some(key) {
             (self.awaited, self.walk.next) = (None, now);
@@ -103,7 +103,7 @@ impl LogCleaner {
 }
 
 impl ReplicaManager {
-    /// Looks for the dirtiest log, and begins to clean it (`LogCleanerManager.grabFilthiestCompactedLog`).
+    /// Scans for the dirtiest log and starts cleaning it (`LogCleanerManager.grabFilthiestCompactedLog`).
     pub(super) fn tick_cleaner(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         self.cleaner.update_backoff(image, &self.config, now);
@@ -112,7 +112,7 @@ impl ReplicaManager {
         }
         let keys = self.cleaner.next();
         for &key in &keys {
-            // What is both compacted and deleted is deleted here, where nothing is cleaned meanwhile.
+            // Retention for `compact,delete` logs runs here, where it cannot overlap with a cleaning.
             self.delete_old_segments(ctx, key);
             self.look_for_dirt(ctx, key);
         }
@@ -145,7 +145,8 @@ impl ReplicaManager {
 
     fn begin_cleaning(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey, cleanable: Cleanable) {
         let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return };
-        // Holes are left only where recovery after a crash does not look for what is missing.
+        // Compaction leaves offset gaps, so clean only below the recovery point, where crash recovery does not mistake
+        // them for data loss.
         if partition.log.recovery_point() < cleanable.first_uncleanable_offset {
             self.cleaner.awaited = Some(key);
             return self.flush(ctx, key);
@@ -162,7 +163,7 @@ impl ReplicaManager {
         self.clean_on(ctx, Running { key, cleaning, job: None, syncs: BTreeSet::new(), cause });
     }
 
-    /// Takes the next step.
+    /// Runs the next step of a cleaning.
     fn clean_on(&mut self, ctx: &mut Ctx, mut running: Running) {
         let Some(partition) = self.partitions.get_mut(&running.key) else { return };
         match running.cleaning.step(&mut partition.log, ctx.disk) {
@@ -171,7 +172,7 @@ impl ReplicaManager {
                 self.cleaner.running = Some(running);
             }
             Ok(Step::Sync(targets)) => {
-                // After a crash, too, it has to be known that the log was durable this far.
+                // The recovery point must also survive a crash.
                 if let Err(error) = self.checkpoint_logs(ctx.disk, true) {
                     return self.cleaning_failed(ctx, running, &error);
                 }
@@ -185,7 +186,7 @@ impl ReplicaManager {
         }
     }
 
-    /// The result of a job.
+    /// Handles the result of a cleaning job.
     pub fn job_done(&mut self, ctx: &mut Ctx, token: Token, result: JobResult) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.job == Some(token)) else { return };
         let Some(partition) = self.partitions.get(&running.key) else { return };
@@ -193,7 +194,7 @@ impl ReplicaManager {
         let done = match result {
             JobResult::Cleaned(Ok(worked)) => running.cleaning.worked(&partition.log, ctx.disk, &worked),
             JobResult::Cleaned(Err(error)) => Err(unreadable(&error)),
-            JobResult::Validated(_) => unreachable!("the cleaner asked for something else"),
+            JobResult::Validated(_) => unreachable!("the cleaner submits only cleaning jobs"),
         };
         match done {
             Ok(()) => self.clean_on(ctx, running),
@@ -201,7 +202,7 @@ impl ReplicaManager {
         }
     }
 
-    /// A file of the cleaned segment is durable, or not.
+    /// Handles the sync result for a file of the cleaned segment.
     pub(super) fn cleaner_synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.syncs.remove(&token)) else { return };
         if let Err(error) = result {
@@ -229,15 +230,16 @@ impl ReplicaManager {
             records: cleaned.records_before,
             removed: cleaned.records_before - cleaned.records_after,
         });
-        // Lost, it is found out again by cleaning from the beginning.
+        // If the checkpoint is lost, the log is simply cleaned from the start again.
         let _ = self.checkpoint_cleaned(ctx.disk);
         self.changed(key);
-        // The names of the new files.
+        // Make the new files' names durable.
         self.flush(ctx, key);
         self.cleaner.walk.next = ctx.now.mono;
     }
 
-    /// What was written is removed. A disk without room may have some later; nothing was lost.
+    /// Aborts a cleaning and removes its files. A transient error such as a full disk loses nothing, so the partition
+    /// stays online.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
         let undone = partition.map_or(Ok(()), |partition| running.cleaning.give_up(&partition.log, ctx.disk));
@@ -246,12 +248,12 @@ impl ReplicaManager {
         }
     }
 
-    /// The log is about to be closed.
+    /// Aborts the cleaning of a log that is about to be closed.
     pub(super) fn stop_cleaning(&mut self, disk: &mut dyn Disk, key: PartitionKey) {
         if let Some(mut running) = self.cleaner.running.take_if(|running| running.key == key)
             && let Some(partition) = self.partitions.get(&key)
         {
-            // What stays there is removed by the next start.
+            // The next startup removes any leftover files.
             let _ = running.cleaning.give_up(&partition.log, disk);
         }
     }
@@ -263,14 +265,15 @@ impl ReplicaManager {
         (self.cleaner.walk.next, self.cleaner.is_closed) = (Time::MAX, true);
     }
 
-    /// `cleaner-offset-checkpoint`: how far each log was cleaned, of those that ever were.
+    /// Writes `cleaner-offset-checkpoint`: the cleaned offset of every log that has been cleaned.
     pub(super) fn checkpoint_cleaned(&self, disk: &mut dyn Disk) -> DiskResult<()> {
         let kept = self.checkpointed.cleaned.iter().map(|(name, &offset)| (name, offset));
         let live = self.partitions.values().filter_map(|p| Some((&p.name, p.log.cleaned_to()?)));
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// A log was cut off, perhaps where it was clean: what comes there next is not (`maybeTruncateCheckpoint`).
+    /// Updates the cleaner checkpoint after a truncation, which may have reached into the cleaned part of the log
+    /// (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

@@ -1,5 +1,5 @@
-//! DeleteRecords: the leader moves the start of its log, and answers when every live replica has moved its own
-//! (`ReplicaManager.deleteRecords`, `DelayedDeleteRecords`, KIP-107). The segments go at the next look at retention.
+//! DeleteRecords: the leader advances its log start offset and responds once every live replica has done the same
+//! (`ReplicaManager.deleteRecords`, `DelayedDeleteRecords`, KIP-107). The next retention check deletes the segments.
 
 use super::{
     PartitionKey,
@@ -19,11 +19,11 @@ use crate::{
     },
 };
 
-/// Instead of an offset: all that is committed.
+/// The special offset that deletes all records below the high watermark.
 const HIGH_WATERMARK: i64 = -1;
 const NO_LOW_WATERMARK: i64 = -1;
 
-/// What to delete of one topic, or why nothing.
+/// The requested deletions in one topic, or the error for that topic.
 #[derive(Clone, Debug)]
 pub struct PlannedDeletion {
     pub name: String,
@@ -32,8 +32,8 @@ pub struct PlannedDeletion {
 }
 
 impl ReplicaManager {
-    /// The answer comes out of [`ReplicaManager::take_answers`]: at once, or when the replicas are there, or when the time
-    /// is up.
+    /// Handles a DeleteRecords request. [`ReplicaManager::take_answers`] returns the response once the replicas have
+    /// caught up or the request times out.
     pub fn delete_records(
         &mut self,
         ctx: &mut Ctx,
@@ -71,7 +71,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns where every replica's log has to begin (`Partition.deleteRecordsOnLeader`).
+    /// Advances the leader's log start offset, and returns the offset that every replica must reach
+    /// (`Partition.deleteRecordsOnLeader`).
     fn move_log_start(
         &mut self,
         ctx: &mut Ctx,
@@ -94,7 +95,7 @@ impl ReplicaManager {
         match partition.log.increment_log_start_offset(ctx.disk, start) {
             Ok(_) => {
                 partition.log_start_moved();
-                // Followers that wait for records hear of it with the next answer.
+                // Followers with a delayed fetch learn the new start offset from its response.
                 self.touch(ctx, key);
                 Ok(start)
             }
@@ -105,7 +106,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Where the last of the live replicas begins (`Partition.lowWatermarkIfLeader`).
+    /// Returns the lowest log start offset among the live replicas (`Partition.lowWatermarkIfLeader`).
     fn low_watermark(&self, image: &MetadataImage, key: PartitionKey) -> Result<i64, ErrorCode> {
         let partition = self.find(image, key)?;
         let leadership = partition.check_leader(-1)?;
@@ -113,7 +114,7 @@ impl ReplicaManager {
         Ok(leadership.low_watermark(partition.log.log_start_offset(), is_alive))
     }
 
-    /// Answers the deletions that wait for this partition, as far as they need wait no longer.
+    /// Completes the delayed deletions on this partition that are ready.
     pub(super) fn settle_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_deletions() {
             return;
@@ -130,7 +131,7 @@ impl ReplicaManager {
         self.answers.extend(done.into_iter().map(|parked| Answer::DeleteRecords(parked.reply, parked.response)));
     }
 
-    /// The leader has deleted, and some replica has not said that it has too.
+    /// Fails an expired deletion: the leader has deleted the records, but some replica has not confirmed.
     pub(super) fn deletion_timed_out(&mut self, mut parked: ParkedDeletion) {
         for waiting in &parked.waiting {
             part_of(&mut parked.response, waiting).error_code = ErrorCode::RequestTimedOut.code();

@@ -1,6 +1,6 @@
-//! What survives: offset checkpoints every few seconds, and syncing the segments that are complete.
+//! Durability of partition logs: periodic offset checkpoints, and syncing of rolled segments.
 //!
-//! Ordinary appends are not synced, as in Kafka: replicas on other machines are what makes them durable.
+//! As in Kafka, ordinary appends are not synced; replication makes them durable.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::{
     seam::Ctx,
 };
 
-/// Flushes that the disk has not confirmed.
+/// The flushes in progress.
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
     tokens: BTreeMap<Token, PartitionKey>,
@@ -27,13 +27,13 @@ struct Open {
 }
 
 impl ReplicaManager {
-    /// High watermarks (`replication-offset-checkpoint`), every 5 s. An old one after a crash is safe: a high watermark
-    /// that is too low grows again with the first fetches.
+    /// Writes `replication-offset-checkpoint`, by default every 5 s. A stale checkpoint after a crash is safe, because
+    /// a low high watermark catches up with the first fetches.
     ///
-    /// Kafka syncs these files on a scheduler's thread. Here nobody waits for a slow disk, except for `durable` ones at a
-    /// clean end: all of them can be found out again when power fails and one is damaged.
+    /// Kafka syncs these files on a scheduler thread. Here they are synced only if `durable`, on a clean shutdown, so
+    /// that a slow disk blocks nothing. Their contents can be recomputed if a power loss corrupts one.
     pub(super) fn checkpoint_high_watermarks(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
-        // The files hold all partitions, as Kafka's do: they are written when one of them has something new to say.
+        // As in Kafka, the file lists all partitions, so rewrite it only if one of them changed.
         if !self.high_watermarks_changed && !durable {
             return Ok(());
         }
@@ -43,14 +43,15 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Where recovery begins after a crash, and where logs start.
+    /// Writes the recovery point and log start offset checkpoints.
     pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         if !self.logs_changed && !durable {
             return Ok(());
         }
         let recovery_point = |p: &Partition| p.log.recovery_point();
         let kept = &self.checkpointed.recovery_point;
-        // Always durable: without it, the holes that compaction leaves would be taken for what a loss of power took.
+        // Always durable: otherwise recovery would mistake the gaps left by compaction for data lost in a power
+        // failure.
         self.write_checkpoint(disk, checkpoint::RECOVERY_POINT, recovery_point, kept, true)?;
         let log_start = |p: &Partition| p.log.log_start_offset();
         let kept = &self.checkpointed.log_start;
@@ -59,7 +60,7 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Live partitions as they are; those the controller has not spoken of yet keep what was read at the start.
+    /// Writes a checkpoint with the live partitions' current values. Unclaimed logs keep the values read at startup.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
@@ -68,7 +69,7 @@ impl ReplicaManager {
         kept: &BTreeMap<TopicPartition, i64>,
         durable: bool,
     ) -> DiskResult<()> {
-        // Claiming a log takes what was kept of it, so nothing is said twice.
+        // Claiming a log removes it from `kept`, so no partition is listed twice.
         let kept = kept.iter().map(|(name, &offset)| (name, offset));
         let live = self.partitions.values().map(|p| (&p.name, live(p)));
         checkpoint::write_offsets(disk, path, kept.chain(live), durable)
@@ -85,7 +86,7 @@ impl ReplicaManager {
         keys.into_iter().for_each(|key| self.flush(ctx, key));
     }
 
-    /// Syncs every log: the broker is about to end.
+    /// Syncs every log before shutdown.
     pub fn flush_all(&mut self, ctx: &mut Ctx) {
         let keys: Vec<PartitionKey> = self.partitions.values().filter(|p| p.offline.is_none()).map(|p| p.key).collect();
         keys.into_iter().for_each(|key| self.flush(ctx, key));
@@ -114,12 +115,12 @@ impl ReplicaManager {
         self.flushes.tokens.contains_key(&token)
     }
 
-    /// The disk answered a sync.
+    /// Handles a completed sync.
     pub fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(key) = self.flushes.tokens.remove(&token) else { return self.cleaner_synced(ctx, token, result) };
         let Some(open) = self.flushes.open.get_mut(&key) else { return };
         open.unconfirmed -= 1;
-        // A segment that retention deleted in the meantime has nothing that need survive.
+        // A segment that retention has deleted meanwhile needs no sync.
         let failed = result.err().filter(|error| !matches!(error, DiskError::NotFound(_)));
         open.failed = open.failed.take().or(failed);
         if open.unconfirmed > 0 {
@@ -132,14 +133,14 @@ impl ReplicaManager {
                 self.logs_changed = true;
                 self.cleaner.flushed(key, ctx.now.mono);
             }
-            // A failed sync says nothing of what is on the platter: never believe this log again before a recovery.
+            // After a failed sync the disk contents are unknown, so the log cannot be trusted until it is recovered.
             (Some(error), Some(_)) => self.take_offline(ctx, key, &error),
             (_, None) => {}
         }
     }
 
-    /// Writes what a clean end leaves behind. Returns whether everything is in order: only then may the next start
-    /// trust the logs without looking.
+    /// Closes the logs and writes the final checkpoints. Returns whether the shutdown was clean, in which case the next
+    /// startup may skip recovery.
     pub fn close(&mut self, disk: &mut dyn Disk) -> bool {
         self.stop_cleaner(disk);
         let mut healthy = self.is_healthy() && !self.deferred.awaits_recovery();

@@ -1,4 +1,4 @@
-//! Serving fetches, of consumers and of followers: read what there is, or wait for it (`ReplicaManager.fetchMessages`).
+//! Serves consumer and follower fetches, delaying them until enough data is available (`ReplicaManager.fetchMessages`).
 
 use std::{cmp::Ordering, sync::Arc};
 
@@ -27,20 +27,20 @@ use crate::{
     },
 };
 
-/// From this version on consumers tell their rack, or that they have none (KIP-392).
+/// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;
 
 /// The longest wait of a fetch from beyond the readable end. Kafka responds immediately and the consumer retries immediately,
 /// which on a simulated link without latency would stop time.
 const AHEAD_WAIT_MS: u64 = 10;
 
-/// A fetch request with its topics looked up and its session unfolded.
+/// A fetch request with its topics and session resolved.
 #[derive(Clone, Debug)]
 pub struct FetchPlan {
-    /// Set when a follower asks.
+    /// Set if the request comes from a follower.
     pub replica: Option<Replica>,
     pub min_bytes: usize,
-    /// Below 0 nothing can be read.
+    /// The response size limit. A negative value fails the read.
     pub max_bytes: i32,
     /// `isolation.level=read_committed`.
     pub read_committed: bool,
@@ -56,32 +56,32 @@ pub struct FetchPlan {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replica {
     pub id: NodeId,
-    /// -1: not told.
+    /// The follower's broker epoch, or -1 if not sent.
     pub epoch: i64,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlannedPartition {
-    /// Asked by id it is found out, and empty until there is such a topic.
+    /// The topic name. If fetched by id, it is resolved from the metadata and is empty until the topic is known.
     pub topic: Arc<str>,
-    /// Zero when asked by name.
+    /// Zero if the topic is fetched by name.
     pub topic_id: Uuid,
-    /// Or why there is no such partition.
+    /// The resolved partition, or the error if it does not exist.
     pub key: Result<PartitionKey, ErrorCode>,
     pub index: i32,
     pub current_leader_epoch: i32,
     pub fetch_offset: i64,
-    /// -1: not told.
+    /// -1 if not sent.
     pub last_fetched_epoch: i32,
     pub log_start_offset: i64,
-    /// Below 0 nothing can be read.
+    /// The partition's size limit. A negative value fails the read.
     pub max_bytes: i32,
-    /// Its place in the session.
+    /// The partition's position in the session's response order.
     pub order: u64,
 }
 
 impl PlannedPartition {
-    /// It is answered before its log is looked for (`KafkaApis.handleFetchRequest`).
+    /// Whether the partition fails before its log is looked up (`KafkaApis.handleFetchRequest`).
     pub fn is_erroneous(&self) -> bool {
         use ErrorCode::{TopicAuthorizationFailed, UnknownTopicId, UnknownTopicOrPartition};
         matches!(self.key, Err(UnknownTopicId | UnknownTopicOrPartition | TopicAuthorizationFailed))
@@ -89,26 +89,26 @@ impl PlannedPartition {
 }
 
 impl FetchPlan {
-    /// The partitions here that it could wait for, and where they stand in it.
+    /// Returns the resolved partitions that the fetch can wait on, each with its index in the plan.
     pub fn keys(&self) -> impl Iterator<Item = (PartitionKey, usize)> {
         self.partitions.iter().enumerate().filter_map(|(at, p)| Some((p.key.ok()?, at)))
     }
 }
 
-/// What one partition gave.
+/// The result of reading one partition.
 struct Slice {
     data: PartitionData,
     bytes: usize,
-    /// A reason to answer at once: an error, or the fetcher's log diverges.
+    /// Whether to respond immediately, because of an error or a diverging epoch.
     urgent: bool,
-    /// The fetcher has all there is, so that only a change of the partition can bring more.
+    /// Whether the fetcher is caught up, so that only a change to the partition can produce more.
     is_level: bool,
     /// The fetch offset compared with the end of what the fetcher may read. `Equal` if the slice is urgent.
     position: Ordering,
 }
 
 impl ReplicaManager {
-    /// What a request asks for, and the session that it belongs to.
+    /// Resolves a fetch request's session and the partitions to read.
     pub fn unfold(
         &mut self,
         request: FetchRequest,
@@ -126,7 +126,7 @@ impl ReplicaManager {
         self.note_level();
     }
 
-    /// Its log, its high watermark, or what the controller says of it may be another: whoever fetches it looks again.
+    /// Reactivates a partition in all fetch sessions after its log, high watermark or metadata may have changed.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -142,7 +142,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Answers the fetch now, or parks it and answers when there is enough or the time is up.
+    /// Responds to a fetch now, or delays it until there is enough data or it times out.
     pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
         #[cfg(debug_assertions)]
         super::partitions::unseen(|| self.check_resting(ctx.disk, image, &plan));
@@ -157,7 +157,7 @@ impl ReplicaManager {
         }
         let bytes: usize = slices.iter().map(|s| s.bytes).sum();
         let urgent = slices.iter().any(|s| s.urgent);
-        // A session has partitions, if only some that rest.
+        // An incremental session always has partitions, even if all are idle.
         let nothing_to_wait_for = plan.partitions.is_empty() && !plan.session.incremental;
         if max_wait_ms == 0 || nothing_to_wait_for || urgent || bytes >= plan.min_bytes {
             return self.finish_fetch(ctx, image, plan, reply, slices);
@@ -171,15 +171,15 @@ impl ReplicaManager {
         self.purgatory.park_fetch(ParkedFetch { reply, deadline, plan });
     }
 
-    /// Reads again for a parked fetch and answers it. Its follower was noted when it came.
+    /// Reads again and completes a delayed fetch. The follower's state was already updated when the fetch arrived.
     pub(super) fn answer_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
-        // Some have joined while it waited.
+        // Partitions may have been added while the fetch waited.
         parked.plan.partitions.sort_by_key(|planned| planned.order);
         let slices = self.read(ctx.disk, image, &parked.plan);
         self.finish_fetch(ctx, image, parked.plan, parked.reply, slices);
     }
 
-    /// Whether a parked fetch has what it waits for, or no reason to wait any more, now that this partition of it has changed
+    /// Whether a delayed fetch can complete now that its partition at index `at` has changed
     /// (`DelayedFetch.tryComplete`).
     pub(super) fn fetch_is_ready(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan, at: usize) -> bool {
         let planned = &plan.partitions[at];
@@ -226,7 +226,7 @@ impl ReplicaManager {
 
     fn read(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> Vec<Slice> {
         let mut left = plan.max_bytes;
-        // The first batch goes out even when it is larger than was asked for, or nobody could ever read it (KIP-74).
+        // The first batch is returned even if it exceeds the limit, or it could never be read (KIP-74).
         let mut min_one = true;
         let mut read_one = |planned: &PlannedPartition| {
             let read = self.read_partition(disk, image, plan, planned, left, min_one);
@@ -257,7 +257,7 @@ impl ReplicaManager {
         if let Some(replica) = plan.replica
             && partition.leadership().is_none_or(|l| l.follower(replica.id).is_none())
         {
-            // The follower knows of an assignment that this leader has yet to hear of (KAFKA-9835): it asks again.
+            // The follower knows of an assignment that this leader has not applied yet (KAFKA-9835), and will retry.
             return Err(match planned.current_leader_epoch {
                 -1 => ErrorCode::NotLeaderOrFollower,
                 _ => ErrorCode::UnknownLeaderEpoch,
@@ -281,7 +281,8 @@ impl ReplicaManager {
             data.aborted_transactions = None;
             return Ok(Slice { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal });
         }
-        // Between the high watermark and the log's end a consumer finds nothing yet; beyond the end it is lost.
+        // A consumer between the high watermark and the log end gets an empty response; beyond the end it is out of
+        // range.
         if planned.fetch_offset > partition.log.log_end_offset() {
             return Err(ErrorCode::OffsetOutOfRange);
         }
@@ -292,7 +293,7 @@ impl ReplicaManager {
             let is_level = planned.fetch_offset >= end && self.may_rest(partition, plan.replica);
             return Ok(Slice { data, bytes: 0, urgent: false, is_level, position });
         }
-        // `LogSegment.read` throws.
+        // Kafka's `LogSegment.read` throws on a negative limit.
         let limit = usize::try_from(limit).map_err(|_| ErrorCode::UnknownServerError)?;
         let read =
             partition.log.read(disk, planned.fetch_offset, limit, end, min_one).map_err(|error| match error {
@@ -309,7 +310,8 @@ impl ReplicaManager {
         Ok(Slice { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Each fetch of a follower may bring it into the ISR, or let a deletion of records go on: until then it is looked at.
+    /// Whether the partition may become idle in its session. It stays active while a follower's fetch could still
+    /// expand the ISR or complete a DeleteRecords request.
     fn may_rest(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
@@ -317,7 +319,7 @@ impl ReplicaManager {
             && partition.leadership().is_some_and(|leadership| leadership.is_level(replica.id, replica.epoch, end))
     }
 
-    /// Partitions that rest are left out of answers: there must be nothing to say.
+    /// Asserts that the idle partitions, which responses omit, have nothing to report.
     #[cfg(debug_assertions)]
     fn check_resting(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) {
         for planned in self.sessions.resting(plan.session.id) {
@@ -326,12 +328,12 @@ impl ReplicaManager {
                 slice.bytes == 0 && !slice.urgent && self.sessions.knows(&plan.session, planned, &slice.data)
             });
             let found = read.map(|slice| slice.data);
-            assert!(is_quiet, "{planned:?} rests in session {}, and there is {found:?}", plan.session.id);
+            assert!(is_quiet, "{planned:?} is idle in session {}, but a read returns {found:?}", plan.session.id);
         }
     }
 
-    /// The partition that the fetcher means, or why it cannot be read here. Followers of a partition fetch from its leader;
-    /// a consumer that could tell its rack may read from any replica (KIP-392, `FetchParams.fetchOnlyLeader`).
+    /// Returns the partition if this fetcher may read it here. Followers must fetch from the leader; a consumer whose
+    /// Fetch version carries a rack may read from any replica (KIP-392, `FetchParams.fetchOnlyLeader`).
     fn readable(
         &self,
         image: &MetadataImage,
@@ -360,12 +362,13 @@ impl ReplicaManager {
             high_watermark: -1,
             last_stable_offset: -1,
             log_start_offset: -1,
-            // A partition that is not there is answered elsewhere than one that cannot be read, and it shows.
+            // Kafka builds the errors for unknown and for unreadable partitions in different places, and this field
+            // differs between them.
             aborted_transactions: planned.is_erroneous().then(Vec::new),
             records: Records::Bytes(bytes::Bytes::new()),
             ..Default::default()
         };
-        // Who leads now, so that the client need not ask for metadata (KIP-951).
+        // Include the current leader, which saves the client a Metadata request (KIP-951).
         if plan.version >= 16
             && matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)
             && let Some((leader_id, leader_epoch)) = planned.key.ok().and_then(|key| self.current_leader(image, key))
@@ -386,7 +389,7 @@ impl ReplicaManager {
             if !is_news {
                 continue;
             }
-            // Followers know each other's addresses.
+            // Followers already know the brokers' addresses.
             if plan.replica.is_none() && slice.data.current_leader.leader_id >= 0 {
                 leaders.push(NodeId(slice.data.current_leader.leader_id));
             }
@@ -410,8 +413,8 @@ impl ReplicaManager {
     }
 }
 
-/// How far the fetcher may read: followers to the end, consumers to the high watermark, or as far as all transactions are decided
-/// (`FetchIsolation`).
+/// Returns the fetcher's read limit: the log end offset for followers, the last stable offset for `read_committed`
+/// consumers, and otherwise the high watermark (`FetchIsolation`).
 fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
     if plan.replica.is_some() || bug!(ReadUncommitted) {
         partition.log.log_end_offset()
@@ -422,8 +425,8 @@ fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
     }
 }
 
-/// Where the fetcher's log and ours part, if its last epoch ended elsewhere than it thinks (KIP-595's truncation, for
-/// partitions since KAFKA-9837).
+/// Returns the diverging epoch and its end offset if the fetcher's log has diverged from this one (KIP-595's
+/// truncation, applied to partitions since KAFKA-9837).
 fn diverging(partition: &Partition, planned: &PlannedPartition) -> Option<Result<(i32, i64), ErrorCode>> {
     if planned.last_fetched_epoch < 0 || bug!(DivergenceUnnoticed) {
         return None;

@@ -1,4 +1,4 @@
-//! What a leader answered: taken over, cut off after, or a reason to find our place again.
+//! Handles a leader's responses: appends records, truncates on divergence, or resets an out-of-range offset.
 
 use bytes::Bytes;
 
@@ -54,7 +54,7 @@ impl ReplicaManager {
         let session = &mut fetcher.session;
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {}
-            // The leader forgot the session (it was restarted, or short of room): begin another, at once.
+            // The leader lost the session to a restart or an eviction, so start a new one immediately.
             ErrorCode::FetchSessionIdNotFound
             | ErrorCode::InvalidFetchSessionEpoch
             | ErrorCode::FetchSessionTopicIdError => {
@@ -86,7 +86,7 @@ impl ReplicaManager {
         }
     }
 
-    /// What the leader said of one partition (`AbstractFetcherThread.processFetchRequest`).
+    /// Processes the fetch response for one partition (`AbstractFetcherThread.processFetchRequest`).
     fn take_over(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, asked: Told, data: PartitionData) {
         let Some(partition) = self.partitions.get_mut(&key) else { return };
         let current = matches!(partition.role, Role::Follower)
@@ -95,7 +95,7 @@ impl ReplicaManager {
             && partition.log.log_end_offset() == asked.fetch_offset
             && partition.offline.is_none();
         if !current {
-            // The controller has decided something else since we asked.
+            // The partition's state changed after the request was sent.
             return;
         }
         if data.error_code == 0 {
@@ -114,7 +114,7 @@ impl ReplicaManager {
                     self.write_failed(ctx, &error, data.records.bytes().len());
                     self.disk_refused(ctx, key, &error);
                 }
-                // What the leader sent cannot be: look again later, it may be damage on the way.
+                // The records are invalid. Retry later, since they may have been corrupted in transit.
                 Err(error) => self.fetch_failed(ctx, leader, key, stall::invalid(&error, &data.records.bytes())),
             },
             ErrorCode::OffsetOutOfRange => {
@@ -149,27 +149,28 @@ impl ReplicaManager {
             });
         }
         let moved = partition.advance_as_follower(ctx, data.high_watermark);
-        // What the leader deleted (retention, DeleteRecords) is deleted here too, as far as it is committed.
+        // Follow the leader's log start offset (retention, DeleteRecords), up to the local high watermark.
         let start = data.log_start_offset.min(partition.high_watermark());
         if partition.log.increment_log_start_offset(ctx.disk, start)? {
             partition.log_start_moved();
         }
         self.changed(key);
-        // Consumers may wait here too (KIP-392, `ReplicaManager.completeDelayedFetchRequests`).
+        // Consumers may have delayed fetches on a follower too (KIP-392,
+        // `ReplicaManager.completeDelayedFetchRequests`).
         if moved {
             self.touch(ctx, key);
         }
         Ok(())
     }
 
-    /// Our last epoch ended elsewhere on the leader: cut off what it does not have
-    /// (`AbstractFetcherThread.getOffsetTruncationState`). Several rounds may be needed when epochs interleave.
+    /// Truncates the records that diverge from the leader's log (`AbstractFetcherThread.getOffsetTruncationState`).
+    /// Interleaved epochs may take several rounds.
     fn truncate_to_leader(&mut self, ctx: &mut Ctx, key: PartitionKey, leader_epoch: i32, leader_end: i64) {
         let partition = self.partitions.get_mut(&key).expect("its caller found it");
         let end = partition.log.log_end_offset();
         let ours = partition.log.end_offset_for_epoch(leader_epoch);
         let to = match ours.filter(|_| !bug!(TruncateByLeaderAlone)) {
-            // Epochs the leader never saw lie between: cut there and ask again.
+            // This replica lacks the leader's epoch, so truncate to the end of the preceding one and fetch again.
             Some((epoch, our_end)) if epoch != leader_epoch => our_end.min(end),
             Some((_, our_end)) => our_end.min(leader_end).min(end),
             None => leader_end.min(end),
@@ -197,7 +198,7 @@ impl ReplicaManager {
         }
         let end = partition.log.log_end_offset();
         let done = match step {
-            // We have more than the leader: it was elected without us (unclean election).
+            // The local log is longer than the leader's, which was elected uncleanly.
             Lost::AsksLatest if offset < end => {
                 fetcher.set_lost(key, None);
                 partition.truncate(ctx, offset, || format!("the leader's log ends at {offset}"))
@@ -206,7 +207,8 @@ impl ReplicaManager {
                 fetcher.set_lost(key, Some(Lost::AsksEarliest));
                 Ok(())
             }
-            // The leader deleted what we would need next: our log has nothing that leads up to what it still has.
+            // If the leader has deleted the next records, the local log cannot connect to the leader's and must
+            // restart.
             Lost::AsksEarliest => {
                 fetcher.set_lost(key, None);
                 if offset > end {

@@ -1,4 +1,4 @@
-//! Following: one connection and one fetch session to each broker that leads something held here, pulling all of it
+//! Replica fetchers: one connection and one fetch session per leader broker, covering all partitions followed from it
 //! (Kafka: `ReplicaFetcherThread`, `AbstractFetcherThread`, `RemoteLeaderEndPoint`).
 
 mod answer;
@@ -20,55 +20,55 @@ use crate::{
     seam::{Ctx, Input, Time},
 };
 
-/// Before a connection that was lost is opened again.
+/// The delay before a lost connection is reopened.
 const RECONNECT_BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
 pub struct Fetcher {
     leader: NodeId,
     network: NetworkClient<Asked>,
-    /// Nothing is asked before, after an error (`replica.fetch.backoff.ms`).
+    /// The end of the backoff after an error (`replica.fetch.backoff.ms`).
     not_before: Time,
     session: Session,
     followed: BTreeMap<PartitionKey, Followed>,
-    /// Those that are left out for a while, by until when.
+    /// Partitions that are backing off, ordered by the end of their delay.
     delayed: BTreeSet<(Time, PartitionKey)>,
-    /// Those whose place has to be found again.
+    /// Partitions whose fetch offset is out of range and must be reset.
     lost: BTreeSet<PartitionKey>,
-    /// Those of which something else may have to be asked than was asked last; all others stand as they are in the session.
+    /// Partitions whose fetch parameters may have changed since the last request. The session retains all others.
     changed: BTreeSet<PartitionKey>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Followed {
-    /// Left out until then, after an error.
+    /// The end of this partition's backoff after an error.
     delayed_until: Time,
-    /// The leader does not have what we ask for: find out what it has.
+    /// The current step of an offset reset, if the fetch offset is out of range on the leader.
     lost: Option<Lost>,
     /// The first of an unbroken series of failures that may be transient.
     failing_since: Option<Time>,
 }
 
-/// Steps to find our place again (`AbstractFetcherThread.fetchOffsetAndTruncate`).
+/// The steps of resetting an out-of-range fetch offset (`AbstractFetcherThread.fetchOffsetAndTruncate`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Lost {
     AsksLatest,
     AsksEarliest,
 }
 
-/// What is in flight: one request at a time.
+/// The request in flight; there is at most one.
 #[derive(Clone, Debug)]
 enum Asked {
     Fetch,
     Offset { key: PartitionKey, leader_epoch: i32, step: Lost },
 }
 
-/// Our end of the leader's fetch session (KIP-227, `FetchSessionHandler`).
+/// The follower's side of the fetch session (KIP-227, `FetchSessionHandler`).
 #[derive(Clone, Debug, Default)]
 struct Session {
     id: i32,
     epoch: i32,
-    /// What the leader knows of us.
+    /// The partition states last sent to the leader.
     told: BTreeMap<PartitionKey, Told>,
 }
 
@@ -101,7 +101,7 @@ impl Fetcher {
                 .socket_connection_setup_timeout_ms
                 .min(config.replica_socket_timeout_ms),
             request_timeout_ms: config.request_timeout_ms,
-            // As in Kafka, whose brokers fix them by the version of the metadata (`BrokerBlockingSender`).
+            // Kafka's brokers derive request versions from the metadata version instead (`BrokerBlockingSender`).
             discover_broker_versions: false,
         };
         Self {
@@ -129,7 +129,7 @@ impl Fetcher {
         }
     }
 
-    /// Leaves the partition out until then.
+    /// Excludes the partition from fetches until `until`.
     fn delay(&mut self, key: PartitionKey, until: Time) {
         if let Some(followed) = self.followed.get_mut(&key) {
             self.delayed.remove(&(followed.delayed_until, key));
@@ -151,7 +151,7 @@ impl Fetcher {
         }
     }
 
-    /// Takes in again whose time has come.
+    /// Resumes the partitions whose delay has expired.
     fn end_delays(&mut self, now: Time) {
         while let Some(&(until, key)) = self.delayed.first().filter(|(until, _)| *until <= now) {
             self.delayed.remove(&(until, key));
@@ -159,12 +159,12 @@ impl Fetcher {
         }
     }
 
-    /// When it may ask or connect again.
+    /// The earliest time at which the fetcher may send or reconnect.
     fn resumes_at(&self) -> Time {
         self.not_before.max(self.network.retry_at(self.leader))
     }
 
-    /// When it wants to do something of its own accord.
+    /// The time at which the fetcher next needs to run.
     fn deadline(&self) -> Option<Time> {
         if self.followed.is_empty() || self.network.is_busy(self.leader) {
             return self.network.deadline();
@@ -174,14 +174,14 @@ impl Fetcher {
         Some(first.max(self.resumes_at()))
     }
 
-    /// Kafka leaves a leader alone for so long after any error. Here a connection that was lost is opened again soon.
+    /// Backs off from the leader. Kafka does so after any error; here a lost connection is reopened sooner.
     fn rest(&mut self, now: Time, backoff_ms: u64) {
         self.not_before = now.plus_ms(backoff_ms);
     }
 }
 
 impl ReplicaManager {
-    /// Begins to follow the partition's leader, at once and from our log's end, whatever was before.
+    /// Starts fetching the partition from its leader at the local log end offset, discarding any earlier backoff.
     pub(super) fn follow(&mut self, key: PartitionKey) {
         self.unfollow(key);
         let serving = self.partitions.get(&key).filter(|p| p.offline.is_none());
@@ -196,14 +196,14 @@ impl ReplicaManager {
         }
     }
 
-    /// What is asked of its leader next may be something else.
+    /// Marks the partition's fetch parameters as possibly changed.
     pub(super) fn ask_anew(&mut self, key: PartitionKey) {
         for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
             fetcher.changed.insert(key);
         }
     }
 
-    /// Follows nobody any more.
+    /// Stops all fetchers.
     pub fn stop_following(&mut self, ctx: &mut Ctx) {
         for (leader, mut fetcher) in std::mem::take(&mut self.fetchers) {
             fetcher.network.close(ctx, leader);
@@ -214,7 +214,7 @@ impl ReplicaManager {
         self.fetchers.values().filter(|_| self.full_disk.is_none()).filter_map(Fetcher::deadline).min()
     }
 
-    /// Takes what happens to a connection to a leader. Returns whether it was one.
+    /// Handles an event on a fetcher's connection. Returns whether the connection belongs to a fetcher.
     pub fn handle_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) -> bool {
         let Some((&leader, fetcher)) = self.fetchers.iter_mut().find(|(_, f)| f.network.owns(conn)) else {
             return false;
@@ -239,13 +239,13 @@ impl ReplicaManager {
                         fetcher.rest(ctx.now.mono, self.config.replica_fetch_backoff_ms);
                     }
                 }
-                // It is asked again over the next connection.
+                // The request is sent again on the next connection.
                 NetworkEvent::Lost { .. } => {}
             }
         }
     }
 
-    /// The address of a broker may have changed with its registration.
+    /// Reconnects without backoff after a broker's registration changed, since its address may be new.
     pub fn broker_changed(&mut self, ctx: &mut Ctx, id: NodeId) {
         if let Some(fetcher) = self.fetchers.get_mut(&id)
             && !fetcher.network.is_connected(id)
@@ -255,7 +255,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Opens what is to be opened and sends what is to be sent.
+    /// Opens the fetchers' connections and sends their next requests.
     pub fn drive_fetchers(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         // A follower that kept fetching would rejoin the ISR of idle partitions, and could be elected their leader.
         if self.full_disk.is_some() {

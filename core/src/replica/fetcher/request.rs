@@ -1,4 +1,5 @@
-//! What is asked of a leader next: its records, within a fetch session (KIP-227), or where its log begins and ends.
+//! Builds a fetcher's next request: a Fetch within a session (KIP-227), or ListOffsets for the leader's log start or
+//! end.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +47,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Asks for everything that comes next in the followed partitions; within a session only what changed is said.
+    /// Builds a Fetch request for the followed partitions. An incremental request lists only the changes.
     fn fetch_request(&mut self, now: Time, leader: NodeId) -> Option<FetchRequest> {
         let config = &self.config;
         let fetcher = self.fetchers.get_mut(&leader)?;
@@ -54,7 +55,7 @@ impl ReplicaManager {
         let news: BTreeSet<PartitionKey> = if session.epoch > 0 {
             std::mem::take(&mut fetcher.changed)
         } else {
-            // The leader knows nothing of us.
+            // A new session needs a full request.
             fetcher.changed.clear();
             session.told.clear();
             fetcher.followed.keys().copied().collect()
@@ -86,7 +87,7 @@ impl ReplicaManager {
             });
         }
         if session.told.is_empty() {
-            // Nothing is left to ask for; what comes next begins a session of its own.
+            // No partitions are left, so the next fetch starts a new session.
             *session = Session::default();
             return None;
         }
