@@ -1,30 +1,30 @@
-//! Behaviour tests as text: a block of commands, `----`, what they print, a blank line. The interpreter touches no file,
-//! so that the same text runs on wasm32.
+//! Scripted tests. A block consists of commands, `----`, their output, and a blank line. The interpreter does no file
+//! I/O, so the same scripts run on wasm32.
 //!
-//! | command | what it does |
+//! | command | effect |
 //! |---|---|
-//! | `start SCENARIO [OPTION...] [seed=N]` | begins a new world |
-//! | `run 5s`, `run 300ms` | lets time pass |
+//! | `start SCENARIO [OPTION...] [seed=N]` | starts a new world |
+//! | `run 5s`, `run 300ms` | advances time |
 //! | `until KIND [WORD=VALUE...] [limit=30s]` | runs to the next event of that kind and prints it |
-//! | `kill 1`, `cut 1 101 one-way`, `heal`, ... | an action, in the words of a link with spaces |
-//! | `produce orders [key=K] value=V [partition=N] [producer=ID]` | one record |
-//! | `create-topic ...`, `config orders KEY=VALUE...`, `delete orders` | what an admin asks of a broker that is alive |
-//! | `reassign orders-0=1,2...`, `reassign orders-0`, `elect orders-0...` | moves partitions, cancels that, elects preferred leaders |
-//! | `delete-records NODE orders-0 OFFSET` | asks that broker to let records below OFFSET go |
-//! | `metadata NODE` | which brokers and leaders that broker tells its clients, if it answers |
-//! | `kafka-transactions list`, ... | a tool of Kafka's, to its end |
-//! | `break-disk 1 orders-0`, `mend-disk 1 orders-0` | a file or folder of a node fails with every access |
-//! | `files 1 orders-0` | names of the files there |
-//! | `view partitions\|brokers\|quorum\|producers\|consumers\|applications\|groups\|transactions\|links` | what is believed |
-//! | `processed orders` | per partition: what applications have processed, twice, and never although it was committed |
-//! | `log orders-0` | each live replica's records: offset, epoch, key, value, and what was cut off lately |
-//! | `events KIND,... [node=ID]` | events of these kinds since the last `events`, in order |
-//! | `check` | broken promises |
-//! | `watch`, `mark NAME`, `goal EXPRESSION` | begins to collect evidence, names a view, asks (see [`crate::goal`]) |
+//! | `kill 1`, `cut 1 101 one-way`, `heal`, ... | applies an action, in link syntax with spaces |
+//! | `produce orders [key=K] value=V [partition=N] [producer=ID]` | produces one record |
+//! | `create-topic ...`, `config orders KEY=VALUE...`, `delete orders` | sends an admin request to a live broker |
+//! | `reassign orders-0=1,2...`, `reassign orders-0`, `elect orders-0...` | reassigns partitions, cancels that, elects preferred leaders |
+//! | `delete-records NODE orders-0 OFFSET` | sends that broker a request to delete the records below OFFSET |
+//! | `metadata NODE` | prints the brokers and leaders in that broker's Metadata response |
+//! | `kafka-transactions list`, ... | runs a Kafka tool to completion |
+//! | `break-disk 1 orders-0`, `mend-disk 1 orders-0` | makes every access to a node's file or directory fail, or undoes that |
+//! | `files 1 orders-0` | lists the files in a directory |
+//! | `view partitions\|brokers\|quorum\|producers\|consumers\|applications\|groups\|transactions\|links` | prints that part of the cluster view |
+//! | `processed orders` | prints per partition the records processed, processed twice, and committed but never processed |
+//! | `log orders-0` | prints each live replica's records (offset, epoch, key, value) and recent truncations |
+//! | `events KIND,... [node=ID]` | prints the events of these kinds since the last `events`, in order |
+//! | `check` | prints invariant violations |
+//! | `watch`, `mark NAME`, `goal EXPRESSION` | starts collecting evidence, names a view, evaluates a goal (see [`crate::goal`]) |
 //!
-//! `until` and `events` know an event by the name of its kind in JSON (`partition_changed`); `WORD=VALUE` compares one
-//! of its fields (`partition=orders-0`, `leader=2`, `node=1`). In place of a node's id stands also `leader:orders-0` or
-//! `active` (the active controller).
+//! `until` and `events` identify an event by its JSON kind (`partition_changed`); `WORD=VALUE` matches one of its
+//! fields (`partition=orders-0`, `leader=2`, `node=1`). A node id may also be written `leader:orders-0` or `active`
+//! (the active controller).
 
 mod admin;
 mod events;
@@ -46,11 +46,11 @@ use crate::{
     view::Action,
 };
 
-/// Kafka's own tools give up after a minute.
+/// The time limit for a tool. Kafka's own tools time out after a minute.
 const TOOL_ENDS_WITHIN_MS: u64 = 90_000;
 
-/// Runs a whole script and returns it with what it printed in place of what it expected. Equal texts: it passes. The
-/// error names the line that cannot be understood.
+/// Runs a script and returns it with the actual output in place of the expected output; the test passes if the text is
+/// unchanged. The error names the line that failed.
 pub fn run(text: &str) -> Result<String, String> {
     let mut script = Script::default();
     let mut result = String::new();
@@ -64,7 +64,7 @@ pub fn run(text: &str) -> Result<String, String> {
             result.push_str(&printed);
             printed.clear();
             in_block = false;
-            // What was expected ends at the first blank line.
+            // The expected output ends at the first blank line.
             while lines.next_if(|(_, line)| !line.is_empty()).is_some() {}
         } else if !line.is_empty() && !line.starts_with('#') {
             in_block = true;
@@ -81,7 +81,7 @@ pub fn run(text: &str) -> Result<String, String> {
 #[derive(Default)]
 struct Script {
     world: Option<World>,
-    /// Number of the first event that `events` has not looked at.
+    /// The index of the first event that `events` has not examined.
     seen: usize,
     evidence: Option<Evidence>,
 }
@@ -109,7 +109,7 @@ impl Script {
             }
             "mark" | "goal" => judge(self.evidence.as_mut().ok_or("begin with watch")?, world, line, out),
             "run" => {
-                world.run_for(duration_ms(words.first().ok_or("how long?")?)?);
+                world.run_for(duration_ms(words.first().ok_or("run needs a duration, such as 5s")?)?);
                 writeln!(out, "at {}", seconds(world.now())).expect("text grows");
                 Ok(())
             }
@@ -126,10 +126,10 @@ impl Script {
             "files" => files(world, &words, out),
             "view" => view(&world.view(), words.first().map_or("", String::as_str), out),
             "processed" => {
-                processed(world, words.first().ok_or("of which topic?")?, out);
+                processed(world, words.first().ok_or("processed needs a topic")?, out);
                 Ok(())
             }
-            "log" => log(&world.view(), words.first().ok_or("of which partition?")?, out),
+            "log" => log(&world.view(), words.first().ok_or("log needs a partition, such as orders-0")?, out),
             "events" => {
                 events(world, self.seen, &words, out)?;
                 self.seen = world.events().len();
@@ -150,7 +150,7 @@ impl Script {
 
 fn start(words: &[String]) -> Result<World, String> {
     let (seeds, said): (Vec<&str>, Vec<&str>) = words.iter().map(String::as_str).partition(|w| w.starts_with("seed="));
-    let seed = seeds.last().map_or(Ok(1), |seed| seed["seed=".len()..].parse().map_err(|_| "the seed is no number"))?;
+    let seed = seeds.last().map_or(Ok(1), |seed| seed["seed=".len()..].parse().map_err(|_| "the seed is not a number"))?;
     Ok(World::new(Scenario::parse(&said.join(","))?, seed))
 }
 
@@ -159,12 +159,12 @@ fn tool(world: &mut World, line: &str, out: &mut String) -> Result<(), String> {
     let late = world.now().plus_ms(TOOL_ENDS_WITHIN_MS);
     while world.typed().is_some_and(|typed| typed.runs) {
         if world.now() > late {
-            return Err("it does not end".into());
+            return Err("the tool did not exit in time".into());
         }
         world.run_for(10);
     }
     let said = world.typed().map(|typed| typed.said).unwrap_or_default();
-    // An empty line would end what is expected.
+    // A blank line would end the expected output.
     said.lines()
         .map(str::trim_end)
         .filter(|line| !line.is_empty())
@@ -173,7 +173,7 @@ fn tool(world: &mut World, line: &str, out: &mut String) -> Result<(), String> {
 }
 
 fn break_disk(world: &mut World, words: &[String], why: Option<&'static str>) -> Result<(), String> {
-    let [node, path] = words else { return Err("which node, and which file?".into()) };
+    let [node, path] = words else { return Err("expected a node and a path".into()) };
     world.disk_mut(parse_node(node)?)?.break_file(path, why);
     Ok(())
 }
@@ -186,13 +186,13 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Names what is seen now, or asks about all that was seen.
+/// Handles `mark`, which names the current view, and `goal`, which evaluates an expression over the evidence.
 fn judge(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {
         Some(("mark", name)) => evidence.mark(name),
         Some((_, text)) => goal(evidence, text, out),
-        None => return Err("what?".into()),
+        None => return Err("expected a name or an expression".into()),
     }
     Ok(())
 }
@@ -201,7 +201,7 @@ fn goal(evidence: &mut Evidence, text: &str, out: &mut String) {
     let expr = Expr::parse(text, &[]);
     if let Ok(expr) = &expr {
         evidence.watch(expr);
-        // A condition that is new is true from now on.
+        // Observe again, so that a newly watched condition is tracked from now on.
         let view = evidence.view().clone();
         evidence.observe(&view, []);
     }
@@ -212,7 +212,7 @@ fn goal(evidence: &mut Evidence, text: &str, out: &mut String) {
     .expect("text grows");
 }
 
-/// Puts ids in place of `active` and `leader:orders-0`.
+/// Replaces `active` and `leader:orders-0` with node ids.
 fn resolve(world: &World, word: &mut String) -> Result<(), String> {
     if word == "active" {
         let view = world.view();
@@ -227,11 +227,11 @@ fn resolve(world: &World, word: &mut String) -> Result<(), String> {
 }
 
 fn duration_ms(text: &str) -> Result<u64, String> {
-    let number = |text: &str| text.parse::<u64>().map_err(|_| format!("{text:?} is no number"));
+    let number = |text: &str| text.parse::<u64>().map_err(|_| format!("{text:?} is not a number"));
     match (text.strip_suffix("ms"), text.strip_suffix('s')) {
         (Some(ms), _) => number(ms),
         (None, Some(s)) => Ok(number(s)? * 1000),
-        _ => Err(format!("{text:?} is no time: write 5s or 300ms")),
+        _ => Err(format!("{text:?} is not a duration: write 5s or 300ms")),
     }
 }
 
@@ -245,19 +245,19 @@ fn parse_partition(text: &str) -> Result<TopicPartition, String> {
 }
 
 fn parse_node(text: &str) -> Result<NodeId, String> {
-    text.parse().map(NodeId).map_err(|_| format!("{text:?} is no node"))
+    text.parse().map(NodeId).map_err(|_| format!("{text:?} is not a node id"))
 }
 
 fn produce(world: &mut World, words: &[String]) -> Result<(), String> {
-    let topic = words.first().ok_or("to which topic?")?.clone();
+    let topic = words.first().ok_or("produce needs a topic")?.clone();
     let (mut producer, mut partition, mut key, mut value) = (None, None, None, String::new());
     for word in &words[1..] {
         match word.split_once('=') {
             Some(("key", text)) => key = Some(text.to_string()),
             Some(("value", text)) => value = text.to_string(),
-            Some(("partition", n)) => partition = Some(n.parse().map_err(|_| "the partition is no number")?),
-            Some(("producer", n)) => producer = Some(NodeId(n.parse().map_err(|_| "the producer is no number")?)),
-            _ => return Err(format!("what is {word:?}?")),
+            Some(("partition", n)) => partition = Some(n.parse().map_err(|_| "the partition is not a number")?),
+            Some(("producer", n)) => producer = Some(NodeId(n.parse().map_err(|_| "the producer is not a number")?)),
+            _ => return Err(format!("unknown argument {word:?}; write key=, value=, partition= or producer=")),
         }
     }
     world.act(&Action::Produce { producer, topic, partition, key, value })

@@ -1,8 +1,8 @@
-//! A session is a value: scenario, seed, timed actions and a cursor. It travels in a link, is what a failing fuzz seed
-//! prints and what a bug report contains. Replayed anywhere it ends in the same hash.
+//! A session is a scenario, a seed, timed actions and a cursor. It is encoded in links, printed for failing fuzz seeds
+//! and attached to bug reports. Replaying it anywhere gives the same hash.
 //!
-//! Text: `1/sandbox/7/c12500000/5000000:kill:1/...~CHECK`. Times are microseconds. Text in actions is percent-encoded,
-//! so all of it may stand in the fragment of an address. The check digits notice a link that was cut off or mistyped.
+//! Format: `1/sandbox/7/c12500000/5000000:kill:1/...~CHECK`. Times are in microseconds. Text in actions is
+//! percent-encoded, so the whole link is valid in a URL fragment. The check digits detect a truncated or mistyped link.
 
 use thiserror::Error;
 
@@ -13,21 +13,21 @@ use super::{
 };
 use crate::{seam::Time, view::Action};
 
-/// What happened in a world, short enough to send to somebody.
+/// A compact, shareable description of a run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Session {
-    /// As [`Scenario::parse`] reads it.
+    /// The scenario text, as [`Scenario::parse`] accepts it.
     pub scenario: String,
     pub seed: u64,
-    /// In order of time.
+    /// The actions in time order.
     pub actions: Vec<(Time, Action)>,
-    /// Where the person was looking.
+    /// The time that the user was viewing.
     pub cursor: Time,
 }
 
 const FARTHEST: Time = Time::from_ms(2 * 60 * 60 * 1000);
 
-/// Why a link cannot be read; each says what is wrong with it.
+/// The reason why a link cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LinkError {
     #[error("the link is empty")]
@@ -65,7 +65,7 @@ impl Session {
         format!("{text}~{check}")
     }
 
-    /// Reads what [`Self::to_link`] wrote. Never panics, whatever the text.
+    /// Parses the output of [`Self::to_link`]. Never panics, whatever the input.
     pub fn from_link(link: &str) -> Result<Self, LinkError> {
         let link = link.trim();
         if link.is_empty() {
@@ -105,7 +105,7 @@ impl Session {
     }
 }
 
-/// Whoever opens a link waits until all of it has been replayed.
+/// Parses a time. It is capped because opening a link replays the whole run.
 fn time(what: &'static str, text: &str) -> Result<Time, LinkError> {
     let at = Time(number(what, text)?);
     if at > FARTHEST { Err(LinkError::TooFar) } else { Ok(at) }
@@ -115,7 +115,7 @@ fn number(what: &'static str, text: &str) -> Result<u64, LinkError> {
     text.parse().map_err(|_| LinkError::Number { what, text: text.chars().take(40).collect() })
 }
 
-/// Four hexadecimal digits of CRC-32C: enough to notice what mail programs and thumbs do to links.
+/// Returns four hexadecimal digits of CRC-32C, enough to detect truncation and typos.
 fn check_digits(text: &str) -> String {
     format!("{:04x}", crc32c::crc32c(text.as_bytes()) & 0xffff)
 }
@@ -192,7 +192,7 @@ mod tests {
         Session { scenario: "three-brokers,linger=100".into(), seed: u64::MAX, actions, cursor: Time(12_500_000) }
     }
 
-    /// A link whose check digits fit, so that the error comes from what is inside.
+    /// Appends valid check digits, so that any error comes from the link's content.
     fn sealed(text: &str) -> String {
         format!("{text}~{}", check_digits(text))
     }

@@ -1,4 +1,5 @@
-//! Time travel: keyframes of the world and replay between them. Acting in the past forks, and both branches stay.
+//! Time travel through keyframes of the world and replay between them. An action in the past forks the timeline, and
+//! both branches are kept.
 
 use std::rc::Rc;
 
@@ -16,25 +17,26 @@ use crate::{
     view::Action,
 };
 
-/// Between keyframes, as long as memory allows.
+/// The interval between keyframes, before thinning.
 const KEYFRAME_MS: u64 = 5000;
-/// Keyframes of one branch. Beyond that they are thinned, most of all far from the cursor: replay takes longer there.
+/// The maximum number of keyframes per branch. Beyond it they are thinned, mostly far from the cursor, where replay
+/// then takes longer.
 const MAX_KEYFRAMES: usize = 24;
-/// Of what happened longer ago than anybody remembers, so much before an instant is played again on going back there.
+/// The minimum time replayed to rebuild the event history when seeking to an instant whose events were evicted.
 const AGAIN_MS: u64 = 30_000;
 
-/// One line of history. Branch 0 is the first; another began where somebody acted in the past, or with another setting.
+/// One line of history. Branch 0 is the original; others start from an action in the past or a changed setting.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Branch {
-    /// The branch it left, and when.
+    /// The parent branch and the time of the fork.
     pub parent: Option<(usize, Time)>,
-    /// Events until it left it.
+    /// The number of events before the fork.
     pub seen: u64,
     pub actions: Vec<(Time, Action)>,
-    /// How far it has been played.
+    /// The furthest time to which the branch has run.
     pub head: Time,
-    /// It is the whole run of its parent once more, in a cluster where this is other: a setting, as scenarios write them, or
-    /// what [`Scenario::unlike`] says.
+    /// Set if the branch reruns its parent in a modified cluster: the changed setting in scenario syntax, or the
+    /// summary from [`Scenario::unlike`].
     pub setting: Option<String>,
 }
 
@@ -43,16 +45,16 @@ pub struct Branch {
 pub struct Timeline {
     world: World,
     branches: Vec<Branch>,
-    /// For each branch its keyframes, in order of time. The first is the beginning.
-    /// They remember nothing, or each would hold what no other does.
+    /// Each branch's keyframes in time order, starting with the initial world. They hold no event history, which they
+    /// could not share with each other.
     keyframes: Vec<Vec<Rc<World>>>,
-    /// For each branch what was remembered where it had been played furthest.
+    /// Each branch's event history as of its furthest point.
     memories: Vec<Memory>,
     current: usize,
 }
 
 impl Timeline {
-    /// Opens a session and plays it to its cursor; a session without cursor, to where its scenario has something to show.
+    /// Opens a session and runs it to its cursor or, if it has none, to the scenario's opening time.
     pub fn new(session: &Session) -> Result<Self, String> {
         let (mut timeline, cursor) = Self::at_start(session)?;
         timeline.seek(cursor);
@@ -66,7 +68,7 @@ impl Timeline {
         Ok((Self::of(World::new(scenario, session.seed), session.actions.clone()), cursor))
     }
 
-    /// A timeline that begins with `world` and knows what will be done in it.
+    /// Creates a timeline that starts at `world`, with `actions` scheduled.
     pub(super) fn of(world: World, actions: Vec<(Time, Action)>) -> Self {
         let head = actions.last().map_or(world.now(), |(at, _)| *at);
         let (keyframes, memory) = (vec![vec![Rc::new(world.clone())]], world.memory());
@@ -89,12 +91,12 @@ impl Timeline {
         self.world.now()
     }
 
-    /// How far the current branch has been played: the right end of the slider.
+    /// The furthest time to which the current branch has run: the right end of the slider.
     pub fn head(&self) -> Time {
         self.branches[self.current].head
     }
 
-    /// Moves the cursor anywhere, also beyond the head. Exact: the same time always shows the same state.
+    /// Moves the cursor to any time, even beyond the head. The same time always gives the same state.
     pub fn seek(&mut self, to: Time) {
         if to < self.now() {
             self.leave();
@@ -103,7 +105,7 @@ impl Timeline {
         self.run(to, &mut usize::MAX.clone(), None);
     }
 
-    /// Whoever comes back to the current branch remembers what happened on it.
+    /// Saves the current branch's event history before the cursor leaves it.
     fn leave(&mut self) {
         let known = &mut self.memories[self.current];
         if known.events.len() < self.world.events.len() {
@@ -111,7 +113,7 @@ impl Timeline {
         }
     }
 
-    /// The current branch at a keyframe before `at`.
+    /// Restores the current branch from a keyframe at or before `at`.
     fn restore(&mut self, at: Time) {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
@@ -122,15 +124,15 @@ impl Timeline {
         self.world.recall(memory);
     }
 
-    /// Plays on towards `to` but handles at most `max_steps` steps, for a frame's budget. True when `to` was reached
-    /// or the world has halted.
+    /// Runs towards `to` for at most `max_steps` steps, to fit a frame's budget. Returns true if `to` was reached or
+    /// the world has halted.
     pub fn play(&mut self, to: Time, max_steps: usize) -> bool {
         let mut budget = max_steps;
         self.run(to, &mut budget, None);
         self.world.halted().is_some() || self.now() >= to && self.world.next_at().is_none_or(|at| at > to)
     }
 
-    /// Does `action` at the cursor. In the past of the branch this forks: a new branch becomes current.
+    /// Applies `action` at the cursor. If the cursor is in the branch's past, this forks a new current branch.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         let (done, seen) = (self.world.actions().len(), self.world.events.len() as u64);
         self.world.act(action)?;
@@ -145,37 +147,38 @@ impl Timeline {
         Ok(())
     }
 
-    /// Begins a branch at the cursor, whatever comes next; the branch it leaves keeps its future.
+    /// Forks a new branch at the cursor. The parent branch keeps its future.
     pub fn fork(&mut self) {
         self.leave();
         self.branch_off(self.world.actions().len(), self.world.events.len() as u64);
     }
 
-    /// The same seed with another setting, as scenarios write it (`min.insync.replicas=1`, `P1.acks=0`): a new current branch
-    /// in which the same is done at the same instants, as far as it can be done there.
+    /// Reruns the same seed with a changed setting, in scenario syntax (`min.insync.replicas=1`, `P1.acks=0`). The new
+    /// current branch repeats the same actions at the same times, where they still apply.
     ///
     /// # Errors
-    /// When there is no such setting, or it changes nothing.
+    /// Fails if the setting is unknown or changes nothing.
     pub fn vary(&mut self, setting: &str) -> Result<(), String> {
         let now = self.vary_from_start(setting)?;
         self.seek(now);
         Ok(())
     }
 
-    /// The same, with the cursor at the beginning: whoever shows a long run plays it on to the instant returned, a stretch at a time.
+    /// Like [`Self::vary`], but leaves the cursor at the start and returns the time to run to, so that the caller can
+    /// replay a long run incrementally.
     ///
     /// # Errors
-    /// As [`Self::vary`].
+    /// As for [`Self::vary`].
     pub fn vary_from_start(&mut self, setting: &str) -> Result<Time, String> {
         let scenario = with_setting(self.world.scenario(), setting)?;
         let actions = overruled(self.world.actions(), setting);
         Ok(self.once_more(scenario, actions, setting.trim().into()))
     }
 
-    /// The same seed and the same acts in another cluster, given as the text of its scenario; otherwise as [`Self::vary_from_start`].
+    /// Like [`Self::vary_from_start`], but reruns the same seed and actions in the scenario given by `text`.
     ///
     /// # Errors
-    /// When nobody can read the text, or it is the same cluster.
+    /// Fails if the text does not parse or describes the same cluster.
     pub fn rebuild_from_start(&mut self, text: &str) -> Result<Time, String> {
         let scenario = Scenario::parse(text)?;
         let other = scenario.unlike(self.world.scenario());
@@ -198,7 +201,7 @@ impl Timeline {
         now
     }
 
-    /// The run that the current branch is a variation of.
+    /// Returns the branch that the current one is a variation of, if any.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -207,7 +210,7 @@ impl Timeline {
         branch.parent.map(|(original, _)| original)
     }
 
-    /// A new current branch that shares the first `done` actions with the one it leaves.
+    /// Creates a new current branch that shares the first `done` actions with its parent.
     fn branch_off(&mut self, done: usize, seen: u64) {
         let (now, current) = (self.now(), self.current);
         let actions = self.branches[current].actions[..done].to_vec();
@@ -219,9 +222,9 @@ impl Timeline {
         self.current = self.branches.len() - 1;
     }
 
-    /// Moves to the next event for which `wanted` holds (see [`super::visible`], [`super::interesting`]), playing on
-    /// for at most `limit_ms` of simulated time. `None`: there was none, and the cursor is where it was, unless the
-    /// world halted on the way.
+    /// Moves to the next event that satisfies `wanted` (see [`super::visible`], [`super::interesting`]), running for at
+    /// most `limit_ms` of simulated time. If there is none, returns `None` and leaves the cursor unchanged, unless the
+    /// world halted.
     pub fn next_event(&mut self, wanted: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
         let (before, head) = (self.world.clone(), self.head());
         let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(wanted));
@@ -236,13 +239,13 @@ impl Timeline {
     pub fn previous_event(&mut self, wanted: fn(&Event) -> bool) -> Option<Event> {
         let now = self.now();
         let find = |world: &World| world.events().iter().rev().find(|e| e.at < now && wanted(e)).cloned();
-        // A world remembers only its newest events; older ones happen again.
+        // A world retains only its newest events, so older ones are found by replay.
         let found = find(&self.world).or_else(|| self.again(now).find_map(|w| find(&w)))?;
         self.seek(found.at);
         Some(found)
     }
 
-    /// Facts and bytes of a frame, rebuilt by replay when they have been forgotten.
+    /// Returns the facts and bytes of a frame, replaying to rebuild them if they were evicted.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         if let Some(found) = self.world.frame(event) {
             return Some(found);
@@ -252,8 +255,8 @@ impl Timeline {
             .or_else(|| self.again(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// The stretches between keyframes played again, the last one up to `to` first: each world remembers what happened in its
-    /// stretch.
+    /// Replays the intervals between keyframes up to `to`, newest first. Each returned world holds the events of its
+    /// interval.
     fn again(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
@@ -272,7 +275,7 @@ impl Timeline {
         self.current
     }
 
-    /// Makes another branch current, the cursor at `at` (at most its head).
+    /// Switches to another branch, with the cursor at `at`, capped at the branch's head.
     pub fn switch(&mut self, branch: usize, at: Time) -> Result<(), String> {
         let head = self.branches.get(branch).ok_or_else(|| format!("there is no branch {branch}"))?.head;
         self.leave();
@@ -282,7 +285,8 @@ impl Timeline {
         Ok(())
     }
 
-    /// The world of a branch at an instant, played on by itself where that is beyond its head. Nothing moves here.
+    /// Returns a branch's world at `at`, run forward without further actions if that is beyond its head. The timeline
+    /// is unchanged.
     pub fn world_of(&self, branch: usize, at: Time) -> Result<World, String> {
         let mut other = self.clone();
         other.switch(branch, at)?;
@@ -290,9 +294,9 @@ impl Timeline {
         Ok(other.world)
     }
 
-    /// When two branches parted: until then their history is one. A branch never parts from itself.
+    /// Returns the time at which two branches diverged, or `Time::MAX` for the same branch.
     pub fn parted(&self, a: usize, b: usize) -> Time {
-        // From a branch back to the first: each that it descends from, and until when that one's history is its own.
+        // Lists a branch and its ancestors, each with the time until which the branch shares its history.
         let line = |mut branch: usize| {
             let mut line = vec![(branch, Time::MAX)];
             let mut until = Time::MAX;
@@ -309,14 +313,14 @@ impl Timeline {
         a.iter().find_map(common).unwrap_or(Time::ZERO)
     }
 
-    /// The current branch as a session, the cursor where it is.
+    /// Returns the current branch and cursor as a session.
     pub fn session(&self) -> Session {
         let actions = self.branches[self.current].actions.clone();
         Session { scenario: self.world.scenario().name.clone(), seed: self.world.seed(), actions, cursor: self.now() }
     }
 
-    /// Moves forward to `to`, doing the branch's actions on the way and taking keyframes. Stops early when the budget of
-    /// steps is used up, or at the first instant after the present with an event that is `wanted`.
+    /// Runs forward to `to`, applying the branch's actions and taking keyframes. Stops early when the step budget runs
+    /// out, or at the first later instant with a `wanted` event.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();
@@ -326,7 +330,7 @@ impl Timeline {
                 && *at <= self.now()
             {
                 if self.world.act(action).is_err() && self.world.halted().is_none() {
-                    // A hand-made link may ask for what cannot be done. It is not done, and not asked for again.
+                    // A hand-written link may contain an impossible action. Drop it, so that it is not retried.
                     let next = self.world.actions().len();
                     self.branches[self.current].actions.remove(next);
                 }
@@ -342,7 +346,7 @@ impl Timeline {
             }
             let found = wanted.and_then(|w| self.world.events().since(seen).find(|e| w(e)).cloned());
             if found.is_some() {
-                // All of that instant belongs to it, actions too, as if one had sought there.
+                // Finish the whole instant, including its actions, as a seek to it would.
                 self.run(self.now(), &mut usize::MAX.clone(), None);
                 self.world.run_until(self.now());
                 return found;
@@ -358,7 +362,7 @@ impl Timeline {
         Time::from_ms((self.now().as_ms() / KEYFRAME_MS + 1) * KEYFRAME_MS)
     }
 
-    /// Keeps the world as it is, if it stands at the time for a keyframe and there is none yet.
+    /// Takes a keyframe if one is due at the current time and does not exist yet.
     fn keep_keyframe(&mut self) {
         let now = self.now();
         let frames = &mut self.keyframes[self.current];
@@ -370,10 +374,10 @@ impl Timeline {
         self.world.make_room();
         frames.insert(at, Rc::new(self.world.without_memory()));
         if frames.len() > MAX_KEYFRAMES {
-            // Gaps grow with the root of their distance from the cursor.
+            // Gaps grow with the square root of their distance from the cursor.
             let ms = |i: usize| frames[i].now().as_ms();
             let missed = |&i: &usize| (ms(i + 1) - ms(i - 1)).saturating_pow(2) / (ms(i).abs_diff(now.as_ms()) + 1);
-            let least = (1..frames.len() - 1).min_by_key(missed).expect("there are many");
+            let least = (1..frames.len() - 1).min_by_key(missed).expect("there are more than two keyframes");
             frames.remove(least);
         }
     }

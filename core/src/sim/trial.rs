@@ -1,6 +1,6 @@
-//! Trying a scenario out before somebody sees it. No rules say which settings go together: the cluster is started, without
-//! its accidents, and has to come to serve everybody. If it does not, the same is tried with fewer of its settings, and so
-//! the one to change is found.
+//! A trial run of a scenario before the user sees it. Rather than using rules about which settings are compatible, it
+//! starts the cluster without its scheduled faults and requires it to serve every client. On failure, it retries with
+//! fewer settings to find the one to change.
 
 use super::{Answer, Draft, Line, Scenario, Session, World, scenario::TopicSpec, write};
 use crate::{
@@ -13,19 +13,20 @@ use crate::{
     },
 };
 
-/// By then everybody has to be served.
+/// The time by which every client must be served.
 const PATIENCE: Time = Time::from_ms(40_000);
-/// How often one looks.
+/// The interval between checks.
 const LOOK_MS: u64 = 500;
-/// How long an answer may take.
+/// The timeout for a response.
 const ANSWER_MS: u64 = 5000;
-/// What a browser does in a few seconds.
+/// The step limit: about a few seconds of work in a browser.
 const MOST_STEPS: usize = 400_000;
 
-/// Said where no setting is to blame. The fuzz has not met it.
+/// The message when no single setting is the cause. The fuzzer has never triggered it.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
-/// The beginning of a cluster that serves, at the moment from which it does. The error is a sentence that names what to change.
+/// Returns a session whose cursor is at or after the time at which the cluster starts serving. The error is a sentence
+/// that names what to change.
 pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
     if let Some(wrong) = Draft::new(text).wrong() {
         return Err(wrong.into());
@@ -42,13 +43,13 @@ pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
 }
 
 enum Unserved {
-    /// Who is not served.
+    /// A description of the node, topic or client that is not served.
     Somebody(String),
-    /// What the cluster says of a topic that it does not make.
+    /// The cluster's error message for a topic that it rejected.
     Refused(String),
 }
 
-/// When everybody is served.
+/// Runs the scenario and returns the time at which every client is served.
 fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     let mut world = World::new(Scenario { accidents: Vec::new(), ..scenario.clone() }, seed);
     world.set_tracing(false);
@@ -76,7 +77,7 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     }
 }
 
-/// Asks for the topics that are not there once more, and for nothing but the answer.
+/// Sends a validate-only CreateTopics for the missing topics, to obtain the cluster's error message.
 fn refusal(world: &mut World, scenario: &Scenario) -> Option<String> {
     const VERSION: i16 = 5;
     let view = world.view();
@@ -118,7 +119,7 @@ fn unserved(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     unwritten(view, scenario).or_else(|| unread(view, scenario))
 }
 
-/// Who sends, and to which topic, while somebody looks.
+/// Returns each producer and topic that has traffic during the trial.
 fn sends(scenario: &Scenario) -> impl Iterator<Item = (crate::id::NodeId, &str)> {
     let traffic = scenario.traffic.iter().filter(|traffic| traffic.from < PATIENCE);
     let traffic = traffic.flat_map(|traffic| traffic.producers.iter().map(|id| (*id, traffic.topic.as_str())));
@@ -128,7 +129,7 @@ fn sends(scenario: &Scenario) -> impl Iterator<Item = (crate::id::NodeId, &str)>
 
 fn unwritten(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     let sends = |id| sends(scenario).any(|(producer, _)| producer == id);
-    // With acks=0 nobody is told anything.
+    // With acks=0 there are no acknowledgements.
     let mut waiting = view.producers().filter(|p| sends(p.id) && p.acked == 0 && p.acks != "0");
     waiting.next().map(|producer| format!("No record from {} is acknowledged", producer.name))
 }
@@ -154,7 +155,7 @@ fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     None
 }
 
-/// The setting without which, and without those before it, everybody is served.
+/// Bisects for the setting to blame: the last of the shortest prefix of settings whose removal lets the cluster serve.
 fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
     let lines = scenario.lines();
     let choices = lines.iter().enumerate().flat_map(|(i, line)| (0..line.choices.len()).map(move |j| (i, j)));

@@ -1,4 +1,4 @@
-//! What texts of scenarios say, and what is said of those that are wrong.
+//! Tests of scenario parsing and its error messages.
 
 use super::*;
 use crate::id::NodeKind;
@@ -98,16 +98,16 @@ fn a_mistake_names_line_and_cure() {
     assert!(Scenario::parse("sandbox,x=1").unwrap_err().starts_with("a scenario has"));
 }
 
-/// What stands in the folder, and what lessons and the fuzz make of it.
+/// Round-trips the library's scenarios and the fuzzer's generated ones through their text form.
 #[test]
 fn what_is_written_down_is_the_scenario() {
     let drawn = (0..300).map(crate::sim::fuzz::drawn);
     let named = scenarios().map(|(name, _)| name.to_owned());
     for text in named.chain(drawn).chain(["groups,static,commit=after,enable.auto.commit=true".into()]) {
         let mut scenario = Scenario::parse(&text).unwrap();
-        // They are written by name.
+        // Configs are written in name order.
         scenario.topics.iter_mut().for_each(|topic| topic.configs.sort());
-        // Clients are written by kind.
+        // Clients are written grouped by kind.
         let kinds = [NodeKind::Producer, NodeKind::Consumer, NodeKind::Application];
         scenario.clients.sort_by_key(|client| kinds.iter().position(|kind| *kind == client.kind()));
         let written = write(&scenario.lines());
@@ -162,7 +162,7 @@ fn a_draft_is_its_text() {
     assert!(draft.wrong().unwrap().starts_with("line 1: ") && draft.is_behind());
 }
 
-/// The sentences are those of the classes of Apache Kafka 4.3.1.
+/// The messages are those of the classes in Apache Kafka 4.3.1.
 #[test]
 fn a_builder_hears_what_kafkas_clients_refuse() {
     for (line, words) in [
@@ -185,7 +185,7 @@ fn whoever_cannot_be_served_hears_what_to_change() {
     let cure = "Change max.message.bytes=10 of topic orders; the default is 1048588";
     assert_eq!(why, format!("No record from P1 is acknowledged. {cure}"));
     assert!(begin("one-broker,topics=off").unwrap_err().contains("no such topic"));
-    // What the cluster refuses it says itself.
+    // The cluster's own error message is passed through.
     let refused = |topic: &str| begin(&format!("one-broker\ntopic {topic}")).unwrap_err();
     assert_eq!(
         refused("shop min.compaction.lag.ms=10 max.compaction.lag.ms=5"),

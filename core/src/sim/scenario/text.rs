@@ -1,14 +1,14 @@
-//! The text of a scenario in its pieces: statements, and their words.
+//! Splits a scenario's text into statements and words.
 
 use thiserror::Error;
 
 use crate::sim::limits::excerpt;
 
-/// What is wrong in the text of a scenario, and on which of its lines.
+/// An error in a scenario's text, with its line number.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("line {line}: {why}")]
 pub struct Mistake {
-    /// From 1.
+    /// The 1-based line number.
     pub line: usize,
     pub why: String,
 }
@@ -24,7 +24,8 @@ impl Statement {
         Mistake { line: self.line, why: excerpt(&why, 1000) }
     }
 
-    /// What a later statement of the same kind says instead: `rf=1` takes the place of `rf=3`. `None`: it stays.
+    /// Returns the key by which a later statement overrides this one, as `rf=1` overrides `rf=3`. `None` if it is never
+    /// overridden.
     pub fn replaceable(&self) -> Option<&str> {
         match self.text.split_once('=') {
             Some(("without", _)) => Some(&self.text),
@@ -90,7 +91,7 @@ fn join_settings(words: &[&str]) -> Vec<String> {
     joined
 }
 
-/// Blanks divide words, but not between double quotes, which are taken away.
+/// Splits a statement at whitespace outside double quotes, and removes the quotes.
 pub(super) fn words(statement: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut quoted = false;

@@ -1,12 +1,13 @@
-//! How one scenario differs from another, in a few words: the name of a run beside another.
+//! Summarizes how one scenario differs from another, to label runs in a comparison.
 
 use super::{Line, Scenario};
 
-/// So much is said of it; the rest is counted.
+/// The maximum number of differences listed; the rest are only counted.
 const SAID: usize = 3;
 
 impl Scenario {
-    /// `broker.rack=c of broker 3, consumer C, no producer P2`; empty: they are the same.
+    /// Describes the differences from `other`, such as `broker.rack=c of broker 3, consumer C, no producer P2`. Empty
+    /// if there are none.
     pub fn unlike(&self, other: &Self) -> String {
         let (ours, theirs) = (self.lines(), other.lines());
         let same =
@@ -15,7 +16,7 @@ impl Scenario {
         for line in &ours {
             match same(line, &theirs) {
                 Some(at) => said.extend(changes(line, &theirs[at])),
-                // Their number says that it is there.
+                // The broker count already shows that the broker was added.
                 None if line.kind == "broker" => {
                     let own = line.choices.iter().filter(|choice| choice.said);
                     said.extend(own.map(|choice| format!("{}={} of broker {}", choice.key, choice.value, line.name)));
@@ -32,7 +33,7 @@ impl Scenario {
     }
 }
 
-/// What one of the two says, and the other does not have. Defaults that follow from something else are no choices.
+/// Lists the settings that differ between two lines. Defaults derived from other settings are ignored.
 fn changes(line: &Line, before: &Line) -> Vec<String> {
     let of = if line.kind.is_empty() { String::new() } else { format!(" of {} {}", line.kind, line.name) };
     let find = |line: &Line, key: &str| line.choices.iter().find(|choice| choice.key == key).cloned();
@@ -46,7 +47,7 @@ fn changes(line: &Line, before: &Line) -> Vec<String> {
     let change = |key: &str| {
         let (now, then) = (find(line, key), find(before, key));
         let said = [&now, &then].into_iter().flatten().any(|choice| choice.said);
-        // A topic lists what it says for itself; who no longer says it has the default again.
+        // A topic lists only its own overrides, so a missing setting has the default value.
         let default = [&now, &then].into_iter().flatten().map(|choice| choice.default.clone()).next()?;
         let [now, then] = [now, then].map(|choice| choice.map_or_else(|| default.clone(), |choice| choice.value));
         (said && now != then).then(|| format!("{key}={now}{of}"))

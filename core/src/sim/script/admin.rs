@@ -1,4 +1,4 @@
-//! What a script asks of a broker, as an admin client does, and what the broker answers.
+//! Script commands that send admin requests to a broker and print the responses.
 
 use std::fmt::Write as _;
 
@@ -14,7 +14,7 @@ use crate::{
     },
 };
 
-/// Asks a broker that runs, as an admin client does.
+/// Sends a request to the first live broker and returns the response.
 fn ask<R: Request>(world: &mut World, version: i16, request: &R) -> Result<R::Response, String> {
     let view = world.view();
     let alive = view.nodes.iter().find(|n| n.broker.is_some() && n.process == ProcessState::Alive);
@@ -31,7 +31,7 @@ fn ask_node<R: Request>(world: &mut World, broker: NodeId, version: i16, request
 }
 
 pub(super) fn config(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let (topic, settings) = words.split_first().ok_or("of which topic?")?;
+    let (topic, settings) = words.split_first().ok_or("config needs a topic")?;
     let setting = |setting: &String| {
         let (key, value) = setting.split_once('=').ok_or("a setting is written KEY=VALUE")?;
         Ok((key.to_owned(), value.to_owned()))
@@ -44,13 +44,13 @@ pub(super) fn config(world: &mut World, words: &[String], out: &mut String) -> R
 }
 
 pub(super) fn delete(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let topic = words.first().ok_or("which topic?")?;
+    let topic = words.first().ok_or("delete needs a topic")?;
     let code = ask(world, 6, &admin::delete_topic(topic.clone()))?.responses.first().map_or(0, |r| r.error_code);
     writeln!(out, "delete {topic}: {}", ErrorCode::from_code(code).name()).expect("text grows");
     Ok(())
 }
 
-/// `orders-0=3,1` moves the partition, `orders-0` alone cancels its move.
+/// Reassigns partitions: `orders-0=3,1` moves one, and `orders-0` alone cancels its reassignment.
 pub(super) fn reassign(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let moved = |word: &String| {
         let (name, replicas) = word.split_once('=').map_or((word.as_str(), None), |(n, ids)| (n, Some(ids)));
@@ -68,7 +68,7 @@ pub(super) fn reassign(world: &mut World, words: &[String], out: &mut String) ->
     Ok(())
 }
 
-/// Gives the named partitions to their preferred leaders.
+/// Elects the preferred leaders of the named partitions.
 pub(super) fn elect(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let partitions = words.iter().map(|word| parse_partition(word)).collect::<Result<Vec<_>, _>>()?;
     for topic in ask(world, 2, &admin::elect(partitions))?.replica_election_results {
@@ -81,7 +81,7 @@ pub(super) fn elect(world: &mut World, words: &[String], out: &mut String) -> Re
 }
 
 pub(super) fn metadata(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let node = parse_node(words.first().ok_or("of which node?")?)?;
+    let node = parse_node(words.first().ok_or("metadata needs a node")?)?;
     let response = match ask_node(world, node, 12, &MetadataRequest { topics: None, ..Default::default() }) {
         Ok(response) => response,
         Err(why) => {
@@ -102,13 +102,13 @@ pub(super) fn metadata(world: &mut World, words: &[String], out: &mut String) ->
 }
 
 pub(super) fn delete_records(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let [node, name, offset] = words else { return Err("of which node, partition and up to which offset?".into()) };
+    let [node, name, offset] = words else { return Err("delete-records needs a node, a partition and an offset".into()) };
     let node = NodeId(node.parse().map_err(|_| "a node is a number")?);
     let partition = parse_partition(name)?;
     let offset = offset.parse().map_err(|_| "an offset is a number")?;
     let request = DeleteRecordsRequest { timeout_ms: 5000, ..admin::delete_records(partition, offset) };
     let response = ask_node(world, node, 2, &request)?;
-    let part = response.topics.first().and_then(|t| t.partitions.first()).ok_or("an answer without the partition")?;
+    let part = response.topics.first().and_then(|t| t.partitions.first()).ok_or("the response does not contain the partition")?;
     let error = ErrorCode::from_code(part.error_code).name();
     writeln!(out, "delete-records {name}: {error}, low watermark {}", part.low_watermark).expect("text grows");
     Ok(())

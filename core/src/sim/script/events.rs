@@ -1,4 +1,4 @@
-//! Events by the name of their kind in JSON, and conditions on their fields.
+//! Selects events by their JSON kind and by conditions on their fields.
 
 use std::fmt::Write as _;
 
@@ -7,9 +7,9 @@ use serde_json::Value;
 use super::{duration_ms, seconds};
 use crate::{sim::World, trace::Event};
 
-/// `KIND,... [FIELD=VALUE...]`: those since the event of number `seen`.
+/// Prints the events from index `seen` onwards that match `KIND,... [FIELD=VALUE...]`.
 pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut String) -> Result<(), String> {
-    let (kinds, conditions) = words.split_first().ok_or("of which kinds?")?;
+    let (kinds, conditions) = words.split_first().ok_or("events needs a list of event kinds")?;
     let kinds: Vec<&str> = kinds.split(',').collect();
     for event in world.events_since(seen) {
         let json = event_json(event);
@@ -21,7 +21,7 @@ pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut Str
 }
 
 pub(super) fn until(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let wanted_kind = words.first().ok_or("until what?")?;
+    let wanted_kind = words.first().ok_or("until needs an event kind")?;
     let mut limit_ms = 60_000;
     let mut conditions = Vec::new();
     for word in &words[1..] {
@@ -56,7 +56,7 @@ fn kind(json: &Value) -> &str {
 
 fn matches(json: &Value, conditions: &[String]) -> Result<bool, String> {
     for condition in conditions {
-        let (field, wanted) = condition.split_once('=').ok_or_else(|| format!("{condition:?} is no condition"))?;
+        let (field, wanted) = condition.split_once('=').ok_or_else(|| format!("{condition:?} is not a condition; write FIELD=VALUE"))?;
         let found = match &json[field] {
             Value::String(text) => text.clone(),
             Value::Object(o) if field == "partition" => {

@@ -1,4 +1,4 @@
-//! What a script prints of a cluster: views, logs, and what became of records.
+//! Script output: cluster views, logs and record processing counts.
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
@@ -50,7 +50,7 @@ fn partition(h: &Headline) -> String {
     )
 }
 
-/// The broker, and a line for each of its replicas.
+/// Formats a broker, with a line for each of its replicas.
 fn broker(node: &NodeView, b: &BrokerView) -> Vec<String> {
     let fenced = if b.fenced { ", fenced" } else { "" };
     let mut lines = vec![format!("{}  {:?}{fenced}", node.id, node.process).to_lowercase()];
@@ -110,7 +110,7 @@ fn transaction((coordinator, t): (NodeId, &TransactionView)) -> String {
     format!("{id}  {state}, coordinator {coordinator}, id {producer} epoch {epoch}: {}", partitions.join(" "))
 }
 
-/// The group, its members, and what it has committed.
+/// Formats a group, its members and its committed offsets.
 fn group(g: &GroupView) -> Vec<String> {
     let (id, state, generation, lag) = (&g.id, g.state.name(), g.generation, g.lag);
     let mut lines = vec![format!("{id}  {state}, generation {generation}, coordinator {}, lag {lag}", g.coordinator)];
@@ -130,7 +130,7 @@ fn link(l: &LinkView) -> String {
 }
 
 pub(super) fn files(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
-    let [node, dir] = words else { return Err("of which node, and where?".into()) };
+    let [node, dir] = words else { return Err("files needs a node and a directory".into()) };
     let disk = world.disk_mut(parse_node(node)?)?;
     let names = disk.files().filter_map(|(path, _)| path.strip_prefix(dir.as_str())?.strip_prefix('/'));
     let names: Vec<&str> = names.filter(|name| !name.contains('/')).collect();
@@ -138,7 +138,8 @@ pub(super) fn files(world: &mut World, words: &[String], out: &mut String) -> Re
     Ok(())
 }
 
-/// What became of the records of a topic in the hands of applications that take their time over them.
+/// Prints, per partition, the records that applications processed, processed more than once, or committed without
+/// processing.
 pub(super) fn processed(world: &World, topic: &str, out: &mut String) {
     let view = world.view();
     let groups = view.groups();

@@ -1,4 +1,4 @@
-//! Going back, forking and varying, mostly on toys that ping each other.
+//! Tests of seeking, forking and varying, mostly with toy nodes that ping each other.
 
 use super::{super::process::Role, *};
 use crate::{id::NodeId, trace::EventKind};
@@ -162,13 +162,13 @@ fn going_back_remembers_what_happened_until_then() {
     t.seek(ms(61_000));
     t.seek(ms(7_300));
     assert_eq!(told(&t), before);
-    // On another branch the same happened until they parted, and the first keeps what came later.
+    // A fork shares its parent's events up to the fork, and the parent keeps its later ones.
     t.act(&KILL).unwrap();
     assert_eq!(told(&t)[..before.len()], before);
     t.seek(ms(30_000));
     t.switch(0, ms(61_000)).unwrap();
     assert_eq!(told(&t)[..before.len()], before);
-    // Longer ago than anybody remembers some of it is played again.
+    // Seeking to a time whose events were evicted replays part of the history.
     t.seek(ms(22_000_000));
     assert!(told(&t)[0].1 > ms(3_000_000), "it has forgotten");
     t.seek(ms(3_000_000));
@@ -206,7 +206,7 @@ fn the_same_seed_with_another_setting_does_the_same_otherwise() {
     assert_eq!((t.now(), t.current_branch(), t.original()), (at, 1, Some(0)));
     let fenced = |t: &Timeline| t.world().events_since(0).any(|e| matches!(e.kind, EventKind::BrokerFenced { .. }));
     assert!(fenced(&t), "a shorter session has ended");
-    // Its link opens it again, and a fork of it still knows what it is a variation of.
+    // Its link reproduces it, and a fork of it still knows the original branch.
     assert_eq!(Timeline::new(&t.session()).unwrap().world().hash(), t.world().hash());
     t.fork();
     assert_eq!(t.original(), Some(0));
