@@ -1,6 +1,6 @@
-//! UnregisterBroker (key 64): the cluster forgets a broker, which leaves every ISR and ELR (KIP-746; Kafka:
-//! `ReplicationControlManager.unregisterBroker`). Its replicas stay in the assignments until they are reassigned. One that
-//! is alive is not asked first: its heartbeats are refused from then on, until it is started again and registers.
+//! UnregisterBroker (key 64): removes a broker's registration, and the broker from every ISR and ELR (KIP-746; Kafka:
+//! `ReplicationControlManager.unregisterBroker`). Its replicas stay in the assignments until they are reassigned. A
+//! running broker is not consulted: its heartbeats are rejected until it restarts and registers again.
 
 use super::{
     api::{Command, Decision, State, said_with},

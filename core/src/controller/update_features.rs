@@ -1,6 +1,6 @@
-//! UpdateFeatures (key 57): other finalized levels of features, all or none (KIP-584; Kafka:
-//! `FeatureControlManager.updateFeatures`). A level is finalized only if every broker and controller supports it, and what
-//! the lab has not built it does not support: see `metadata::features`.
+//! UpdateFeatures (key 57): changes finalized feature levels, all or none (KIP-584; Kafka:
+//! `FeatureControlManager.updateFeatures`). A level is finalized only if every broker and controller supports it. Kafka
+//! Lab supports only the levels that it implements: see `metadata::features`.
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
@@ -28,15 +28,16 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The first metadata version that Kafka can be at (3.3-IV3), and so the lowest that it refuses for its own sake.
+/// The lowest metadata version that Kafka supports (3.3-IV3). From this level up, a downgrade gets the
+/// downgrade-specific error.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
-/// What a node supports of a feature that it does not know.
+/// The supported range of a feature that a node does not know.
 const DISABLED: RangeInclusive<i16> = 0..=0;
 
 impl Command for UpdateFeaturesRequest {
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
-        // Said twice, the last counts.
+        // If a feature is listed twice, the last entry wins.
         let updates: BTreeMap<&str, (i16, i8)> = self
             .feature_updates
             .iter()
@@ -55,7 +56,7 @@ impl Command for UpdateFeaturesRequest {
                     UpdateFeaturesResponse { error_code, error_message: message, ..Default::default() }.into()
                 };
             }
-            // The quorum's own feature is no record of metadata.
+            // `kraft.version` is not stored in a metadata record.
             if name != configs::KRAFT_VERSION {
                 batch.push(FeatureLevelRecord { name: name.into(), feature_level: level });
             }
@@ -80,7 +81,7 @@ impl Command for UpdateFeaturesRequest {
     }
 }
 
-/// The checks, in Kafka's order and words; clients show the sentence to people.
+/// Validates one update, with Kafka's order of checks and its messages, which clients show to users.
 fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<(), String> {
     let invalid = |why: &str| Err(format!("Invalid update version {level} for feature {name}. {why}"));
     if !(UPGRADE..=UNSAFE_DOWNGRADE).contains(&upgrade_type) {
@@ -89,7 +90,7 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     if level < 0 {
         return invalid("A feature version cannot be less than 0.");
     }
-    // The lab is at one metadata version. Kafka's software knows older ones, and refuses to go back to any of them.
+    // Kafka Lab supports one metadata version. Kafka knows older ones, and rejects a downgrade to any of them.
     let known_to_kafka = (MINIMUM_METADATA_VERSION..=METADATA_VERSION_LEVEL).contains(&level);
     if !(name == configs::METADATA_VERSION && known_to_kafka)
         && let Some(why) = not_supported(name, level, state)
@@ -121,7 +122,8 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     Ok(())
 }
 
-/// Who of controllers and brokers does not support the level (Kafka: `FeatureControlManager.reasonNotSupported`).
+/// Names a controller or broker that does not support the level, if there is one (Kafka:
+/// `FeatureControlManager.reasonNotSupported`).
 fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
     let refused = |who: String, range: RangeInclusive<i16>| {
         if range.contains(&level) {

@@ -24,7 +24,7 @@ use crate::{
 
 const SHA_256: i8 = 1;
 const SHA_512: i8 = 2;
-/// Of both mechanisms (Kafka: `ScramMechanism.minIterations`).
+/// The minimum for both mechanisms (Kafka: `ScramMechanism.minIterations`).
 const MIN_ITERATIONS: i32 = 4096;
 /// Kafka: `ScramControlManager.MAX_ITERATIONS`.
 const MAX_ITERATIONS: i32 = 16_384;
@@ -41,7 +41,7 @@ impl Command for AlterUserScramCredentialsRequest {
         let mut changes: BTreeMap<&String, Result<Change<'_>, ApiError>> = BTreeMap::new();
         for (name, change) in deletions.chain(upsertions) {
             let result = match changes.get(name) {
-                // The first error of a user stands.
+                // Keep the first error for each user.
                 Some(Err(_)) => continue,
                 Some(Ok(_)) => {
                     error(ErrorCode::DuplicateResource, "A user credential cannot be altered twice in the same request")
@@ -103,7 +103,7 @@ fn write(name: &str, change: Change<'_>, batch: &mut Batch) -> Result<(), ApiErr
         Change::Delete(mechanism) => batch.push(RemoveUserScramCredentialRecord { name: name.into(), mechanism }),
         Change::Upsert(upsertion) => {
             let password = &upsertion.salted_password;
-            // Java has no key of no bytes, and Kafka no error of its own for that.
+            // Java rejects an empty key, and Kafka has no specific error for that.
             if password.is_empty() {
                 return Err((ErrorCode::UnknownServerError, None));
             }
@@ -116,7 +116,8 @@ fn write(name: &str, change: Change<'_>, batch: &mut Batch) -> Result<(), ApiErr
     Ok(())
 }
 
-/// What the server keeps in place of the password: StoredKey and ServerKey (RFC 5802; Kafka: `ScramFormatter`).
+/// Derives the StoredKey and ServerKey, which the server stores instead of the password (RFC 5802; Kafka:
+/// `ScramFormatter`).
 fn keys(mechanism: i8, salted_password: &[u8]) -> (Bytes, Bytes) {
     if mechanism == SHA_256 {
         let mac = |text| mac::<Hmac<Sha256>>(salted_password, text);
@@ -137,7 +138,7 @@ fn mac<M: Mac + KeyInit>(key: &[u8], text: &[u8]) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// What Kafka 4.3.1 wrote into its log for the salted password `password`.
+    /// The expected keys are those that Kafka 4.3.1 wrote to its log for the salted password `password`.
     #[test]
     fn keys_are_those_that_kafka_keeps() {
         let hex = |bytes: &Bytes| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();

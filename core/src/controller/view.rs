@@ -1,4 +1,5 @@
-//! What people see of a controller: its place in the quorum, the end of its log, and what it holds true when active.
+//! Snapshots of a controller's state for display: its quorum role, the tail of its log, and its cluster state if it is
+//! active.
 
 use super::{Controller, active::Active};
 use crate::{
@@ -13,19 +14,19 @@ use crate::{
     },
 };
 
-/// Records shown of the end of the log.
+/// The number of records shown from the end of the log.
 const TAIL: i64 = 32;
-/// Enough for them in all but the strangest logs.
+/// The read limit for those records, which is enough for all but unusual logs.
 const TAIL_BYTES: usize = 64 << 10;
 
 impl Controller {
-    /// What this controller believes at `now`; `disk` is its own.
+    /// Returns the controller's full local state at `now`. `disk` must be its own disk.
     pub fn view(&self, disk: &dyn Disk, now: Now) -> ControllerView {
         let newest = self.active.as_ref().map_or(&self.committed, |active| &active.image);
         ControllerView { tail: self.tail(disk, newest), ..self.brief_view(now) }
     }
 
-    /// The same without the records of its log.
+    /// Returns the state without the log's records.
     pub fn brief_view(&self, now: Now) -> ControllerView {
         let mut view = self.bare_view(now);
         if let (Some(view), Some(active)) = (&mut view.active, &self.active) {
@@ -34,7 +35,7 @@ impl Controller {
         view
     }
 
-    /// What takes as long however many partitions there are.
+    /// Returns only the state whose cost does not depend on the number of partitions.
     pub fn bare_view(&self, now: Now) -> ControllerView {
         let raft = self.raft.view();
         ControllerView {
@@ -126,7 +127,7 @@ fn control_text(kind: Option<ControlType>) -> (&'static str, String) {
     }
 }
 
-/// A record in a few words: what it is, of what, and what it sets.
+/// Summarizes a record: its type, its subject and the values it sets.
 fn sentence(record: &MetadataRecord, image: &MetadataImage) -> String {
     let topic = |id: Uuid| image.topic_by_id(id).map_or_else(|| id.to_string(), |t| t.name.clone());
     let what = match record {

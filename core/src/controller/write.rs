@@ -1,4 +1,4 @@
-//! A batch of records that a decision wants written, and what people are told about it.
+//! The batch of records that a decision produces, and the trace events that explain it.
 
 use std::collections::BTreeMap;
 
@@ -15,17 +15,18 @@ use crate::{
     trace::{Elected, EventKind},
 };
 
-/// So many records are written as one batch at most, and so many may an operation of users have
-/// (Kafka: `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`, `MAX_RECORDS_PER_USER_OP`).
+/// The maximum number of records in one batch, and in one user operation (Kafka:
+/// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`, `MAX_RECORDS_PER_USER_OP`).
 pub(super) const MAX_RECORDS: usize = 10_000;
 
-/// Written as one batch, all of it or nothing, unless it is larger than a batch may be.
+/// Records that are appended atomically, unless they exceed the maximum batch size.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Batch {
     records: Vec<MetadataRecord>,
-    /// Beside each record: why, where there is more to say than what.
+    /// The reason for each record, empty if the record needs no explanation.
     why: Vec<Why>,
-    /// How long a broker that is fenced here has been silent, and the event of its last heartbeat.
+    /// If this batch fences a broker whose session expired: the time since its last heartbeat, and that heartbeat's
+    /// event.
     pub silence: Option<Silence>,
 }
 
@@ -35,7 +36,7 @@ pub(super) struct Silence {
     pub cause: Option<EventId>,
 }
 
-/// Why a record is written, as people are told.
+/// The reason for a record, as shown in trace events.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Why {
     pub text: String,
@@ -67,7 +68,7 @@ impl Batch {
         self.silence = self.silence.or(other.silence);
     }
 
-    /// In batches of at most `max` records.
+    /// Splits the records into batches of at most `max`.
     pub(super) fn split(self, max: usize) -> impl Iterator<Item = Self> {
         let Self { mut records, mut why, silence } = self;
         std::iter::from_fn(move || {
@@ -81,8 +82,8 @@ impl Batch {
         })
     }
 
-    /// Adds the records to `image` as if they stood from `base_offset` on, and tells what that changes. Events of brokers
-    /// come first and are the cause of those of partitions, although Kafka writes a fencing behind its consequences.
+    /// Applies the records to `image`, starting at `base_offset`, and traces the changes. Broker events are traced
+    /// first, as the cause of the partition events, although Kafka writes the fencing record after its consequences.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,
@@ -109,7 +110,7 @@ impl Batch {
         self.trace_others(&changes, image, out);
     }
 
-    /// What became of topics, partitions and settings; all of it has the same cause.
+    /// Traces the topic, partition and config changes, all with the same cause.
     fn trace_others(&self, changes: &[Change], image: &MetadataImage, out: &mut Outbox) {
         let mut new_partitions: BTreeMap<Uuid, i32> = BTreeMap::new();
         for change in changes {
@@ -145,7 +146,7 @@ impl Batch {
                     out.note_because(cause, || EventKind::FeatureChanged { feature, level });
                 }
                 Change::Config { resource, key } => {
-                    let MetadataRecord::Config(config) = record else { unreachable!("only config records do") };
+                    let MetadataRecord::Config(config) = record else { unreachable!("only config records change configs") };
                     out.note_because(cause, || config_changed(resource, key, config.value.as_deref()));
                 }
                 Change::Quota { entity, key } => {
@@ -223,7 +224,7 @@ fn partition_changed(
     }
 }
 
-/// What is secret is not told.
+/// Builds the event for a config change, hiding sensitive values.
 fn config_changed(resource: &ConfigResource, key: &str, value: Option<&str>) -> EventKind {
     let scope = resource.kind.scope();
     EventKind::ConfigChanged {

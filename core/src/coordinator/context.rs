@@ -1,5 +1,5 @@
-//! One partition of a coordinator's topic: what is coordinated there, how far its log has been replayed, and who waits for the
-//! high watermark (`CoordinatorRuntime.CoordinatorContext`, `CoordinatorLoaderImpl`).
+//! One partition of a coordinator's topic: its shard, its loading progress, and the writes waiting for the high
+//! watermark (`CoordinatorRuntime.CoordinatorContext`, `CoordinatorLoaderImpl`).
 
 use std::collections::VecDeque;
 
@@ -17,15 +17,15 @@ use crate::{
 pub struct CoordinatorContext<S: CoordinatorShard> {
     pub leader_epoch: i32,
     pub shard: S,
-    /// Until the whole log has been replayed.
+    /// Set until the whole log has been replayed.
     loading: Option<Loading>,
     writes: VecDeque<Write<S::Then>>,
-    /// End of the log after the last write.
+    /// The log end offset after the last write.
     last_written: i64,
     high_watermark: i64,
 }
 
-/// How far the log has been replayed.
+/// The progress of replaying the log.
 #[derive(Clone, Copy, Debug)]
 pub struct Loading {
     pub next_offset: i64,
@@ -33,7 +33,7 @@ pub struct Loading {
     pub since: Time,
 }
 
-/// What goes on when the high watermark gets there.
+/// A write whose continuation runs when the high watermark reaches `required_offset`.
 #[derive(Clone, Debug)]
 struct Write<Then> {
     required_offset: i64,
@@ -54,7 +54,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Whether requests are answered: not while its log is being replayed.
+    /// Whether the shard is loaded and can serve requests.
     pub fn is_active(&self) -> bool {
         self.loading.is_none()
     }
@@ -68,12 +68,12 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         !self.writes.is_empty() || self.high_watermark < self.last_written
     }
 
-    /// When the first write is given up.
+    /// The time at which the oldest pending write times out.
     pub(super) fn deadline(&self) -> Option<Time> {
         self.writes.front().map(|write| write.deadline)
     }
 
-    /// The next batches of the log; `end`: there are no more.
+    /// Replays the next batches of the log. `end` is true if they are the last.
     pub(super) fn replay(&mut self, env: &mut Env<S>, batches: &[Batch], end: bool) {
         let Some(loading) = &mut self.loading else { return };
         loading.records += replay(&mut self.shard, batches, env.ctx.now.wall_ms);
@@ -88,8 +88,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// The records are in this broker's log, which ends at `end` with them, or they were refused. `None`: there are none, and what
-    /// came before is to be waited for.
+    /// Handles the result of an append. `end` is the new log end offset, or the error. It is `None` if there were no
+    /// records, so that the operation only waits for earlier writes.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {
@@ -117,7 +117,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.settle(env);
     }
 
-    /// The log's high watermark, as it is or has become.
+    /// Updates the high watermark and completes the writes that it covers.
     pub(super) fn reached(&mut self, env: &mut Env<S>, high_watermark: i64) {
         self.high_watermark = self.high_watermark.max(high_watermark);
         self.settle(env);
@@ -131,7 +131,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Gives up writes that the in-sync replicas did not take in time.
+    /// Times out writes that were not replicated in time.
     pub(super) fn expire_writes(&mut self, env: &mut Env<S>) {
         let now = env.now();
         while let Some(write) = self.writes.pop_front_if(|w| w.deadline <= now) {
@@ -140,7 +140,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// This broker no longer leads the partition. `unwritten`: what was still to be appended.
+    /// Unloads the shard after this broker lost leadership, and fails its pending writes. `unwritten` holds those not
+    /// yet appended.
     pub(super) fn unload(mut self, env: &mut Env<S>, unwritten: Vec<Append<S>>) {
         self.shard.unload(env);
         let waiting = std::mem::take(&mut self.writes).into_iter().map(|write| (write.then, write.cause));
@@ -150,13 +151,13 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// A write is safe, or failed with an error of the log.
+    /// Runs the continuation of a write that was committed or failed with a log error.
     fn go_on(&mut self, env: &mut Env<S>, then: S::Then, result: Result<(), ErrorCode>) {
         self.shard.go_on(env, then, result.map_err(client_error));
     }
 }
 
-/// What a log says, all of it safe: what a coordinator that takes over would know.
+/// Builds a shard from a log, treating all of it as committed. This is the state that a new coordinator would load.
 pub fn of_log<S: CoordinatorShard>(batches: &[Batch]) -> S {
     let mut shard = S::default();
     replay(&mut shard, batches, -1);
@@ -164,7 +165,7 @@ pub fn of_log<S: CoordinatorShard>(batches: &[Batch]) -> S {
     shard
 }
 
-/// Replays batches in order, and counts their records. What cannot be read is left out, as Kafka does.
+/// Replays batches in order and returns the number of records. Undecodable records are skipped, as in Kafka.
 fn replay<S: CoordinatorShard>(shard: &mut S, batches: &[Batch], now_ms: i64) -> u64 {
     let mut records = 0;
     for batch in batches {

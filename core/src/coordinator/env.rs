@@ -1,4 +1,4 @@
-//! What a step of a coordinator is given, and what it asks for.
+//! The environment of a coordinator operation, and the effects that it can emit.
 
 use super::{CoordinatorRecord, CoordinatorShard, timers::Timers};
 use crate::{
@@ -9,10 +9,10 @@ use crate::{
     wire::batch::{BatchBuilder, EndMarker, NO_SEQUENCE},
 };
 
-/// What every step of a shard may use.
+/// The services available to every shard operation.
 pub struct Env<'a, 'c, S: CoordinatorShard> {
     pub ctx: &'a mut Ctx<'c>,
-    /// The cluster as this broker knows it.
+    /// This broker's current view of the cluster metadata.
     pub image: &'a MetadataImage,
     pub config: &'a NodeConfig,
     pub rng: &'a mut fastrand::Rng,
@@ -22,32 +22,33 @@ pub struct Env<'a, 'c, S: CoordinatorShard> {
     pub(super) effects: &'a mut Vec<Effect<S>>,
 }
 
-/// What a coordinator wants done, in order.
+/// An action for the broker to perform. Effects are performed in order.
 #[derive(Clone, Debug)]
 pub enum Effect<S: CoordinatorShard> {
     Append(Append<S>),
-    /// What only this coordinator knows of.
+    /// An effect specific to this coordinator.
     Own(S::Effect),
 }
 
-/// What the records of a write have to do with a transaction.
+/// The transactional context of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Within {
     Nothing,
-    /// They count when that producer's is committed. `guard`: its coordinator was asked whether it has this partition.
+    /// The records take effect when this producer's transaction commits. `guard` is set if the partition was verified
+    /// with the transaction coordinator.
     Transaction {
         producer_id: i64,
         producer_epoch: i16,
         guard: Option<u64>,
     },
-    /// There are none: it ends.
+    /// A transaction marker, with no records.
     End {
         marker: EndMarker,
         transaction_version: i8,
     },
 }
 
-/// Records for the end of a partition's log, and how to go on when they are safe.
+/// Records to append to a partition's log, and the continuation to run once they are committed.
 #[derive(Clone, Debug)]
 pub struct Append<S: CoordinatorShard> {
     pub partition: i32,
@@ -62,19 +63,21 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.ctx.now.mono
     }
 
-    /// Appends records, and goes on with `then` when they are safe. Without records it goes on when all that was
-    /// appended before is safe, so that nobody hears of what may yet be lost (`CoordinatorRuntime.scheduleWriteOperation`).
+    /// Appends records and resumes with `then` once they are committed. With no records, it waits for all earlier
+    /// writes, so that no response exposes state that could still be lost
+    /// (`CoordinatorRuntime.scheduleWriteOperation`).
     pub fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
         self.append_within(Within::Nothing, records, then);
     }
 
-    /// The same in a transaction, or at its end (`scheduleTransactionalWriteOperation`, `scheduleTransactionCompletion`).
+    /// Like [`Self::append`], for a transactional write or a marker (`scheduleTransactionalWriteOperation`,
+    /// `scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: Within, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
     }
 
-    /// At once, whatever is safe.
+    /// Emits an effect immediately, without waiting for pending writes.
     pub fn tell(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
@@ -88,14 +91,15 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.timers.cancel(self.partition, timer);
     }
 
-    /// Forgets all timers that are about something.
+    /// Cancels all timers that match `about`.
     pub fn cancel_timers(&mut self, about: impl Fn(&S::Timer) -> bool) {
         self.timers.cancel_all(self.partition, about);
     }
 }
 
 impl<S: CoordinatorShard> Append<S> {
-    /// One batch, as the coordinators of Kafka write it: uncompressed, with the time of the write. `None`: there are no records.
+    /// Builds one batch as Kafka's coordinators do: uncompressed, and timestamped with the time of the write. Returns
+    /// `None` if there are no records.
     pub fn batch(&self, now_ms: i64) -> Option<BatchBuilder> {
         let mut batch = match self.within {
             Within::Nothing => BatchBuilder::new(),

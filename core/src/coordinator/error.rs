@@ -1,8 +1,8 @@
-//! How a coordinator says that its log refused a write.
+//! Maps log append errors to coordinator errors.
 
 use crate::wire::error::ErrorCode;
 
-/// What clients are told when a write of the coordinator failed: the errors of produce mean nothing to them
+/// Returns the error to send to a client when a coordinator write failed, since Produce errors mean nothing to it
 /// (`CoordinatorOperationExceptionHelper`).
 pub fn client_error(error: ErrorCode) -> ErrorCode {
     match error {

@@ -1,18 +1,18 @@
-//! The runtime that coordinators stand on (Kafka: `coordinator-common`). A coordinator is a state machine whose records lie in
-//! an internal topic: whoever leads a partition of that topic coordinates what belongs to it. All that is the same for
-//! groups, transactions and whatever else is coordinated is here, and knows nothing of them.
+//! The coordinator runtime (Kafka: `coordinator-common`). A coordinator is a state machine whose records are stored in
+//! an internal topic, and the leader of each partition coordinates the keys that map to it. This module holds the logic
+//! that group, transaction and other coordinators share, and depends on none of them.
 //!
-//! What a coordinator brings is a [`CoordinatorShard`]. What it gets is a [`CoordinatorRuntime`], which owns a shard for each
-//! partition that its broker leads: loads it from the log, refuses requests while it cannot answer them, writes its records,
-//! and lets it go on when every in-sync replica has them. The runtime touches neither log nor connection: it asks for both with
-//! [`Effect`]s, which the broker (`broker/coordinators.rs`) performs.
+//! A coordinator implements [`CoordinatorShard`]. Its [`CoordinatorRuntime`] owns one shard for each partition that the
+//! broker leads. The runtime loads the shard from the log, rejects requests until it is loaded, appends its records,
+//! and resumes it once all in-sync replicas have them. It does no I/O itself: it emits [`Effect`]s, which the broker
+//! performs (`broker/coordinators.rs`).
 
-// What one shard brings, and what it is given.
+// The shard interface, and the services that a shard can use.
 pub mod env;
 pub mod shard;
 pub mod timers;
 
-// One partition, and all of them.
+// Per-partition state, and the runtime that owns it.
 pub mod context;
 pub mod runtime;
 

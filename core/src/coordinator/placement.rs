@@ -1,9 +1,8 @@
-//! Which partition of a coordinator's topic something belongs to, and with it which broker
-//! (`GroupCoordinatorService.partitionFor`).
+//! Maps a key to a partition of the coordinator's topic, and thus to a broker (`GroupCoordinatorService.partitionFor`).
 
 use crate::hash::java_hash;
 
-/// `Utils.abs`: the one number without a positive counterpart becomes 0.
+/// Returns the partition for `key`. As in `Utils.abs`, a hash of `i32::MIN` becomes 0.
 pub fn partition_for(key: &str, partitions: i32) -> i32 {
     java_hash(key).checked_abs().unwrap_or(0) % partitions.max(1)
 }
@@ -14,7 +13,7 @@ mod tests {
 
     #[test]
     fn groups_are_placed_as_java_places_them() {
-        // As `"...".hashCode()` and `Utils.abs` give them.
+        // The expected values come from Java's `String.hashCode` and `Utils.abs`.
         assert_eq!(java_hash(""), 0);
         assert_eq!(java_hash("billing"), -109_829_509);
         assert_eq!(java_hash("polygenelubricants"), i32::MIN);

@@ -1,5 +1,6 @@
-//! All partitions of a coordinator's topic that this broker leads (`CoordinatorRuntime`). Its broker says what happens to them, its
-//! service (`GroupCoordinator`) what is asked of them. How one is loaded, and waits until its records are safe: [`CoordinatorContext`].
+//! The partitions of a coordinator's topic that this broker leads (`CoordinatorRuntime`). The broker reports leadership
+//! and log events, and the service (such as `GroupCoordinator`) submits operations. [`CoordinatorContext`] handles each
+//! partition's loading and pending writes.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -25,15 +26,15 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         Self { config, rng, contexts: BTreeMap::new(), timers: Timers::default(), effects: Vec::new() }
     }
 
-    // --- What is asked of it ---
+    // --- Operations from the service ---
 
-    /// The partition that something belongs to by its name: a group, a transactional id.
+    /// Returns the partition for a key, such as a group ID or a transactional ID.
     pub fn partition_for(&self, image: &MetadataImage, key: &str) -> i32 {
-        // While there is no topic nobody leads partition 0 either.
+        // If the topic does not exist, this yields partition 0, which no broker leads.
         placement::partition_for(key, image.topic(S::TOPIC).map_or(0, |topic| topic.partitions.len() as i32))
     }
 
-    /// What is coordinated in a partition, to be read. Refused: another broker leads it, or its log is still being replayed.
+    /// Returns a partition's shard for reading. Fails if this broker is not the leader or the shard is still loading.
     pub fn active(&self, partition: i32) -> Result<&S, ErrorCode> {
         match self.contexts.get(&partition) {
             None => Err(ErrorCode::NotCoordinator),
@@ -42,7 +43,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         }
     }
 
-    /// Lets a shard take a step (`scheduleWriteOperation`), refused as by [`Self::active`].
+    /// Runs an operation on a shard (`scheduleWriteOperation`). Fails in the same cases as [`Self::active`].
     pub fn serve(
         &mut self,
         ctx: &mut Ctx,
@@ -55,38 +56,38 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         Ok(())
     }
 
-    /// Lets every shard that is loaded take the same step (`scheduleWriteAllOperation`).
+    /// Runs an operation on every loaded shard (`scheduleWriteAllOperation`).
     pub fn serve_all(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut step: impl FnMut(&mut S, &mut Env<S>)) {
         for partition in self.partitions(CoordinatorContext::is_active) {
             self.at(ctx, image, partition, |context, env| step(&mut context.shard, env));
         }
     }
 
-    /// Wants something of the broker that no shard is needed for.
+    /// Emits an effect that does not involve a shard.
     pub fn tell(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
 
-    /// When a timer is due, if it is set.
+    /// The time at which a timer is due, if it is set.
     pub fn timer(&self, partition: i32, timer: &S::Timer) -> Option<Time> {
         self.timers.when(partition, timer)
     }
 
-    /// The partitions of this broker, also those that are being loaded.
+    /// The partitions that this broker leads, including those still loading.
     pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<S>)> {
         self.contexts.iter().map(|(&partition, context)| (partition, context))
     }
 
-    // --- What its broker says ---
+    // --- Events from the broker ---
 
-    /// This broker leads the partition from now on: its log is to be replayed from `start_offset`.
+    /// Handles this broker's election as the partition's leader, and starts loading from `start_offset`.
     pub fn elected(&mut self, now: Time, partition: i32, leader_epoch: i32, start_offset: i64) {
         let context = self.contexts.entry(partition);
-        // If it led before, in an older epoch, nothing was lost.
+        // If this broker was already the leader in an older epoch, its state is still valid.
         context.or_insert_with(|| CoordinatorContext::new(leader_epoch, start_offset, now)).leader_epoch = leader_epoch;
     }
 
-    /// Another broker leads it, or nobody.
+    /// Unloads a partition that this broker no longer leads.
     pub fn resigned(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32) {
         let Some(context) = self.contexts.remove(&partition) else { return };
         let mut unwritten = Vec::new();
@@ -101,17 +102,18 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.timers.cancel_all(partition, |_| true);
     }
 
-    /// Partitions whose logs are being replayed, and from where they go on.
+    /// The partitions that are loading, each with the next offset to replay.
     pub fn loading(&self) -> Vec<(i32, i64)> {
         self.contexts().filter_map(|(partition, context)| Some((partition, context.loading()?.next_offset))).collect()
     }
 
-    /// The next batches of a log; `end`: there are no more.
+    /// Replays the next batches of a partition's log. `end` is true if they are the last.
     pub fn replay(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, batches: &[Batch], end: bool) {
         self.at(ctx, image, partition, |context, env| context.replay(env, batches, end));
     }
 
-    /// An [`Effect::Append`] was done: where the log ends with its records, or why it did not take them. `None`: there are none.
+    /// Reports the result of an [`Effect::Append`]: the new log end offset, `None` if there were no records, or the
+    /// error.
     pub fn appended(
         &mut self,
         ctx: &mut Ctx,
@@ -122,7 +124,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.at(ctx, image, append.partition, |context, env| context.appended(env, append, end));
     }
 
-    /// Partitions that wait for their high watermark.
+    /// The partitions with writes above the high watermark.
     pub fn waiting(&self) -> Vec<i32> {
         self.partitions(CoordinatorContext::is_waiting)
     }
@@ -131,19 +133,19 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.at(ctx, image, partition, |context, env| context.reached(env, high_watermark));
     }
 
-    /// What is to be done now, in order.
+    /// Takes the pending effects, in order.
     pub fn take_effects(&mut self) -> Vec<Effect<S>> {
         std::mem::take(&mut self.effects)
     }
 
     pub fn deadline(&self) -> Option<Time> {
         let writes = self.contexts.values().filter_map(CoordinatorContext::deadline);
-        // A log that is being replayed goes on at once.
+        // A partition that is loading must be resumed immediately.
         let loading = self.contexts.values().filter_map(|context| Some(context.loading()?.since));
         writes.chain(loading).chain(self.timers.deadline()).min()
     }
 
-    /// Timers that are due, and writes that took too long.
+    /// Fires the timers that are due, and times out overdue writes.
     pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         let cause = ctx.out.cause();
@@ -157,13 +159,13 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         ctx.out.because(cause);
     }
 
-    // --- Plumbing ---
+    // --- Helpers ---
 
     fn partitions(&self, which: impl Fn(&CoordinatorContext<S>) -> bool) -> Vec<i32> {
         self.contexts().filter(|(_, context)| which(context)).map(|(partition, _)| partition).collect()
     }
 
-    /// Does it to a partition that is served or being loaded, and nothing to others.
+    /// Runs `step` on a partition's context, if it is loaded or loading.
     fn at(
         &mut self,
         ctx: &mut Ctx,

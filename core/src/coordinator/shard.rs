@@ -1,4 +1,4 @@
-//! What a coordinator brings to the runtime (`CoordinatorShard`, `CoordinatorRecord`).
+//! The traits that a coordinator implements for the runtime (`CoordinatorShard`, `CoordinatorRecord`).
 
 use std::fmt;
 
@@ -10,80 +10,85 @@ use crate::{
     wire::{error::ErrorCode, primitive::DecodeError},
 };
 
-/// A record of a coordinator's topic: its key, its value or tombstone, as bytes and back.
+/// A record in a coordinator's topic, with the encoding of its key and its value or tombstone.
 pub trait CoordinatorRecord: Clone + fmt::Debug {
     fn encode_key(&self) -> Bytes;
 
-    /// `None`: a tombstone.
+    /// Encodes the value. `None` is a tombstone.
     fn encode_value(&self) -> Option<Bytes>;
 
+    /// Decodes a record.
+    ///
     /// # Errors
-    /// When the bytes make no sense; the record is then left out.
+    /// If the bytes are malformed. The runtime then skips the record.
     fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<Self, DecodeError>;
 }
 
-/// What is coordinated in one partition of the topic: a state machine that begins empty and becomes what its log says.
+/// The coordinator state for one partition of the topic: a state machine that starts empty and is built from the log.
 ///
-/// It moves in steps: a request, a timer, a write that is safe. Each is given the shard and an [`Env`], changes the one, and asks the
-/// other for all that is not its own: [`Env::append`] for records, [`Env::set_timer`], [`Env::tell`] for answers.
+/// It advances in steps, each triggered by a request, a timer or a committed write. A step modifies the shard and uses
+/// its [`Env`] for everything else: [`Env::append`] for records, [`Env::set_timer`] for timers, and [`Env::tell`] for
+/// responses.
 ///
-/// A request that changes something takes two steps. The first decides, appends records, and says with [`Self::Then`] how to go on.
-/// The second, [`Self::go_on`], answers: when every in-sync replica has the records, or when that cannot be. A request that only
-/// reads what was written appends no records, and so is answered when all is safe that was written before it.
+/// A write request takes two steps. The first makes the decision and appends records, with a [`Self::Then`] as the
+/// continuation. The second, [`Self::go_on`], responds once all in-sync replicas have the records or the write has
+/// failed. A read-only request appends no records, and gets its response once all earlier writes are committed.
 ///
-/// Records reach the log after the step that appended them, and [`Self::written`] then takes them into the shard. Timers that are due
-/// at once all take their steps before that.
+/// Records reach the log after the step that appended them, and [`Self::written`] then applies them to the shard.
+/// Timers that are due at the same time all fire before that.
 pub trait CoordinatorShard: Clone + fmt::Debug + Default {
-    /// The topic that holds its records.
+    /// The internal topic that stores the coordinator's records.
     const TOPIC: &'static str;
 
     type Record: CoordinatorRecord;
 
-    /// How to go on after a write: the answer that waits, or what the records make true.
+    /// The continuation of a write: the pending response, or the state change to complete.
     type Then: Clone + fmt::Debug;
 
-    /// The name of a timer. Setting it again moves it. What else there is to know when it is due stands in the shard.
+    /// A timer's key. Setting the same key again reschedules it. Any other state that the timer needs is in the shard.
     type Timer: Clone + fmt::Debug + Ord;
 
-    /// What it wants of its broker other than writes: answers first of all.
+    /// An effect other than a write for the broker to perform, usually sending a response.
     type Effect: Clone + fmt::Debug;
 
-    /// How long it may take until every in-sync replica has a write.
+    /// The timeout for replicating a write to all in-sync replicas.
     fn write_timeout_ms(config: &NodeConfig) -> u64;
 
-    /// Takes in a record at `offset` of the log, while the shard is being loaded. `now_ms`: wall-clock time.
+    /// Applies the record at `offset` while the shard is loading. `now_ms` is the wall-clock time.
     fn replay(&mut self, offset: i64, record: Self::Record, now_ms: i64);
 
-    /// The same for a record of its own, which is in this broker's log and not safe yet. A shard whose state is ahead of its records
-    /// leaves out what it knows (`CoordinatorResult.replayRecords`).
+    /// Applies a record that this shard just appended and that is not committed yet. A shard that updates its state
+    /// before writing skips the records it has already applied (`CoordinatorResult.replayRecords`).
     fn written(&mut self, env: &mut Env<Self>, offset: i64, record: Self::Record) {
         self.replay(offset, record, env.ctx.now.wall_ms);
     }
 
-    /// A record that counts when the transaction of `producer_id` is committed. Only coordinators whose topic has such are told.
+    /// Applies a record that takes effect when the transaction of `producer_id` commits. Called only if the topic has
+    /// transactional records.
     fn replay_in_transaction(&mut self, offset: i64, _producer_id: i64, record: Self::Record, now_ms: i64) {
         self.replay(offset, record, now_ms);
     }
 
-    /// The marker at `offset` ends the transaction of that producer.
+    /// Handles the marker at `offset`, which ends the producer's transaction.
     fn transaction_ended(&mut self, _offset: i64, _producer_id: i64, _committed: bool) {}
 
-    /// Every in-sync replica has all records before `high_watermark`. For shards that tell something at once, and therefore must know
-    /// what of it is safe.
+    /// Reports that all records before `high_watermark` are committed. For shards that respond immediately, and so must
+    /// know which state is committed.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
-    /// The whole log has been replayed, which held so many records, and requests come from now on. Here timers are set, and what the
-    /// last coordinator left half done goes on.
+    /// Called once the whole log (`records` records) has been replayed, before the first request. The shard sets its
+    /// timers and resumes any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
-    /// A write is safe, or failed, with an error that clients may be told. Refused records never came to [`Self::written`]; those that
-    /// took too long did, and may yet become safe.
+    /// Completes a write that was committed or failed, with an error suitable for clients. Rejected records never
+    /// reached [`Self::written`]. Records that timed out did, and may still be committed.
     fn go_on(&mut self, env: &mut Env<Self>, then: Self::Then, result: Result<(), ErrorCode>);
 
-    /// What comes of it was caused by the event at which the timer was set.
+    /// Handles a timer that is due. Its effects are traced to the event that set the timer.
     fn timer_due(&mut self, env: &mut Env<Self>, timer: Self::Timer);
 
-    /// This broker no longer leads the partition. Whoever waits for something other than a write is to hear
-    /// [`ErrorCode::NotCoordinator`]; then all writes that wait fail with it, and the shard is dropped.
+    /// Called when this broker loses the partition's leadership. The shard must fail requests that wait for anything
+    /// other than a write with [`ErrorCode::NotCoordinator`]. The runtime then fails the pending writes with that error
+    /// and drops the shard.
     fn unload(&mut self, env: &mut Env<Self>);
 }

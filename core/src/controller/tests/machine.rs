@@ -1,4 +1,4 @@
-//! The machine around the decisions: who may decide, when answers are given, how it ends.
+//! Tests of the controller's runtime behavior: which node is active, when responses are sent, and shutdown.
 
 use super::{Bench, config, heartbeat, registration};
 use crate::{
@@ -43,7 +43,7 @@ fn an_answer_waits_until_its_records_are_committed() {
     bench.send(conn, 7, &create("orders"));
     assert!(bench.sent.is_empty(), "nothing is promised before the disk has it");
     assert_eq!(bench.muted, [conn]);
-    // A request that only reads waits for what it was decided from.
+    // A request that writes nothing still waits until the state it read is committed.
     let other = bench.connect();
     bench.send(other, 7, &create("orders"));
     assert!(bench.sent.is_empty());
@@ -114,7 +114,7 @@ fn envelopes_carry_the_answer_of_what_is_in_them() {
     let (_, again) = opened(&bench.ask(&enveloped(&create("orders"))));
     assert_eq!(again.topics[0].error_code, ErrorCode::TopicAlreadyExists.code());
 
-    // Only what brokers may forward, and only what can be read.
+    // Requests that are not forwardable or are malformed are rejected.
     let mut request = enveloped(&create("x"));
     request.request_data = Records::Parts(request_parts(2, 1, "client", &heartbeat(1, 1, 1))).bytes();
     assert_eq!(bench.ask(&request).error_code, ErrorCode::InvalidRequest.code());

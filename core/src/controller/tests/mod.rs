@@ -1,4 +1,4 @@
-//! A controller with a quorum of one on a disk in memory, and a clock that jumps from deadline to deadline.
+//! A test harness: a single-voter controller on an in-memory disk, with a clock that jumps from deadline to deadline.
 
 mod machine;
 mod script;
@@ -33,14 +33,14 @@ pub(super) struct Bench {
     pub controller: Controller,
     out: Outbox,
     pub now: Time,
-    /// What the controller sent, oldest first.
+    /// The frames that the controller sent, oldest first.
     pub sent: VecDeque<(ConnId, Bytes)>,
-    /// Connections that it keeps unread.
+    /// The connections that the controller has muted.
     pub muted: Vec<ConnId>,
     pub closed: Vec<ConnId>,
     pub events: Vec<EventKind>,
     pub exited: bool,
-    /// Durability is confirmed at once, unless a test holds it back.
+    /// If set, fsyncs stay pending until the test releases them. Otherwise they complete immediately.
     pub hold_syncs: bool,
     held: Vec<(Token, crate::disk::SyncTarget)>,
     next_conn: u64,
@@ -59,7 +59,7 @@ pub(super) fn config() -> NodeConfig {
 }
 
 impl Bench {
-    /// A new cluster whose controller has just become active.
+    /// Creates a cluster whose controller has just become active.
     pub fn new(config: NodeConfig) -> Self {
         let mut bench = Self::started(config);
         bench.until(|bench| bench.controller.active.is_some());
@@ -92,7 +92,7 @@ impl Bench {
         bench
     }
 
-    /// The process dies, and another one starts on its disk.
+    /// Crashes the process and starts a new one on the same disk.
     pub fn restart(&mut self) {
         self.disk.process_crash();
         let config = (*self.controller.config).clone();
@@ -140,7 +140,7 @@ impl Bench {
         }
     }
 
-    /// Lets time pass, waking the controller whenever it asked for it.
+    /// Advances time, waking the controller at each of its deadlines.
     pub fn wait_ms(&mut self, ms: u64) {
         let end = self.now.plus_ms(ms);
         for _ in 0..ms + 1000 {
@@ -186,7 +186,7 @@ impl Bench {
         self.handle(Input::Frame { conn, bytes, cause: None });
     }
 
-    /// Sends the newest version of a request and returns its answer.
+    /// Sends a request at its latest version and returns the response.
     pub fn ask<R: Request>(&mut self, request: &R) -> R::Response {
         let version = *R::versions().end();
         self.ask_at(version, request)
@@ -222,7 +222,7 @@ pub(super) fn heartbeat(broker_id: i32, broker_epoch: i64, current_metadata_offs
     BrokerHeartbeatRequest { broker_id, broker_epoch, current_metadata_offset, ..Default::default() }
 }
 
-/// The request of one start of a broker.
+/// Builds the registration request of one incarnation of a broker.
 pub(super) fn registration(broker_id: i32, incarnation: u8) -> BrokerRegistrationRequest {
     let feature =
         |name: &str, min, max| Feature { name: name.into(), min_supported_version: min, max_supported_version: max };

@@ -1,26 +1,26 @@
-//! Behaviour as text: `core/testdata/controller/*.txt` hold commands, `----`, and what must come out.
+//! Scripted tests: `core/testdata/controller/*.txt` contain commands, `----`, and the expected output.
 //!
-//! | command | what it does |
+//! | command | effect |
 //! |---|---|
-//! | `new` [`unclean`] [`min-isr=N`] [`no-elr`] | begins anew |
+//! | `new` [`unclean`] [`min-isr=N`] [`no-elr`] | starts a new cluster |
 //! | `join ID...` | registers brokers, lets them catch up, and from then on they send heartbeats |
 //! | `register ID` [`incarnation=N`] [`previous=EPOCH`] [`rack=R`] [`cluster=C`] | one registration |
 //! | `heartbeat ID` [`offset=N`] [`fence`] [`shutdown`] [`epoch=N`] | one heartbeat |
 //! | `silence ID...`, `beat ID...` | stops and resumes heartbeats |
-//! | `wait MS` | time passes |
+//! | `wait MS` | advances time |
 //! | `create NAME` [`partitions=N`] [`rf=N`] [`assign=1,2;2,1`] [`validate`] [`k=v`...] | CreateTopics |
 //! | `delete NAME...`, `grow NAME COUNT` [`assign=..`] | DeleteTopics, CreatePartitions |
 //! | `alter ID TOPIC-P isr=1,2` [`leader-epoch=N`] [`epoch=N`] [`broker-epoch=N`] [`recovering`] | AlterPartition |
 //! | `set`/`unset`/`append`/`subtract` `topic NAME`\|`broker ID`\|`brokers` `k=v` | IncrementalAlterConfigs |
 //! | `describe topic NAME KEY...` | DescribeConfigs |
 //! | `reassign TOPIC-P=1,2,3...` [`version=0`] [`same-factor`], `cancel TOPIC-P...`, `list` [`TOPIC-P...`] | Alter-, ListPartitionReassignments |
-//! | `elect preferred`\|`unclean` [`TOPIC-P...`] | ElectLeaders; without partitions: of all |
-//! | `feature NAME LEVEL` [`safe`\|`unsafe`] [`validate`], `features` | UpdateFeatures; what is finalized |
+//! | `elect preferred`\|`unclean` [`TOPIC-P...`] | ElectLeaders; all partitions if none is given |
+//! | `feature NAME LEVEL` [`safe`\|`unsafe`] [`validate`], `features` | UpdateFeatures; the finalized levels |
 //! | `unregister ID` | UnregisterBroker |
 //! | `pids ID` | AllocateProducerIds |
-//! | `restart` | the controller dies and starts again |
+//! | `restart` | crashes and restarts the controller |
 //! | `topics`, `brokers`, `log` | partitions, registrations, records since the last `log` |
-//! | `batches` | how many records each batch of more than one has, since the last `log` or `batches` |
+//! | `batches` | the size of each multi-record batch since the last `log` or `batches` |
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -59,12 +59,12 @@ fn text_files() {
     });
 }
 
-/// More at once are counted.
+/// Longer lists of events are summarized by a count.
 const EVENTS_SHOWN: usize = 100;
 
 struct Story {
     bench: Bench,
-    /// Brokers that send heartbeats by themselves.
+    /// The brokers that send heartbeats automatically.
     beating: BTreeSet<i32>,
     told_events: usize,
     told_offset: i64,
@@ -79,7 +79,7 @@ fn said(code: i16, message: &Option<String>) -> String {
     message.as_ref().map_or_else(|| name.into(), |message| format!("{name}: {message}"))
 }
 
-/// `orders-0`.
+/// Splits a name such as `orders-0` into topic and partition.
 fn split(partition: &str) -> (String, i32) {
     let (topic, index) = partition.rsplit_once('-').unwrap();
     (topic.into(), index.parse().unwrap())
@@ -198,7 +198,7 @@ impl Story {
         vec![text]
     }
 
-    /// Brokers that beat do so every two seconds.
+    /// Advances time. Live brokers send a heartbeat every two seconds.
     fn wait(&mut self, ms: u64) {
         let end = self.bench.now.plus_ms(ms);
         while self.bench.now < end {
@@ -212,7 +212,7 @@ impl Story {
     }
 
     fn create(&mut self, words: &Words<'_>) -> Vec<String> {
-        // An underscore stands for the empty name.
+        // `(empty)` stands for an empty name, and `(long)` for one of 250 characters.
         let name = words.plain().next().unwrap().replace("(empty)", "").replace("(long)", &"a".repeat(250));
         let assignments: Vec<CreatableReplicaAssignment> = words
             .text("assign")
@@ -494,7 +494,7 @@ impl Story {
         view.active.unwrap().brokers.iter().map(text).collect()
     }
 
-    /// No-op records are left out.
+    /// Lists the records since the last call, except no-op records.
     fn log(&mut self) -> Vec<String> {
         let view = self.bench.controller.view(&self.bench.disk, Now { mono: self.bench.now, wall_ms: 0 });
         let from = std::mem::replace(&mut self.told_offset, view.log_end_offset - 1);
@@ -511,7 +511,7 @@ impl Story {
         counts.map(|count| format!("a batch of {count} records")).collect()
     }
 
-    /// What the controller decided since the last time; of very much only how much.
+    /// Lists the controller's events since the last call, summarizing long lists.
     fn events(&mut self) -> Vec<String> {
         let new = &self.bench.events[self.told_events..];
         let shown = |kind: &&EventKind| {
@@ -543,7 +543,7 @@ impl Story {
     }
 }
 
-/// What is committed survives, whatever the controller was doing.
+/// Committed metadata survives a restart.
 #[test]
 fn the_image_is_a_function_of_the_log() {
     let mut bench = Bench::new(config());
