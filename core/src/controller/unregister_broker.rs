@@ -1,4 +1,4 @@
-//! UnregisterBroker (key 64): removes a broker's registration, and the broker from every ISR and ELR (KIP-746; Kafka:
+//! UnregisterBroker (key 64): removes a broker's registration and takes it out of every ISR (KIP-746; Kafka:
 //! `ReplicationControlManager.unregisterBroker`). Its replicas stay in the assignments until they are reassigned. A
 //! running broker is not consulted: its heartbeats are rejected until it restarts and registers again.
 
