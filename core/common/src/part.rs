@@ -3,17 +3,17 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// A file opened through `Disk::open`; the number holds while the process lives.
+/// A handle from `Disk::open`. It does not outlive the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FileId(pub u32);
 
 impl FileId {
-    /// Leads to no file: all that is done with it fails, but closing it is fine.
+    /// An invalid handle. Closing it does nothing, and other operations fail.
     pub const NONE: Self = Self(u32::MAX);
 }
 
-/// A stretch of a file as it was when the slice was taken. `generation` changes with every truncation of the file: a
-/// driver that finds another generation when it comes to send must close the connection rather than send torn batches.
+/// A byte range of a file. The file's `generation` changes on every truncation. If it differs at send time, the driver
+/// must close the connection rather than send torn batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileSlice {
     pub file: FileId,
@@ -22,7 +22,7 @@ pub struct FileSlice {
     pub len: u32,
 }
 
-/// A piece of a frame: bytes in memory, or a stretch of a file, so that a native driver may copy file to socket.
+/// A part of a frame: bytes in memory, or a file range that a native driver can copy directly to the socket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
     Bytes(Bytes),

@@ -1,10 +1,10 @@
-//! What sort of event it is: who shows it, and to which partition it belongs.
+//! Classifies events for display, and by partition.
 
 use crate::trace::EventKind;
 use lab_common::id::TopicPartition;
 
 impl EventKind {
-    /// What a person did, from the outside.
+    /// Whether the event is a user action.
     pub fn is_action(&self) -> bool {
         matches!(
             self,
@@ -24,7 +24,8 @@ impl EventKind {
         )
     }
 
-    /// A moment worth stopping at: a fault, an election, a change of the ISR, a rebalance, lost or refused records.
+    /// Whether the event is worth pausing at: a fault, an election, an ISR change, a rebalance, or lost or rejected
+    /// records.
     pub fn is_interesting(&self) -> bool {
         self.is_action()
             || matches!(
@@ -58,8 +59,8 @@ impl EventKind {
             )
     }
 
-    /// Hidden by default: a frame that taught nobody anything, and the steady tick of the metadata log. Still part of
-    /// the chain of causes.
+    /// Whether the event is hidden by default, like background frames and the metadata log's periodic activity. Such
+    /// events remain part of the causal chain.
     pub fn is_background(&self) -> bool {
         match self {
             Self::Sent(frame) => frame.background,
@@ -69,7 +70,7 @@ impl EventKind {
         }
     }
 
-    /// The partition this is about.
+    /// Returns the partition that the event concerns.
     pub fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::PartitionChanged { partition, .. }

@@ -1,4 +1,5 @@
-//! OffsetDelete: forgets offsets of topics that nobody in the group reads (KIP-496; `OffsetMetadataManager.deleteOffsets`).
+//! OffsetDelete: deletes the offsets of topics that the group does not subscribe to (KIP-496;
+//! `OffsetMetadataManager.deleteOffsets`).
 
 use super::{Env, Then, classic::State, record::GroupRecord, shard::Shard};
 use lab_common::id::TopicPartition;
@@ -10,7 +11,8 @@ use lab_protocol::wire::{
 use lab_runtime::reply::Reply;
 
 impl Shard {
-    /// `response` has the partitions of `request` in the same order; those with an error were refused before.
+    /// Handles OffsetDelete. `response` lists the request's partitions in the same order; those that already have an
+    /// error are skipped.
     pub(super) fn offset_delete(
         &mut self,
         env: &mut Env,
@@ -23,7 +25,7 @@ impl Shard {
             Some(group) => match group.state {
                 State::Dead => Err(ErrorCode::GroupIdNotFound),
                 State::Empty => Ok(group),
-                // What members of another protocol read cannot be told.
+                // The subscriptions of members that use another protocol type are unknown.
                 _ if !group.uses_consumer_protocol() => Err(ErrorCode::NonEmptyGroup),
                 _ => Ok(group),
             },
