@@ -34,7 +34,7 @@ fn main() {
             let files =
                 format!("lesson: {}, words: {}, quiz: {}", file("lesson.toml"), file("en.md"), file("quiz.toml"));
             if with_files {
-                writeln!(code, "Folder {{ name: {name:?}, {files} }},").expect("a string accepts writes");
+                writeln!(code, "LessonFiles {{ name: {name:?}, {files} }},").expect("a string accepts writes");
             }
             number += 1;
             let words = fs::read_to_string(folder.join("en.md")).unwrap_or_default();
@@ -55,12 +55,12 @@ fn main() {
         }
     }
     let code = format!(
-        "/// Every lesson that is compiled in.\npub const FOLDERS: &[Folder] = &[\n{code}];\n\
+        "/// Every lesson that is compiled in.\npub const FOLDERS: &[LessonFiles] = &[\n{code}];\n\
          /// Every lesson there is, in the order in which they are taught.\npub const LIST: &[Entry] = &[\n{list}];\n\
          /// Name, what leads to it, and lessons.\npub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{modules}];\n"
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
-    let code = code + &paths(&course) + &search_data(&root, &course) + &asked(&root);
+    let code = code + &paths(&course) + &search_data(&root, &course) + &interview_questions(&root);
     let code = code + &exercises(&root, &course, with_files) + &handbook(&root);
     fs::write(out.join("library.rs"), code).expect("OUT_DIR is writable");
 }
@@ -102,7 +102,7 @@ fn paths(course: &Table) -> String {
 }
 
 /// The source of `ASKED`: the interview questions without their answers, which the page downloads separately.
-fn asked(root: &Path) -> String {
+fn interview_questions(root: &Path) -> String {
     let file = fs::read_to_string(root.join("asked.md")).unwrap_or_default();
     let sections = file.split("\n## ").skip(1).filter_map(|section| {
         let (id, question) = section.lines().next()?.split_once(": ")?;

@@ -48,7 +48,7 @@ use lab_core::{
     authorize::{Acl, ResourceType},
     id::{NodeId, Uuid},
     seam::Listener,
-    sim::{Answer, Scenario, World},
+    sim::{ExternalResponse, Scenario, World},
     wire::{
         api::{ApiKey, Request},
         error::ErrorCode,
@@ -79,7 +79,7 @@ mod transactions;
 
 /// The principal that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Who {
+enum Principal {
     /// Has all permissions, like the cluster's own nodes.
     Friend,
     /// Has all permissions on the cluster and on groups, and none on topics and transactional IDs.
@@ -88,7 +88,7 @@ enum Who {
     Stranger,
 }
 
-impl Who {
+impl Principal {
     const fn principal(self) -> &'static str {
         match self {
             Self::Friend => "User:ANONYMOUS",
@@ -133,20 +133,20 @@ impl Cluster {
         }
         let mut scenario = Scenario::cluster("answers", 1, brokers as i32);
         scenario.node_config.group_initial_rebalance_delay_ms = 0;
-        scenario.node_config.acls = Some(Who::acls());
+        scenario.node_config.acls = Some(Principal::acls());
         let mut world = World::new(scenario, 1);
         world.run_for(5000);
         Some(Self::Simulated(Box::new(world)))
     }
 
-    fn ask(&mut self, broker: NodeId, frame: Bytes, who: Who) -> Answer {
+    fn request(&mut self, broker: NodeId, frame: Bytes, who: Principal) -> ExternalResponse {
         match self {
-            Self::Simulated(world) => world.ask_as(who.principal(), broker, frame, 3000),
+            Self::Simulated(world) => world.request_as(who.principal(), broker, frame, 3000),
             Self::Real(_) if broker == CONTROLLER => {
                 let address = std::env::var("KAFKA_PEER_CONTROLLER").expect("the address of Kafka's controller");
-                peer::Peer::new(address).ask(&frame, who)
+                peer::Peer::new(address).request(&frame, who)
             }
-            Self::Real(peers) => peers[broker.0 as usize - 1].ask(&frame, who),
+            Self::Real(peers) => peers[broker.0 as usize - 1].request(&frame, who),
         }
     }
 
@@ -164,7 +164,7 @@ fn a_broker_answers_as_kafka_did() {
     files::compare("answers", |text| Ok(run(text).unwrap_or_else(|| text.to_owned())));
 }
 
-/// Shorthand commands for the APIs that no file calls by name with `ask`.
+/// Shorthand commands for the APIs that no file calls by name with `request`.
 const SHORT: &[(&str, ApiKey)] = &[
     ("elect", ApiKey::ElectLeaders),
     ("reassign", ApiKey::AlterPartitionReassignments),
@@ -201,11 +201,11 @@ fn every_api_that_clients_ask_has_its_answers() {
 fn run(text: &str) -> Option<String> {
     let brokers =
         text.lines().find_map(|line| line.strip_prefix("brokers ")).map_or(1, |n| n.parse().expect("a number"));
-    let mut asker = Asker {
+    let mut asker = TestClient {
         brokers,
         cluster: Cluster::new(brokers)?,
         asked: NodeId(1),
-        who: Who::Friend,
+        who: Principal::Friend,
         last: String::new(),
         producers: BTreeMap::new(),
         members: BTreeMap::new(),
@@ -231,12 +231,12 @@ fn run(text: &str) -> Option<String> {
     Some(printed)
 }
 
-struct Asker {
+struct TestClient {
     brokers: usize,
     cluster: Cluster,
     /// The broker that requests currently go to.
     asked: NodeId,
-    who: Who,
+    who: Principal,
     /// The full debug output of the last response.
     last: String,
     /// Producer IDs and epochs, by their name in the script.
@@ -250,9 +250,9 @@ struct Asker {
 }
 
 /// The arguments of a command: plain words or `name=value` pairs.
-struct Words<'a>(Vec<&'a str>);
+struct CommandArgs<'a>(Vec<&'a str>);
 
-impl<'a> Words<'a> {
+impl<'a> CommandArgs<'a> {
     fn get(&self, name: &str) -> Option<&'a str> {
         self.0.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='))
     }
@@ -285,30 +285,35 @@ fn split(partition: &str) -> (String, i32) {
     (topic.into(), index.parse().expect("a number after the topic"))
 }
 
-impl Asker {
-    fn ask<R: Request>(&mut self, version: i16, request: &R) -> Result<R::Response, String> {
-        self.ask_trailing(version, request, 0)
+impl TestClient {
+    fn request<R: Request>(&mut self, version: i16, request: &R) -> Result<R::Response, String> {
+        self.request_with_trailing(version, request, 0)
     }
 
     /// Sends a request followed by `zeros` zero bytes in the same frame.
-    fn ask_trailing<R: Request>(&mut self, version: i16, request: &R, zeros: usize) -> Result<R::Response, String> {
+    fn request_with_trailing<R: Request>(
+        &mut self,
+        version: i16,
+        request: &R,
+        zeros: usize,
+    ) -> Result<R::Response, String> {
         let mut frame = Records::Parts(frame::request_parts(version, 1, "answers", request)).bytes().to_vec();
         frame.resize(frame.len() + zeros, 0);
         let frame = Bytes::from(frame);
-        match self.cluster.ask(self.asked, frame, self.who) {
-            Answer::Frame(bytes) => {
+        match self.cluster.request(self.asked, frame, self.who) {
+            ExternalResponse::Frame(bytes) => {
                 let response = frame::parse_response::<R>(version, &bytes).expect("a response").1;
                 self.last = format!("{response:?}");
                 Ok(response)
             }
-            Answer::Closed => Err("the connection is closed".into()),
-            Answer::Refused => Err("no connection is accepted".into()),
-            Answer::Nothing => Err("no answer".into()),
+            ExternalResponse::Closed => Err("the connection is closed".into()),
+            ExternalResponse::Refused => Err("no connection is accepted".into()),
+            ExternalResponse::Nothing => Err("no answer".into()),
         }
     }
 
     fn command(&mut self, line: &str) -> String {
-        let words = Words(line.split_whitespace().collect());
+        let words = CommandArgs(line.split_whitespace().collect());
         let (verb, what) = (words.0[0], words.0.get(1).copied().unwrap_or_default());
         let answer = match verb {
             "brokers" => Ok(format!("{} of them", self.brokers)),
@@ -318,9 +323,9 @@ impl Asker {
             }
             "friend" | "member" | "stranger" => {
                 self.who = match verb {
-                    "friend" => Who::Friend,
-                    "member" => Who::Member,
-                    _ => Who::Stranger,
+                    "friend" => Principal::Friend,
+                    "member" => Principal::Member,
+                    _ => Principal::Stranger,
                 };
                 Ok("NONE".into())
             }

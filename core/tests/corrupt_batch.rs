@@ -5,7 +5,7 @@ use bytes::{Bytes, BytesMut};
 use lab_core::{
     client::ClientConfig,
     id::{NodeId, TopicPartition},
-    sim::{Answer, Scenario, TopicSpec, World},
+    sim::{ExternalResponse, Scenario, TopicSpec, World},
     view::ConsumerView,
     wire::{
         batch::{Batch, BatchBuilder, BatchHeader, Codec, HEADER_LEN, LOG_OVERHEAD},
@@ -38,7 +38,7 @@ fn produce(world: &mut World, batch: Bytes) {
     let topic = TopicProduceData { name: "orders".into(), partition_data: vec![data], ..Default::default() };
     let request = ProduceRequest { acks: 1, timeout_ms: 1000, topic_data: vec![topic], ..Default::default() };
     let frame = Records::Parts(frame::request_parts(9, 1, "test", &request)).bytes();
-    let Answer::Frame(answer) = world.ask(NodeId(1), frame, 3000) else { panic!("no answer") };
+    let ExternalResponse::Frame(answer) = world.request(NodeId(1), frame, 3000) else { panic!("no answer") };
     let response = frame::parse_response::<ProduceRequest>(9, &answer).unwrap().1;
     assert_eq!(response.responses[0].partition_responses[0].error_code, 0, "the broker stores it");
 }

@@ -14,7 +14,7 @@ use lab_core::{
     id::NodeId,
     metadata::{configs::without_effect, image::MetadataImage},
     replica::settings::Settings,
-    sim::{Answer, Scenario, TopicSpec, World},
+    sim::{ExternalResponse, Scenario, TopicSpec, World},
     trace::EventKind,
     view::Action,
     wire::{
@@ -122,13 +122,13 @@ impl Cluster {
         cluster
     }
 
-    fn send<R: Request>(&mut self, broker: NodeId, version: i16, request: &R, limit_ms: u64) -> Answer {
-        self.world.ask(broker, Records::Parts(frame::request_parts(version, 1, "test", request)).bytes(), limit_ms)
+    fn send<R: Request>(&mut self, broker: NodeId, version: i16, request: &R, limit_ms: u64) -> ExternalResponse {
+        self.world.request(broker, Records::Parts(frame::request_parts(version, 1, "test", request)).bytes(), limit_ms)
     }
 
     fn call<R: Request>(&mut self, broker: NodeId, version: i16, request: &R) -> R::Response {
         match self.send(broker, version, request, 5000) {
-            Answer::Frame(bytes) => frame::parse_response::<R>(version, &bytes).unwrap().1,
+            ExternalResponse::Frame(bytes) => frame::parse_response::<R>(version, &bytes).unwrap().1,
             other => panic!("{other:?} for {:?}", R::KEY),
         }
     }
@@ -289,9 +289,9 @@ fn a_topic_key_that_is_reported_to_have_no_effect_changes_no_setting() {
 /// Opens one more connection to the leader, on which the follower already has one.
 fn connect(cluster: &mut Cluster) -> &'static str {
     match cluster.send(cluster.leader, 0, &ApiVersionsRequest::default(), 50) {
-        Answer::Frame(_) => "served",
-        Answer::Nothing => "waiting",
-        Answer::Closed | Answer::Refused => "closed",
+        ExternalResponse::Frame(_) => "served",
+        ExternalResponse::Nothing => "waiting",
+        ExternalResponse::Closed | ExternalResponse::Refused => "closed",
     }
 }
 
@@ -340,6 +340,6 @@ fn an_idle_connection_is_closed_while_its_request_waits() {
     let topics = vec![FetchTopic { topic: "t".into(), partitions, ..Default::default() }];
     let fetch = FetchRequest { max_wait_ms: 26_000, min_bytes: 1, topics, ..Default::default() };
     let began = cluster.world.now();
-    assert_eq!(cluster.send(cluster.leader, 4, &fetch, 30_000), Answer::Closed);
+    assert_eq!(cluster.send(cluster.leader, 4, &fetch, 30_000), ExternalResponse::Closed);
     assert_eq!(cluster.world.now().ms_since(began), 20_000);
 }

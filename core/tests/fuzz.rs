@@ -16,56 +16,56 @@ fn a_world_is_busy_and_keeps_its_promises() {
 /// committed.
 #[test]
 fn a_leader_that_slept_keeps_its_high_watermark() {
-    keeps_its_promises(880_009, "sandbox");
+    assert_invariants_hold(880_009, "sandbox");
 }
 
 /// Regression: a producer waited forever for a coordinator that was fenced between two connection attempts.
 #[test]
 fn a_producer_looks_for_another_coordinator() {
-    keeps_its_promises(16, "exactly-once");
+    assert_invariants_hold(16, "exactly-once");
 }
 
 /// Regression: a consumer lost a partition, regained it, and mistook the old leader's late response for the new
 /// leader's.
 #[test]
 fn a_late_answer_moves_no_consumer() {
-    keeps_its_promises(23_718, "any");
+    assert_invariants_hold(23_718, "any");
 }
 
 /// As in Kafka 4.3.1, a restarted leader serves a transaction whose marker is above its high watermark.
 #[test]
 fn a_marker_from_before_a_restart_counts() {
-    keeps_its_promises(22_479, "any");
+    assert_invariants_hold(22_479, "any");
 }
 
 /// Records that the old leader commits after an unclean election are not part of the history that compaction must
 /// retain.
 #[test]
 fn a_deposed_leader_makes_no_history() {
-    keeps_its_promises(30_468, "any");
+    assert_invariants_hold(30_468, "any");
 }
 
 /// A replica that has truncated its log keeps as little producer state as one that has restarted.
 #[test]
 fn a_leader_that_cut_its_log_knows_one_batch() {
-    keeps_its_promises(47_964, "any");
+    assert_invariants_hold(47_964, "any");
 }
 
 /// Regression: a broker that was closing its logs kept requesting wake-ups for a verification that it would never
 /// retry.
 #[test]
 fn a_closing_broker_does_not_spin() {
-    keeps_its_promises(53_583, "any");
+    assert_invariants_hold(53_583, "any");
 }
 
 /// As in Kafka 4.3.1, a static member that exits between two cooperative rounds leaves a partition unread until the
 /// next rebalance.
 #[test]
 fn a_partition_waits_for_the_next_rebalance() {
-    keeps_its_promises(62_439, "all");
+    assert_invariants_hold(62_439, "all");
 }
 
-fn keeps_its_promises(seed: u64, scenario: &str) {
+fn assert_invariants_hold(seed: u64, scenario: &str) {
     let outcome = sim::fuzz::run(seed, scenario).expect("the scenario has a name");
     assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
 }

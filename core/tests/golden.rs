@@ -18,7 +18,7 @@ const SESSION: &str = include_str!("../testdata/golden/session.txt");
 /// wasm`.
 const RECORDINGS: &[u8] = include_bytes!(env!("LAB_RECORDINGS"));
 
-const STORIES: &[(&str, &str)] = &[
+const SCRIPTS: &[(&str, &str)] = &[
     ("divergence", include_str!("../testdata/sim/divergence.txt")),
     ("election", include_str!("../testdata/sim/election.txt")),
     ("idempotence", include_str!("../testdata/sim/idempotence.txt")),
@@ -29,7 +29,7 @@ const STORIES: &[(&str, &str)] = &[
 
 #[test]
 fn stories_are_told_the_same() {
-    for (name, expected) in STORIES {
+    for (name, expected) in SCRIPTS {
         let printed = script::run(expected).unwrap_or_else(|why| panic!("{name}: {why}"));
         let line = printed.lines().zip(expected.lines()).position(|(p, e)| p != e);
         let around = |text: &str| text.lines().skip(line.unwrap_or(0)).take(3).collect::<Vec<_>>().join("\n");

@@ -2,7 +2,7 @@
 //! (`lab_core::replica::partitions`) instead of measuring time.
 
 use lab_core::{
-    replica::partitions::looks,
+    replica::partitions::access_count,
     seam::Time,
     sim::{Scenario, World},
 };
@@ -12,7 +12,7 @@ const BROKERS: u64 = 3;
 const STEP: u64 = 500;
 
 /// Returns the replica accesses of all brokers during an idle minute, and the maximum caused by a single input.
-fn at_rest(partitions: i32) -> (u64, u64) {
+fn idle_replica_accesses(partitions: i32) -> (u64, u64) {
     let mut scenario = Scenario::parse("sandbox,quiet,consumers=off").expect("it exists");
     scenario.topics[0].partitions = partitions;
     let mut world = World::new(scenario, 5);
@@ -20,18 +20,18 @@ fn at_rest(partitions: i32) -> (u64, u64) {
     world.set_checking(false);
     // Wait until the changes from topic creation have been checkpointed.
     world.run_until(Time::from_ms(90_000));
-    let (begun, mut most) = (looks(), 0);
+    let (begun, mut most) = (access_count(), 0);
     while world.next_at().is_some_and(|at| at <= Time::from_ms(150_000)) {
-        let before = looks();
+        let before = access_count();
         world.step();
-        most = most.max(looks() - before);
+        most = most.max(access_count() - before);
     }
-    (looks() - begun, most)
+    (access_count() - begun, most)
 }
 
 #[test]
 fn a_cluster_at_rest_hardly_looks_at_its_partitions() {
-    let ((few, _), (many, most)) = (at_rest(10), at_rest(1000));
+    let ((few, _), (many, most)) = (idle_replica_accesses(10), idle_replica_accesses(1000));
     // The check for lagging followers visits each replica every 15 s. No other task walks the partitions.
     let walks = 4 * 2 * BROKERS * 990;
     assert!(many <= few + walks, "{few} looks with 10 partitions, {many} with 1000");

@@ -25,7 +25,7 @@ const DONE_WITHIN_MS: u64 = 90_000;
 #[test]
 fn tools_print_what_kafkas_print() {
     files::compare("tools", |text| {
-        Ok(if env::var_os("KAFKA_PEER").is_some() { ask_kafka(text) } else { simulate(text) })
+        Ok(if env::var_os("KAFKA_PEER").is_some() { run_kafka_tools(text) } else { simulate(text) })
     });
 }
 
@@ -50,7 +50,7 @@ fn simulate(text: &str) -> String {
 
 /// Runs the commands with Kafka's own tools, all in one JVM.
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)]
-fn ask_kafka(text: &str) -> String {
+fn run_kafka_tools(text: &str) -> String {
     let (peer, libs) = (env::var("KAFKA_PEER").unwrap(), env::var("KAFKA_LIBS").expect("the folder of Kafka's jars"));
     let mut commands = String::new();
     print(text, |line| {
@@ -79,7 +79,7 @@ fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
             continue;
         }
         printed += "----\n";
-        printed += &blank(&run(line), line.contains("quorum") || line.contains("transactions"));
+        printed += &normalize(&run(line), line.contains("quorum") || line.contains("transactions"));
         printed += "====\n";
         if lines.next_if_eq(&"----").is_some() {
             while lines.next().is_some_and(|line| line != "====") {}
@@ -90,7 +90,7 @@ fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
 
 /// Removes values that vary between runs, Java-specific output, and the option list, which Kafka documents at length.
 /// With `counts`, also masks numbers that grow over time.
-fn blank(said: &str, counts: bool) -> String {
+fn normalize(said: &str, counts: bool) -> String {
     let mut kept: Vec<String> = Vec::new();
     for line in said.lines() {
         if line == "Option" || line.starts_with("Option ") && line.trim_end().ends_with("Description") {

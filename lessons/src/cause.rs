@@ -12,12 +12,12 @@ use lab_core::{
 
 use crate::{
     Kind, Lesson, Template, Variables,
-    fork::{self, Look, Reveal},
-    quiz::{self, Offer, Question},
+    fork::{self, Observer, Reveal},
+    quiz::{self, AnswerOption, Question},
 };
 
 /// The maximum number of distractor events offered alongside the deciding event.
-const OTHERS: usize = 3;
+const MAX_DISTRACTORS: usize = 3;
 
 /// Builds the follow-up to the question that [`quiz::ask`] generated from the same arguments. Returns `None` if an
 /// action decided the outcome immediately, or if there are too few events to choose from.
@@ -35,13 +35,13 @@ pub fn cause(
         return None;
     }
     let mut rng = fastrand::Rng::with_seed(seed);
-    let variables = quiz::drawn(template, facts, before, &mut rng).ok()?;
+    let variables = quiz::generate_variables(template, facts, before, &mut rng).ok()?;
     let fork = Fork { template, variables: &variables, world };
     let (at, events) = fork.turning_point()?;
     let words = variables.fill(&quiz::stem(&lesson.words, &format!("quiz.{}", template.name)));
     let (decided, others) = candidates(events, at, &words)?;
     let names = world.view();
-    let offer = |event: &Event, right: bool, why: &str| Offer {
+    let offer = |event: &Event, right: bool, why: &str| AnswerOption {
         name: event.id.0.to_string(),
         // Drop the event's reason, which would make the correct option the longest.
         text: event.text(&names).split(": ").next().unwrap_or_default().to_owned(),
@@ -110,7 +110,7 @@ impl Fork<'_> {
         None
     }
 
-    fn run(&self, look: Look<'_>) -> Option<(World, Evidence)> {
+    fn run(&self, look: Observer<'_>) -> Option<(World, Evidence)> {
         let (mut world, mut evidence) = fork::copy(self.world);
         let lines = &self.template.lines;
         fork::run(lines, self.variables, &mut world, &mut evidence, &mut Reveal::default(), Some(look)).ok()?;
@@ -154,7 +154,7 @@ fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<
         if event.at != decided.at && is_new(&decided) && others.iter().all(is_new) {
             others.push(event.clone());
         }
-        if others.len() == OTHERS {
+        if others.len() == MAX_DISTRACTORS {
             break;
         }
     }

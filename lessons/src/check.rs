@@ -23,8 +23,8 @@ use std::{
 use lab_core::sim::Scenario;
 use serde::Serialize;
 
-use self::sentences::Unsaid;
-use crate::{Folder, Lesson, Trouble};
+use self::sentences::UnshownSentences;
+use crate::{Diagnostic, Lesson, LessonFiles};
 
 /// The result of checking a lesson.
 #[derive(Debug, Default, Serialize)]
@@ -53,12 +53,12 @@ pub struct Effort {
 }
 
 /// Checks the lesson in `folder`.
-pub fn check(folder: &Folder, effort: Effort) -> Report {
+pub fn check(folder: &LessonFiles, effort: Effort) -> Report {
     check_in(folder, effort, |_| {})
 }
 
 /// Like [`check`], but applies `tamper` to the scenario first, to test that the check detects the change.
-pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario)) -> Report {
+pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scenario)) -> Report {
     let Effort { seeds, moments } = effort;
     let mut report = Report { lesson: folder.name.into(), seeds, ..Report::default() };
     let lesson = match Lesson::read(folder) {
@@ -77,25 +77,25 @@ pub fn check_in(folder: &Folder, effort: Effort, tamper: impl Fn(&mut Scenario))
     match Scenario::parse(&lesson.scenario) {
         Ok(mut scenario) => {
             tamper(&mut scenario);
-            for of_seed in on_each(1..=seeds, |seed| {
+            for of_seed in map_seeds(1..=seeds, |seed| {
                 let mut check = Check::new(&lesson, moments);
                 check.seed(scenario.clone(), seed);
                 check.what_if(seed);
                 check
             }) {
-                check.add(of_seed);
+                check.merge(of_seed);
             }
             // A pinned case (one confirmed against Kafka) occurs only on some seeds, so try more seeds until it does.
             for seed in seeds + 1..=seeds.max(PINNED_SEEDS) {
-                if check.pinned_is_met() {
+                if check.all_pinned_cases_occurred() {
                     break;
                 }
-                check.pinned_on(scenario.clone(), seed);
+                check.search_pinned_cases(scenario.clone(), seed);
             }
-            check.pinned_were_met(seeds.max(PINNED_SEEDS));
+            check.report_missing_pinned_cases(seeds.max(PINNED_SEEDS));
             if seeds > 0 {
-                check.all_was_said();
-                check.all_follow_ups_ask_anew();
+                check.report_unshown_sentences();
+                check.report_identical_follow_ups();
             }
         }
         Err(error) => check.report("start", "", error, "fix the scenario under [start]"),
@@ -114,30 +114,30 @@ struct Check<'a> {
     lesson: &'a Lesson,
     moments: usize,
     /// One diagnostic per location and problem, from the first moment that shows it.
-    found: BTreeMap<(String, String), Trouble>,
+    found: BTreeMap<(String, String), Diagnostic>,
     /// The number of times each question's pinned case occurred.
     pinned: Vec<u64>,
     asked: usize,
     /// Questions whose follow-up differed from the original on some seed.
     anew: BTreeSet<String>,
-    unsaid: Unsaid,
+    unsaid: UnshownSentences,
 }
 
 impl<'a> Check<'a> {
     fn new(lesson: &'a Lesson, moments: usize) -> Self {
         let (found, pinned) = (BTreeMap::new(), vec![0; lesson.quizzes.len()]);
-        Self { lesson, moments, found, pinned, asked: 0, anew: BTreeSet::new(), unsaid: Unsaid::of(lesson) }
+        Self { lesson, moments, found, pinned, asked: 0, anew: BTreeSet::new(), unsaid: UnshownSentences::of(lesson) }
     }
 
     /// Merges the findings of a later seed.
-    fn add(&mut self, other: Self) {
+    fn merge(&mut self, other: Self) {
         for (kind, trouble) in other.found {
             self.found.entry(kind).or_insert(trouble);
         }
         self.pinned.iter_mut().zip(other.pinned).for_each(|(met, more)| *met += more);
         self.asked += other.asked;
         self.anew.extend(other.anew);
-        self.unsaid.and(&other.unsaid);
+        self.unsaid.intersect(&other.unsaid);
     }
 
     /// Records a diagnostic. `when` describes the moment at which the problem occurred.
@@ -145,12 +145,12 @@ impl<'a> Check<'a> {
         let problem = problem.into();
         let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();
         let told = if when.is_empty() { problem } else { format!("{when}: {problem}") };
-        self.found.entry((of.to_string(), kind)).or_insert(self.lesson.trouble(of, told, cure));
+        self.found.entry((of.to_string(), kind)).or_insert(self.lesson.diagnostic(of, told, cure));
     }
 }
 
 /// Runs `work` for every seed in parallel and returns the results in seed order.
-fn on_each<T: Send>(seeds: RangeInclusive<u64>, work: impl Fn(u64) -> T + Sync) -> Vec<T> {
+fn map_seeds<T: Send>(seeds: RangeInclusive<u64>, work: impl Fn(u64) -> T + Sync) -> Vec<T> {
     let next = AtomicU64::new(*seeds.start());
     let some = || {
         let mine = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));

@@ -71,11 +71,11 @@ pub fn paths() -> &'static [LearningPath] {
 }
 
 /// A course loaded from disk, which overrides the compiled-in one.
-static WRITTEN: Mutex<Option<Vec<Module>>> = Mutex::new(None);
+static LOADED_COURSE: Mutex<Option<Vec<Module>>> = Mutex::new(None);
 
 /// Returns all modules in teaching order.
 pub fn modules() -> Vec<Module> {
-    let written = WRITTEN.lock().unwrap_or_else(PoisonError::into_inner);
+    let written = LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner);
     written.clone().unwrap_or_else(|| library::MODULES.iter().map(Module::compiled).collect())
 }
 
@@ -83,9 +83,9 @@ pub fn modules() -> Vec<Module> {
 pub fn open(folder: &Path) -> io::Result<()> {
     let modules = read(&std::fs::read_to_string(folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
-        library::replace(library::Folder::open(&folder.join(lesson))?);
+        library::replace(library::LessonFiles::open(&folder.join(lesson))?);
     }
-    *WRITTEN.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
+    *LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner) = Some(modules);
     Ok(())
 }
 

@@ -9,7 +9,7 @@ use crate::{
 
 /// An interview question without its answer. These are compiled into every program, including the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Asked {
+pub struct InterviewQuestion {
     /// For example `Q001`.
     pub id: &'static str,
     /// B, I or A.
@@ -17,7 +17,7 @@ pub struct Asked {
     pub text: &'static str,
 }
 
-impl Asked {
+impl InterviewQuestion {
     /// The first lesson question that covers it, as `LESSON/NAME`. Needs no lesson files, and skips incidents.
     pub fn first_covered_by(&self) -> Option<&'static str> {
         crate::library::COVERED.iter().find(|(id, _)| *id == self.id).map(|(_, question)| *question)
@@ -84,7 +84,7 @@ impl Counts {
 #[derive(Clone, Debug, Serialize)]
 pub struct Coverage {
     #[serde(flatten)]
-    pub asked: Asked,
+    pub asked: InterviewQuestion,
     /// Lesson questions, as `LESSON/NAME`, that name it in `covers` or `touches`. They do not affect the status.
     pub covered_by: Vec<String>,
     pub touched_by: Vec<String>,
@@ -94,11 +94,11 @@ pub struct Coverage {
 }
 
 /// All interview questions, in the order of the file.
-pub fn all() -> impl Iterator<Item = Asked> {
-    crate::library::ASKED.iter().map(|&(id, level, text)| Asked { id, level, text })
+pub fn all() -> impl Iterator<Item = InterviewQuestion> {
+    crate::library::ASKED.iter().map(|&(id, level, text)| InterviewQuestion { id, level, text })
 }
 
-pub(crate) fn asked(id: &str) -> Option<Asked> {
+pub(crate) fn asked(id: &str) -> Option<InterviewQuestion> {
     all().find(|asked| asked.id == id)
 }
 
@@ -111,7 +111,7 @@ pub fn coverage() -> Vec<Coverage> {
         let of = quizzes.iter().filter(|(_, quiz)| ids(quiz).iter().any(|known| known == id));
         of.map(|(lesson, quiz)| format!("{}/{}", lesson.name, quiz.name)).collect::<Vec<_>>()
     };
-    let row = |asked: Asked| {
+    let row = |asked: InterviewQuestion| {
         let points = answers::get(asked.id).map(|answer| answer.points.clone()).unwrap_or_default();
         let counts = Counts::of(&points);
         Coverage {

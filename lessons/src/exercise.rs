@@ -8,7 +8,7 @@ use std::{
 use serde::Deserialize;
 use toml::Spanned;
 
-use crate::{Lesson, Trouble, library::EXERCISES, trouble::Source};
+use crate::{Diagnostic, Lesson, diagnostic::Source, library::EXERCISES};
 
 /// The file's name in a lesson's directory.
 pub const FILE: &str = "exercise.toml";
@@ -63,21 +63,21 @@ struct RawStep {
 }
 
 /// The texts that the page has fetched, by lesson.
-static BROUGHT: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
+static REGISTERED: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
 
 /// Registers the exercise of a lesson that is not compiled in.
-pub fn bring(lesson: &str, text: String) {
-    BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
+pub fn register(lesson: &str, text: String) {
+    REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
 }
 
 /// Returns the text of a lesson's exercise, if it is compiled in or was registered.
 pub fn text(lesson: &str) -> Option<&'static str> {
-    let brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).get(lesson).copied();
+    let brought = REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).get(lesson).copied();
     brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))
 }
 
 /// Reads and validates a lesson's exercise. `text` is `None` if it has no such file.
-pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Trouble>> {
+pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Diagnostic>> {
     let source = Source { folder: &lesson.name, file: FILE, text: text.unwrap_or_default() };
     if text.is_none() {
         let has_scene = lesson.steps.iter().any(|step| step.scene.is_some());
@@ -91,7 +91,7 @@ pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Ve
         return Ok(None);
     }
     let exercise = Exercise::parse(&lesson.name, source.text).map_err(|trouble| vec![trouble])?;
-    let troubles: Vec<Trouble> =
+    let troubles: Vec<Diagnostic> =
         exercise.mistakes().into_iter().map(|(line, (problem, fix))| source.at_line(line, problem, fix)).collect();
     if troubles.is_empty() { Ok(Some(exercise)) } else { Err(troubles) }
 }
@@ -101,11 +101,11 @@ type Mistake = (&'static str, &'static str);
 
 impl Exercise {
     /// Parses the file without validating its commands.
-    pub fn parse(lesson: &str, text: &str) -> Result<Self, Trouble> {
+    pub fn parse(lesson: &str, text: &str) -> Result<Self, Diagnostic> {
         let source = Source { folder: lesson, file: FILE, text };
         let raw: RawExercise = toml::from_str(text).map_err(|error| {
             let at = error.span().map_or(0, |span| span.start);
-            source.trouble(at, error.message().replace('\n', " "), "see \"Exercises\" in lessons/README.md")
+            source.diagnostic(at, error.message().replace('\n', " "), "see \"Exercises\" in lessons/README.md")
         })?;
         let step = |RawStep { text, run, expect, contains, lacks, fails }| {
             let line = source.line(run.span().start);

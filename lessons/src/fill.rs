@@ -34,14 +34,14 @@ impl Variables {
 
     /// Fills and returns the sentences of `text` whose values are all known. The other sentences stay hidden until
     /// their values are set.
-    pub fn tell(&self, text: &str) -> String {
+    pub fn fill_known_sentences(&self, text: &str) -> String {
         let told = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
         told.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")
     }
 
     /// Whether every placeholder in `text` has a value.
     pub fn knows(&self, text: &str) -> bool {
-        holes(text).iter().all(|name| self.0.get(*name).is_some_and(|value| !value.is_none()))
+        placeholders(text).iter().all(|name| self.0.get(*name).is_some_and(|value| !value.is_none()))
     }
 
     /// Replaces the placeholders in `text` with their values. An unknown value is shown as `…`.
@@ -67,7 +67,7 @@ impl Variables {
 }
 
 /// Returns the placeholder names in `text`.
-pub(crate) fn holes(text: &str) -> Vec<&str> {
+pub(crate) fn placeholders(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let mut rest = text;
     while let Some((_, after)) = rest.split_once('{') {
@@ -101,9 +101,9 @@ mod tests {
         let text = "Kafka 4.3.1 has `a. b`. It took **{ms} ms**. Broker {id} leads! {none}: nobody?";
         assert_eq!(sentences(text).len(), 4, "{:?}", sentences(text));
         let mut variables = Variables([("id".into(), 3.into()), ("none".into(), Value::None)].into());
-        assert_eq!(variables.tell(text), "Kafka 4.3.1 has `a. b`. Broker 3 leads!");
+        assert_eq!(variables.fill_known_sentences(text), "Kafka 4.3.1 has `a. b`. Broker 3 leads!");
         variables.0.insert("ms".into(), 7.into());
-        assert_eq!(variables.tell(text), "Kafka 4.3.1 has `a. b`. It took **7 ms**. Broker 3 leads!");
-        assert_eq!(variables.tell("It took {none} ms."), "");
+        assert_eq!(variables.fill_known_sentences(text), "Kafka 4.3.1 has `a. b`. It took **7 ms**. Broker 3 leads!");
+        assert_eq!(variables.fill_known_sentences("It took {none} ms."), "");
     }
 }

@@ -38,12 +38,12 @@ impl Reveal {
 
 /// The timeout of an `until` line.
 const UNTIL_MS: u64 = 60_000;
-const LOOK_MS: u64 = 50;
+const POLL_MS: u64 = 50;
 /// The interval between observer calls during a wait.
-const GLANCE_MS: u64 = 250;
+const OBSERVE_INTERVAL_MS: u64 = 250;
 
 /// An observer that is called after each line, and periodically during a wait.
-pub(crate) type Look<'a> = &'a mut dyn FnMut(&World, &Evidence);
+pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
 /// Runs `lines` in a copy of the world. The evidence starts at the fork, so earlier events cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
@@ -70,7 +70,7 @@ pub(crate) fn run(
     world: &mut World,
     evidence: &mut Evidence,
     reveal: &mut Reveal,
-    mut look: Option<Look<'_>>,
+    mut look: Option<Observer<'_>>,
 ) -> Result<(), String> {
     let names: Vec<&str> = variables.0.keys().map(String::as_str).collect();
     for text in lines {
@@ -89,9 +89,9 @@ pub(crate) fn run(
             Line::Wait(ms) => {
                 reveal.then_ms += ms;
                 let mut left = ms;
-                while let (Some(look), true) = (&mut look, left > GLANCE_MS) {
-                    world.run_for(GLANCE_MS);
-                    left -= GLANCE_MS;
+                while let (Some(look), true) = (&mut look, left > OBSERVE_INTERVAL_MS) {
+                    world.run_for(OBSERVE_INTERVAL_MS);
+                    left -= OBSERVE_INTERVAL_MS;
                     observe(world, evidence);
                     look(world, evidence);
                 }
@@ -112,7 +112,7 @@ pub(crate) fn run(
                         look(world, evidence);
                     }
                     // Poll less often after the first second.
-                    let ms = if waited < GLANCE_MS * 4 { LOOK_MS } else { GLANCE_MS };
+                    let ms = if waited < OBSERVE_INTERVAL_MS * 4 { POLL_MS } else { OBSERVE_INTERVAL_MS };
                     world.run_for(ms);
                     waited += ms;
                     reveal.then_ms += ms;

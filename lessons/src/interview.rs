@@ -23,7 +23,7 @@ const SETTLE_MS: u64 = 1000;
 
 /// The learner's choices for an interview.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Wish {
+pub struct InterviewOptions {
     /// A letter of [`LEVELS`].
     pub level: String,
     /// Names of course modules.
@@ -82,7 +82,7 @@ pub fn modules() -> Vec<&'static str> {
 }
 
 /// As [`select`], without open questions.
-pub fn draw(lessons: &[Lesson], wish: &Wish) -> Vec<Round> {
+pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
         Turn::Computed(round) => Some(*round),
@@ -190,13 +190,13 @@ mod tests {
     use super::*;
     use crate::lessons;
 
-    fn wish(level: &str, seed: u64) -> Wish {
-        Wish {
+    fn wish(level: &str, seed: u64) -> InterviewOptions {
+        InterviewOptions {
             level: level.into(),
             modules: modules().into_iter().map(String::from).collect(),
             minutes: 12,
             seed,
-            ..Wish::default()
+            ..InterviewOptions::default()
         }
     }
 
@@ -205,7 +205,7 @@ mod tests {
         let lessons = lessons();
         for (level, _) in LEVELS {
             for seed in 1..20 {
-                let drawn = draw(&lessons, &wish(level, seed));
+                let drawn = select_computed(&lessons, &wish(level, seed));
                 assert!(drawn.len() >= 4, "{level}: {}", drawn.len());
                 // A follow-up has a different scenario, so it counts as a distinct question.
                 let asked: Vec<&Item> =
@@ -216,8 +216,8 @@ mod tests {
                 assert_eq!(distinct.len(), asked.len(), "{drawn:?}");
             }
         }
-        assert_ne!(draw(&lessons, &wish("I", 1)), draw(&lessons, &wish("I", 2)));
-        assert_eq!(draw(&lessons, &wish("I", 1)), draw(&lessons, &wish("I", 1)));
+        assert_ne!(select_computed(&lessons, &wish("I", 1)), select_computed(&lessons, &wish("I", 2)));
+        assert_eq!(select_computed(&lessons, &wish("I", 1)), select_computed(&lessons, &wish("I", 1)));
     }
 
     #[test]
@@ -227,7 +227,7 @@ mod tests {
         let concept = advanced.expect("some are of level A").concept.clone();
         let due = BTreeMap::from([(concept.clone(), 2)]);
         for seed in 1..20 {
-            let drawn = draw(&lessons, &Wish { due: due.clone(), ..wish("A", seed) });
+            let drawn = select_computed(&lessons, &InterviewOptions { due: due.clone(), ..wish("A", seed) });
             assert_eq!(drawn[0].first.concept, concept, "seed {seed}");
         }
     }

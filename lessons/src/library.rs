@@ -11,7 +11,7 @@ use crate::Lesson;
 
 /// The unparsed files of a lesson.
 #[derive(Clone, Copy, Debug)]
-pub struct Folder {
+pub struct LessonFiles {
     pub name: &'static str,
     pub lesson: &'static str,
     pub words: &'static str,
@@ -45,9 +45,9 @@ impl Entry {
 }
 
 /// Lessons registered at run time.
-static BROUGHT: Mutex<Vec<Folder>> = Mutex::new(Vec::new());
+static REGISTERED: Mutex<Vec<LessonFiles>> = Mutex::new(Vec::new());
 
-impl Folder {
+impl LessonFiles {
     /// Reads a lesson from a directory. The text is leaked, so it stays in memory.
     pub fn open(path: &Path) -> io::Result<Self> {
         // The lesson check reports a missing file, with a fix hint.
@@ -68,26 +68,26 @@ impl Folder {
 }
 
 /// Registers a lesson that is not compiled in.
-pub fn bring(name: &str, texts: [String; 3]) {
-    if !is_here(name) {
-        BROUGHT.lock().unwrap_or_else(PoisonError::into_inner).push(Folder::of(name.into(), texts));
+pub fn register(name: &str, texts: [String; 3]) {
+    if !is_loaded(name) {
+        REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).push(LessonFiles::of(name.into(), texts));
     }
 }
 
-pub fn is_here(name: &str) -> bool {
+pub fn is_loaded(name: &str) -> bool {
     folders().iter().any(|folder| folder.name == name)
 }
 
 /// Registers a lesson, replacing any lesson of the same name.
-pub(crate) fn replace(folder: Folder) {
-    let mut brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner);
+pub(crate) fn replace(folder: LessonFiles) {
+    let mut brought = REGISTERED.lock().unwrap_or_else(PoisonError::into_inner);
     brought.retain(|known| known.name != folder.name);
     brought.push(folder);
 }
 
 /// Returns the files of all loaded lessons, in no particular order.
-pub fn folders() -> Vec<Folder> {
-    let brought = BROUGHT.lock().unwrap_or_else(PoisonError::into_inner);
+pub fn folders() -> Vec<LessonFiles> {
+    let brought = REGISTERED.lock().unwrap_or_else(PoisonError::into_inner);
     let compiled = FOLDERS.iter().filter(|folder| brought.iter().all(|newer| newer.name != folder.name));
     compiled.chain(brought.iter()).copied().collect()
 }

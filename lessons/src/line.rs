@@ -50,7 +50,7 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
 }
 
 /// Whether a script line performs an action, as opposed to waiting, observing or answering.
-pub(crate) fn is_act(text: &str) -> bool {
+pub(crate) fn is_action(text: &str) -> bool {
     !["wait", "until", "step", "mark", "answer"].contains(&text.split_whitespace().next().unwrap_or_default())
 }
 

@@ -1,9 +1,9 @@
 //! The validated model of a lesson, with all names resolved and all expressions parsed. Reading an invalid lesson
 //! returns its diagnostics.
 
-mod demands;
 mod former;
 mod reader;
+mod requirements;
 mod scenes;
 mod template;
 
@@ -14,10 +14,11 @@ use lab_core::{goal::Expr, seam::Time};
 pub(crate) use self::scenes::step_lines;
 use self::{former::Former, reader::Reader};
 use crate::{
-    Folder, Kind, SceneStep, Words, line,
+    Kind, LessonFiles, SceneStep, Words,
+    diagnostic::{Diagnostic, Source},
+    line,
     output::Command,
     raw::{RawLesson, RawQuizzes},
-    trouble::{Source, Trouble},
     what_if::WhatIf,
 };
 
@@ -158,7 +159,7 @@ pub struct Pinned {
 
 impl Lesson {
     /// Parses and validates a lesson. Fails with every problem that can be found without running it.
-    pub fn read(folder: &Folder) -> Result<Self, Vec<Trouble>> {
+    pub fn read(folder: &LessonFiles) -> Result<Self, Vec<Diagnostic>> {
         let source = |file, text| Source { folder: folder.name, file, text };
         let (lesson, quiz, english) =
             (source("lesson.toml", folder.lesson), source("quiz.toml", folder.quiz), source("en.md", folder.words));
@@ -182,29 +183,29 @@ impl Lesson {
 
     /// Returns the number of actions in the shortest right script.
     pub fn par(&self) -> usize {
-        let acts = |script: &Script| script.lines.iter().filter(|line| line::is_act(line)).count();
+        let acts = |script: &Script| script.lines.iter().filter(|line| line::is_action(line)).count();
         self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()
     }
 
     /// Returns the maximum number of actions allowed to pass an incident.
-    pub fn most_acts(&self) -> usize {
+    pub fn max_actions(&self) -> usize {
         2 * self.par()
     }
 
-    pub(crate) fn trouble(&self, of: &str, problem: impl Into<String>, cure: impl Into<String>) -> Trouble {
+    pub(crate) fn diagnostic(&self, of: &str, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
         let fallback = (format!("{}/lesson.toml", self.name), 1);
         let in_words = of.strip_prefix("words.").map(|key| (format!("{}/en.md", self.name), self.words.line(key)));
         let (file, line) = in_words.or_else(|| self.places.get(of).cloned()).unwrap_or(fallback);
-        Trouble { file, line, problem: problem.into(), cure: cure.into() }
+        Diagnostic { file, line, problem: problem.into(), cure: cure.into() }
     }
 }
 
-fn toml_of<T: serde::de::DeserializeOwned>(source: &Source<'_>) -> Result<T, Trouble> {
+fn toml_of<T: serde::de::DeserializeOwned>(source: &Source<'_>) -> Result<T, Diagnostic> {
     toml::from_str(source.text).map_err(|error| {
         let at = error.span().map_or(0, |span| span.start);
         let problem = error.message().lines().collect::<Vec<_>>().join(" ");
         let cure =
             if source.text.is_empty() { "create this file" } else { "see lessons/README.md for the file format" };
-        source.trouble(at, problem, cure)
+        source.diagnostic(at, problem, cure)
     })
 }

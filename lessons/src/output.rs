@@ -13,11 +13,11 @@ use lab_core::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     pub line: String,
-    what: What,
+    what: Query,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum What {
+enum Query {
     /// Partitions of a topic whose ISR is smaller than their list of replicas.
     UnderReplicated(String),
     /// Partitions of a topic whose ISR is smaller than `min.insync.replicas`.
@@ -32,13 +32,13 @@ impl Command {
         let words: Vec<&str> = line.split(' ').collect();
         let what = match words[..] {
             ["kafka-topics.sh", "--describe", "--topic", topic, "--under-replicated-partitions"] => {
-                What::UnderReplicated(topic.into())
+                Query::UnderReplicated(topic.into())
             }
             ["kafka-topics.sh", "--describe", "--topic", topic, "--under-min-isr-partitions"] => {
-                What::UnderMinIsr(topic.into())
+                Query::UnderMinIsr(topic.into())
             }
-            ["kafka-consumer-groups.sh", "--describe", "--group", group] => What::Offsets(group.into()),
-            ["kafka-consumer-groups.sh", "--describe", "--group", group, "--members"] => What::Members(group.into()),
+            ["kafka-consumer-groups.sh", "--describe", "--group", group] => Query::Offsets(group.into()),
+            ["kafka-consumer-groups.sh", "--describe", "--group", group, "--members"] => Query::Members(group.into()),
             _ => {
                 return Err("write kafka-topics.sh --describe --topic NAME and --under-replicated-partitions or \
                     --under-min-isr-partitions, or kafka-consumer-groups.sh --describe --group NAME, with or without --members"
@@ -50,10 +50,10 @@ impl Command {
 
     pub(crate) fn run(&self, view: &ClusterView) -> String {
         match &self.what {
-            What::UnderReplicated(topic) => partitions(view, topic, |isr, replicas, _| isr < replicas),
-            What::UnderMinIsr(topic) => partitions(view, topic, |isr, _, min| isr < min),
-            What::Offsets(group) => with_group(view, group, |group| offsets(view, group)),
-            What::Members(group) => with_group(view, group, members),
+            Query::UnderReplicated(topic) => partitions(view, topic, |isr, replicas, _| isr < replicas),
+            Query::UnderMinIsr(topic) => partitions(view, topic, |isr, _, min| isr < min),
+            Query::Offsets(group) => with_group(view, group, |group| offsets(view, group)),
+            Query::Members(group) => with_group(view, group, members),
         }
     }
 }

@@ -89,7 +89,11 @@ impl Progress {
         let Some(goal) = self.failing(lesson) else { return Vec::new() };
         let all = lesson.words.items(&format!("goal.{goal}"));
         let variables = self.variables(lesson);
-        all.iter().take(self.hints).map(|hint| variables.tell(hint)).filter(|hint| !hint.is_empty()).collect()
+        all.iter()
+            .take(self.hints)
+            .map(|hint| variables.fill_known_sentences(hint))
+            .filter(|hint| !hint.is_empty())
+            .collect()
     }
 
     /// Returns the lines that carry out the third hint for the learner, once that hint has been requested.

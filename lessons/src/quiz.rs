@@ -27,12 +27,12 @@ pub struct Question {
     pub code: Option<String>,
     /// The source of the answer, if no cluster computes it.
     pub source: Option<String>,
-    pub options: Vec<Offer>,
+    pub options: Vec<AnswerOption>,
     pub reveal: Reveal,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Offer {
+pub struct AnswerOption {
     pub name: String,
     pub text: String,
     pub right: bool,
@@ -46,7 +46,7 @@ pub struct Offer {
 
 /// The reason that a question cannot be asked.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-pub enum Unasked {
+pub enum QuestionError {
     /// Its precondition does not hold now. The message, from the lesson's text, says when it can be asked.
     #[error("{0}")]
     NotNow(String),
@@ -55,7 +55,7 @@ pub enum Unasked {
     Unclear(String),
 }
 
-impl From<String> for Unasked {
+impl From<String> for QuestionError {
     fn from(why: String) -> Self {
         Self::Unclear(why)
     }
@@ -81,24 +81,24 @@ pub fn ask(
     before: &Evidence,
     world: &World,
     seed: u64,
-) -> Result<Question, Unasked> {
-    Ok(asked(lesson, template, facts, before, world, seed)?.0)
+) -> Result<Question, QuestionError> {
+    Ok(ask_with_variables(lesson, template, facts, before, world, seed)?.0)
 }
 
 /// Like [`ask`], but also returns the question's variables.
-pub(crate) fn asked(
+pub(crate) fn ask_with_variables(
     lesson: &Lesson,
     template: &Template,
     facts: &Variables,
     before: &Evidence,
     world: &World,
     seed: u64,
-) -> Result<(Question, Variables), Unasked> {
+) -> Result<(Question, Variables), QuestionError> {
     if let Some(why) = not_now(lesson, template, facts, before) {
-        return Err(Unasked::NotNow(why));
+        return Err(QuestionError::NotNow(why));
     }
     let mut rng = fastrand::Rng::with_seed(seed);
-    let variables = drawn(template, facts, before, &mut rng)?;
+    let variables = generate_variables(template, facts, before, &mut rng)?;
     let (after, reveal) = match &template.lines[..] {
         [] => (before.clone(), Reveal::default()),
         lines => fork(lines, &variables, world)?,
@@ -135,12 +135,12 @@ pub(crate) fn asked(
 }
 
 /// Picks the question's random variables, then evaluates its `let` definitions.
-pub(crate) fn drawn(
+pub(crate) fn generate_variables(
     template: &Template,
     facts: &Variables,
     before: &Evidence,
     rng: &mut fastrand::Rng,
-) -> Result<Variables, Unasked> {
+) -> Result<Variables, QuestionError> {
     let mut variables = facts.clone();
     for (name, list) in &template.draw {
         let list = list.eval(&variables.scope(before)).map_err(|error| error.to_string())?;
@@ -162,7 +162,7 @@ fn offers(
     variables: &Variables,
     before: &Evidence,
     after: &Evidence,
-) -> Result<Vec<Offer>, Unasked> {
+) -> Result<Vec<AnswerOption>, QuestionError> {
     let key = format!("quiz.{}", template.name);
     let value_of = |expr: &Expr, of: &Evidence| expr.eval(&variables.scope(of)).map_err(|error| error.to_string());
     let offer = |name: &str, value: Option<&Value>, right: bool, because: &str| {
@@ -233,7 +233,7 @@ fn offer(
     value: Option<&Value>,
     right: bool,
     because: &str,
-) -> Result<Offer, String> {
+) -> Result<AnswerOption, String> {
     let (text, why) =
         label(&lesson.words, key, name).ok_or_else(|| format!("{key} has no text for option {name:?}"))?;
     let mut variables = variables.clone();
@@ -241,5 +241,12 @@ fn offer(
         variables.0.insert("value".into(), value.clone());
     }
     let (text, why) = (variables.fill(text), variables.fill(why));
-    Ok(Offer { name: name.into(), text, right, why, because: because.into(), number: value.and_then(Value::as_int) })
+    Ok(AnswerOption {
+        name: name.into(),
+        text,
+        right,
+        why,
+        because: because.into(),
+        number: value.and_then(Value::as_int),
+    })
 }

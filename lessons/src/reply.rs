@@ -1,6 +1,6 @@
 //! Answer formats and grading. The page and `lesson check` grade with the same function.
 
-use crate::quiz::{Offer, Question};
+use crate::quiz::{AnswerOption, Question};
 
 /// A question's answer format. [`Kind::ALL`] lists the names used in `quiz.toml`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl Question {
 
     /// The right answer.
     pub fn right(&self) -> Reply {
-        let right = |offer: &&Offer| offer.right;
+        let right = |offer: &&AnswerOption| offer.right;
         match self.kind {
             Kind::Number => Reply::Number(self.options.iter().find(right).and_then(|o| o.number).unwrap_or_default()),
             Kind::Order => Reply::Options(self.in_order()),
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     fn question(kind: Kind, options: &[(bool, i64)]) -> Question {
-        let offer = |(right, number): &(bool, i64)| Offer {
+        let offer = |(right, number): &(bool, i64)| AnswerOption {
             name: number.to_string(),
             text: String::new(),
             right: *right,

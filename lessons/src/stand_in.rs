@@ -66,7 +66,7 @@ fn differences(lesson: &Lesson, seed: u64, facts: &Variables) -> Result<Vec<Diff
 
 impl StandIn {
     /// Returns the note that explains the substitution to the learner.
-    pub fn says(&self, template: &Template) -> String {
+    pub fn explanation(&self, template: &Template) -> String {
         let Session { scenario, seed, .. } = &self.session;
         let when = if template.at_end { "at the end of the lesson" } else { "at the start of the lesson" };
         let same = if self.differs.is_empty() {
@@ -122,7 +122,11 @@ mod tests {
             for template in &lesson.quizzes {
                 let found = stand_in(&lesson, template, &facts).unwrap();
                 assert_eq!(found.differs, [], "{}: seed 7 is one of those looked at", lesson.name);
-                assert!(found.says(template).contains("those of your cluster"), "{}", found.says(template));
+                assert!(
+                    found.explanation(template).contains("those of your cluster"),
+                    "{}",
+                    found.explanation(template)
+                );
                 let (variables, seen) = (found.progress.variables(&lesson), &found.progress.evidence);
                 let question = quiz::ask(&lesson, template, &variables, seen, &world(&found.session), 3).unwrap();
                 assert!(question.options.iter().any(|option| option.right), "{question:?}");
@@ -144,7 +148,7 @@ mod tests {
         let found = stand_in(&lesson, &lesson.quizzes[0], &facts).unwrap();
         let other = Difference { name: "partitions".into(), simulated: "4".into(), real: "50".into() };
         assert_eq!((found.session.seed, found.differs.clone()), (lesson.seed, vec![other]));
-        let says = found.says(&lesson.quizzes[0]);
+        let says = found.explanation(&lesson.quizzes[0]);
         assert!(says.contains("Differences from your cluster: partitions 4 instead of 50."), "{says}");
     }
 }

@@ -3,7 +3,7 @@
 //! A section has paragraphs and list items, which start with `- ` or `1. `. Inline markup is `code`, **strong**,
 //! `[ties](part)` and `{placeholders}`. Numbers must be placeholders, so that they cannot contradict the cluster.
 
-use crate::trouble::{Source, Trouble};
+use crate::diagnostic::{Diagnostic, Source};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Words {
@@ -162,7 +162,7 @@ fn emphasis(text: &str) -> Vec<Inline> {
 
 /// Reports hard-coded numbers, which may contradict the cluster's state. Code, placeholders and names (KIP-848, Kafka
 /// 4.3.1) are exempt.
-pub(crate) fn loose_numbers(source: &Source<'_>) -> Vec<Trouble> {
+pub(crate) fn hard_coded_numbers(source: &Source<'_>) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (number, line) in source.text.lines().enumerate() {
         if line.starts_with("## ") && !line.contains(": ") {

@@ -2,7 +2,7 @@
 //! misbehaving simulator. The command itself validates the real lessons.
 
 use lab_lessons::{
-    FOLDERS, Folder, Lesson,
+    FOLDERS, Lesson, LessonFiles,
     check::{self, Effort},
 };
 
@@ -10,12 +10,12 @@ const fn once(seeds: u64) -> Effort {
     Effort { seeds, moments: 0 }
 }
 
-fn folder(name: &str) -> Folder {
+fn folder(name: &str) -> LessonFiles {
     *FOLDERS.iter().find(|folder| folder.name == name).expect("it is there")
 }
 
 /// A lesson as release 0.2.0 wrote it. These tests edit its text, so they use a copy that does not change with the course.
-const RELEASED: Folder = Folder {
+const RELEASED: LessonFiles = LessonFiles {
     name: "kill-the-leader",
     lesson: include_str!("kill-the-leader-0.2.0/lesson.toml"),
     words: include_str!("kill-the-leader-0.2.0/en.md"),
@@ -23,23 +23,23 @@ const RELEASED: Folder = Folder {
 };
 
 /// The lesson without the questions that take minutes of simulated time.
-fn kill_the_leader() -> Folder {
+fn kill_the_leader() -> LessonFiles {
     without_questions(&["returns", "skipped"])
 }
 
 /// With only its first two questions, for tests that run the whole lesson several times.
-fn with_two_questions() -> Folder {
+fn with_two_questions() -> LessonFiles {
     without_questions(&["acked", "changes", "why-kept", "returns", "skipped"])
 }
 
-fn without_questions(names: &[&str]) -> Folder {
+fn without_questions(names: &[&str]) -> LessonFiles {
     let folder = RELEASED;
     let is_dropped = |piece: &str| names.iter().any(|name| piece.contains(name));
     let questions = folder.quiz.split("[[quiz]]").filter(|quiz| !is_dropped(quiz.lines().nth(1).unwrap_or_default()));
     let sections = folder.words.split("\n## ").filter(|section| {
         !(section.starts_with("quiz.") && is_dropped(section.split([':', ' ']).next().unwrap_or_default()))
     });
-    Folder {
+    LessonFiles {
         quiz: leak(questions.collect::<Vec<_>>().join("[[quiz]]")),
         words: leak(sections.collect::<Vec<_>>().join("\n## ")),
         ..folder
@@ -51,11 +51,11 @@ fn leak(text: String) -> &'static str {
 }
 
 /// The lesson with one piece of one file replaced.
-fn broken(file: &str, from: &str, to: &str) -> Folder {
+fn broken(file: &str, from: &str, to: &str) -> LessonFiles {
     broken_in(kill_the_leader(), file, from, to)
 }
 
-fn broken_in(mut folder: Folder, file: &str, from: &str, to: &str) -> Folder {
+fn broken_in(mut folder: LessonFiles, file: &str, from: &str, to: &str) -> LessonFiles {
     let text = match file {
         "lesson.toml" => &mut folder.lesson,
         "en.md" => &mut folder.words,

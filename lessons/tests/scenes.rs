@@ -1,9 +1,9 @@
 //! Tests of the scene-related lesson format, and of positions that learners saved before a lesson was rewritten.
 
 use lab_core::sim::Scenario;
-use lab_lessons::{FOLDERS, Folder, Lesson};
+use lab_lessons::{FOLDERS, Lesson, LessonFiles};
 
-fn folder() -> Folder {
+fn folder() -> LessonFiles {
     *FOLDERS.iter().find(|folder| folder.name == "kill-the-leader").unwrap()
 }
 

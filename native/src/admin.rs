@@ -8,7 +8,7 @@ use std::{
 
 use bytes::Bytes;
 use lab_core::{
-    command::{AdminCommand, Ask, Told},
+    command::{AdminCommand, AdminOutcome, AdminSender},
     id::{Endpoint, TopicPartition},
     seam::Part,
     view::Action,
@@ -30,11 +30,11 @@ use crate::{
 };
 
 const CLIENT_ID: &str = "kafka-lab";
-const CONNECT_WITHIN: Duration = Duration::from_secs(5);
-const CONTROLLER_WITHIN: Duration = Duration::from_secs(30);
-const ANSWER_WITHIN: Duration = Duration::from_secs(65);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(30);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(65);
 /// The maximum response size, well above any legitimate response.
-const ANSWER_MAX: usize = 256 << 20;
+const MAX_RESPONSE_BYTES: usize = 256 << 20;
 /// The last version of OffsetCommit and OffsetFetch that identifies topics by name (KIP-848).
 pub(crate) const OFFSETS_BY_NAME: i16 = 9;
 
@@ -61,7 +61,7 @@ pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
 }
 
 /// Converts a Kafka error code into a failure. `text` is the broker's error message, if any.
-pub fn refused(what: &str, code: i16, text: Option<&str>) -> Failure {
+pub fn kafka_error(what: &str, code: i16, text: Option<&str>) -> Failure {
     let code = ErrorCode::from_code(code);
     let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| code.message());
     Failure::new(format!("{what}: {} ({text})", code.name()))
@@ -85,19 +85,19 @@ impl Client {
         let addresses = (to.host.as_str(), to.port).to_socket_addrs().doing(|| format!("cannot resolve {to}"))?;
         let mut result = Err(io::Error::other("the host has no address"));
         for address in addresses {
-            result = TcpStream::connect_timeout(&address, CONNECT_WITHIN);
+            result = TcpStream::connect_timeout(&address, CONNECT_TIMEOUT);
             if result.is_ok() {
                 break;
             }
         }
         let stream = result.doing(|| format!("cannot connect to {to}"))?;
-        stream.set_read_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot configure the connection to {to}"))?;
-        stream.set_write_timeout(Some(ANSWER_WITHIN)).doing(|| format!("cannot configure the connection to {to}"))?;
+        stream.set_read_timeout(Some(REQUEST_TIMEOUT)).doing(|| format!("cannot configure the connection to {to}"))?;
+        stream.set_write_timeout(Some(REQUEST_TIMEOUT)).doing(|| format!("cannot configure the connection to {to}"))?;
         stream.set_nodelay(true).doing(|| format!("cannot configure the connection to {to}"))?;
         let mut client = Self { stream, versions: Vec::new(), correlation_id: 0, to: to.clone() };
         let answer = client.api_versions()?;
         if answer.error_code != 0 {
-            return Err(refused(&format!("{to} rejected the ApiVersions request"), answer.error_code, None));
+            return Err(kafka_error(&format!("{to} rejected the ApiVersions request"), answer.error_code, None));
         }
         client.versions = answer.api_keys;
         Ok(client)
@@ -125,7 +125,7 @@ impl Client {
             return Ok(client);
         }
         // A cluster that is starting, or electing a controller, has none for a moment.
-        let deadline = Instant::now() + CONTROLLER_WITHIN;
+        let deadline = Instant::now() + CONTROLLER_TIMEOUT;
         while Instant::now() < deadline {
             let metadata = client.metadata(Some(&[]))?;
             if let Some(controller) = metadata.brokers.iter().find(|broker| broker.node_id == metadata.controller_id) {
@@ -133,7 +133,7 @@ impl Client {
             }
             std::thread::sleep(Duration::from_millis(200));
         }
-        Err(Failure::new(format!("the cluster has had no controller for {} s", CONTROLLER_WITHIN.as_secs())))
+        Err(Failure::new(format!("the cluster has had no controller for {} s", CONTROLLER_TIMEOUT.as_secs())))
     }
 
     /// Whether the cluster has a KRaft quorum. Brokers under ZooKeeper do not offer DescribeQuorum.
@@ -147,7 +147,7 @@ impl Client {
     }
 
     /// Sets the timeout for responses.
-    pub fn patient(self, within: Duration) -> Outcome<Self> {
+    pub fn with_timeout(self, within: Duration) -> Outcome<Self> {
         self.stream
             .set_read_timeout(Some(within))
             .doing(|| format!("cannot configure the connection to {}", self.to))?;
@@ -215,7 +215,7 @@ impl Client {
         stream.write_all(&bytes).doing(what)?;
         let mut prefix = [0; 4];
         stream.read_exact(&mut prefix).map_err(read_error).doing(what)?;
-        let len = usize::try_from(i32::from_be_bytes(prefix)).ok().filter(|len| *len <= ANSWER_MAX);
+        let len = usize::try_from(i32::from_be_bytes(prefix)).ok().filter(|len| *len <= MAX_RESPONSE_BYTES);
         let len =
             len.ok_or_else(|| Failure::new(format!("{} is not a Kafka broker: invalid response size", self.to)))?;
         // Grow the buffer as data arrives instead of trusting the size prefix.
@@ -276,13 +276,13 @@ fn read_error(error: io::Error) -> String {
     }
 }
 
-impl Ask for &mut Client {
+impl AdminSender for &mut Client {
     type Answer = Outcome;
 
-    fn ask<R: Request>(self, _: i16, request: &R, result: fn(&R::Response) -> Option<Told>) -> Outcome {
+    fn ask<R: Request>(self, _: i16, request: &R, result: fn(&R::Response) -> Option<AdminOutcome>) -> Outcome {
         match result(&self.call(request)?) {
             Some((0, _)) => Ok(()),
-            Some((code, text)) => Err(refused(R::KEY.name(), code, text.as_deref())),
+            Some((code, text)) => Err(kafka_error(R::KEY.name(), code, text.as_deref())),
             None => Err(Failure::new(format!("the response from {} has no result for the request", self.to))),
         }
     }
@@ -309,9 +309,11 @@ pub fn create_topic(
     let answer = Client::connect_to_controller(bootstrap)?.call(&request)?;
     match answer.topics.first() {
         Some(result) if result.error_code == 0 => Ok(()),
-        Some(result) => {
-            Err(refused(&format!("cannot create topic {topic}"), result.error_code, result.error_message.as_deref()))
-        }
+        Some(result) => Err(kafka_error(
+            &format!("cannot create topic {topic}"),
+            result.error_code,
+            result.error_message.as_deref(),
+        )),
         None => Err(Failure::new("the broker's response has no result for the topic")),
     }
 }
@@ -330,7 +332,7 @@ pub fn perform(bootstrap: &str, action: Action) -> Outcome {
                 AdminCommand::DeleteRecords { partition, .. } => Client::connect(bootstrap)?.leader_of(partition)?,
                 _ => Client::connect_to_controller(bootstrap)?,
             };
-            command.ask(&mut client)
+            command.send_with(&mut client)
         }
         _ => Err(Failure::new("a Kafka client cannot perform this action")),
     }

@@ -33,7 +33,7 @@ use crate::{
 };
 
 /// The longest wait before a client's queues are polled again.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The time that a closing consumer waits for its coordinator.
 pub const CLOSE_WITHIN: Duration = Duration::from_secs(5);
@@ -115,7 +115,7 @@ impl RunningProducer {
                 Ok(_) => break,
                 Err(SendError::BufferFull) => {
                     deliveries.extend(self.deliveries());
-                    self.stirred().await;
+                    self.wait_for_activity().await;
                 }
                 Err(error) => return Err(Failure::new(error.to_string())),
             }
@@ -147,7 +147,7 @@ impl RunningProducer {
         self.begin_flush();
         let mut deliveries = self.deliveries();
         while self.waiting() > 0 {
-            self.stirred().await;
+            self.wait_for_activity().await;
             deliveries.extend(self.deliveries());
         }
         deliveries.extend(self.deliveries());
@@ -178,7 +178,7 @@ impl RunningProducer {
                         "the producer was fenced by another producer with the same transactional id",
                     ));
                 }
-                None => self.stirred().await,
+                None => self.wait_for_activity().await,
             }
         }
     }
@@ -189,8 +189,8 @@ impl RunningProducer {
     }
 
     /// Waits until the producer has handled an input, or for a short timeout.
-    pub async fn stirred(&self) {
-        let _ = timeout(LOOK, self.0.stirred()).await;
+    pub async fn wait_for_activity(&self) {
+        let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 
     /// Returns the current error, if any, such as "cannot connect to ...".
@@ -245,15 +245,15 @@ impl RunningConsumer {
     pub async fn poll(&self) -> Vec<FetchedRecord> {
         let records = self.0.with(|consumer, ctx| consumer.poll(ctx));
         if records.is_empty() {
-            self.stirred().await;
+            self.wait_for_activity().await;
             return self.0.with(|consumer, ctx| consumer.poll(ctx));
         }
         records
     }
 
     /// Waits until the consumer has handled an input, or for a short timeout.
-    pub async fn stirred(&self) {
-        let _ = timeout(LOOK, self.0.stirred()).await;
+    pub async fn wait_for_activity(&self) {
+        let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 
     /// Whether every assigned partition has been read to its high watermark.
@@ -300,7 +300,7 @@ impl RunningConsumer {
         self.begin_close();
         let until = Instant::now() + CLOSE_WITHIN;
         while !self.is_closed() && Instant::now() < until {
-            self.stirred().await;
+            self.wait_for_activity().await;
         }
     }
 
@@ -359,12 +359,12 @@ impl RunningClient {
     }
 
     /// Discards the pending results, which the client's application has already processed.
-    pub fn forget_results(&self) {
+    pub fn discard_results(&self) {
         self.0.with(|process, _| _ = process.take_results());
     }
 
     /// Sends a command to the client's application.
-    pub fn tell(&self, command: ConsumerCommand) {
+    pub fn send_command(&self, command: ConsumerCommand) {
         self.0.step(Input::Command(Command::Consumer(command)));
     }
 
@@ -395,8 +395,8 @@ impl RunningTool {
     }
 
     /// Returns the tool's output so far, and whether it is still running.
-    pub fn said(&self) -> (String, bool) {
-        self.0.read(|tool, _, _| (tool.said().to_owned(), tool.runs()))
+    pub fn output(&self) -> (String, bool) {
+        self.0.read(|tool, _, _| (tool.console_output().to_owned(), tool.runs()))
     }
 
     pub fn type_line(&self, line: String) {
@@ -404,8 +404,8 @@ impl RunningTool {
     }
 
     /// Waits until the tool has handled an input, or for a short timeout.
-    pub async fn stirred(&self) {
-        let _ = timeout(LOOK, self.0.stirred()).await;
+    pub async fn wait_for_activity(&self) {
+        let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 }
 
@@ -455,7 +455,7 @@ pub fn produce_one(
             if let Some(error) = producer.fatal_error() {
                 return Err(Failure::new(format!("the record was not stored: {error}")));
             }
-            producer.stirred().await;
+            producer.wait_for_activity().await;
         }
         deliveries.extend(producer.deliveries());
         check(&deliveries).map_err(|failure| producer.explain(failure))

@@ -16,11 +16,11 @@ use bytes::Bytes;
 use lab_core::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget};
 
 /// The maximum number of open files, whatever the process limit. Each costs kernel memory, and reopening is cheap.
-const OPEN_FILES_MOST: usize = 4000;
+const MAX_OPEN_FILES: usize = 4000;
 /// The minimum size of the descriptor cache. With fewer, files would be reopened constantly.
-const OPEN_FILES_LEAST: usize = 16;
+const MIN_OPEN_FILES: usize = 16;
 /// The number of attempts, 10 ms apart, to open a file while the process is out of descriptors.
-const PATIENCE: u32 = 1000;
+const OPEN_ATTEMPTS: u32 = 1000;
 
 /// A directory of files. All paths are relative to it.
 #[derive(Debug)]
@@ -72,7 +72,7 @@ impl SyncHandle {
         match self.0 {
             SyncWork::File(file) => file.sync_data().map_err(disk_error),
             SyncWork::Path(path) => {
-                match open_patiently(&path) {
+                match open_with_retry(&path) {
                     Ok(file) => file.sync_all().map_err(disk_error)?,
                     // The file was renamed or removed. Syncing the directory makes that durable.
                     Err(error) if error.kind() == ErrorKind::NotFound => {}
@@ -173,7 +173,7 @@ impl FileDisk {
         let open = &self.files[number];
         if let Some(file) = &*open.file.borrow() {
             if !open.unlinked {
-                self.used(number, open);
+                self.mark_used(number, open);
             }
             return Ok((open, file.clone()));
         }
@@ -181,15 +181,15 @@ impl FileDisk {
             return Err(DiskError::NotFound(open.path.clone()));
         }
         let path = self.path(&open.path)?;
-        let file = Arc::new(self.with_room(|| open_or_create(&path)).map_err(disk_error)?);
+        let file = Arc::new(self.with_descriptor_retry(|| open_or_create(&path)).map_err(disk_error)?);
         *open.file.borrow_mut() = Some(file.clone());
-        self.used(number, open);
+        self.mark_used(number, open);
         self.close_idle();
         Ok((open, file))
     }
 
     /// Marks a file as most recently used.
-    fn used(&self, number: usize, open: &OpenFile) {
+    fn mark_used(&self, number: usize, open: &OpenFile) {
         self.clock.set(self.clock.get() + 1);
         let mut idle = self.idle.borrow_mut();
         idle.remove(&open.last_used.get());
@@ -207,7 +207,7 @@ impl FileDisk {
 
     /// Calls `open`. If the process is out of descriptors, which sockets need too, permanently halves the descriptor
     /// cache and retries.
-    fn with_room<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    fn with_descriptor_retry<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             let opened = open();
             let lacks_descriptors = opened.as_ref().is_err_and(lacks_descriptors);
@@ -215,7 +215,7 @@ impl FileDisk {
             if !lacks_descriptors || kept == 0 {
                 return opened;
             }
-            self.open_files.set((kept / 2).max(OPEN_FILES_LEAST).min(kept - 1));
+            self.open_files.set((kept / 2).max(MIN_OPEN_FILES).min(kept - 1));
             self.close_idle();
         }
     }
@@ -259,10 +259,10 @@ impl Disk for FileDisk {
             return Ok(id);
         }
         let full = self.path(path)?;
-        let file = match self.with_room(|| open_or_create(&full)) {
+        let file = match self.with_descriptor_retry(|| open_or_create(&full)) {
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 fs::create_dir_all(full.parent().unwrap_or(&self.root)).map_err(disk_error)?;
-                self.with_room(|| open_or_create(&full))
+                self.with_descriptor_retry(|| open_or_create(&full))
             }
             file => file,
         }
@@ -287,7 +287,7 @@ impl Disk for FileDisk {
                 self.files.len() - 1
             }
         };
-        self.used(number, &self.files[number]);
+        self.mark_used(number, &self.files[number]);
         self.close_idle();
         self.by_path.insert(path.into(), number);
         self.handles.push(Some(number));
@@ -383,7 +383,7 @@ impl Disk for FileDisk {
 
     fn read(&self, path: &str) -> DiskResult<Bytes> {
         let full = self.path(path)?;
-        match self.with_room(|| fs::read(&full)) {
+        match self.with_descriptor_retry(|| fs::read(&full)) {
             Ok(bytes) => Ok(bytes.into()),
             Err(error) if error.kind() == ErrorKind::NotFound => Err(DiskError::NotFound(path.into())),
             Err(error) => Err(disk_error(error)),
@@ -393,7 +393,7 @@ impl Disk for FileDisk {
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()> {
         let full = self.path(path)?;
         let aside = self.path(&format!("{path}.tmp"))?;
-        let create = || self.with_room(|| File::create(&aside));
+        let create = || self.with_descriptor_retry(|| File::create(&aside));
         let write = || {
             let mut file = match create() {
                 Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -518,7 +518,7 @@ fn write_all(file: &File, position: u64, parts: &[&[u8]]) -> io::Result<u64> {
 
 /// Makes the entry of `path` in its directory durable.
 fn sync_directory(path: &Path) -> io::Result<()> {
-    match open_patiently(path.parent().unwrap_or(Path::new("."))) {
+    match open_with_retry(path.parent().unwrap_or(Path::new("."))) {
         Ok(dir) => dir.sync_all(),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
@@ -532,8 +532,8 @@ fn lacks_descriptors(error: &io::Error) -> bool {
 }
 
 /// Opens a file, retrying while descriptors are exhausted. Blocks, so call it only on a thread that may wait.
-fn open_patiently(path: &Path) -> io::Result<File> {
-    for _ in 0..PATIENCE {
+fn open_with_retry(path: &Path) -> io::Result<File> {
+    for _ in 0..OPEN_ATTEMPTS {
         match File::open(path) {
             Err(error) if lacks_descriptors(&error) => std::thread::sleep(Duration::from_millis(10)),
             opened => return opened,
@@ -546,7 +546,7 @@ fn open_patiently(path: &Path) -> io::Result<File> {
 fn open_files() -> usize {
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
     let half = limit.map_or(usize::MAX, |limit| usize::try_from(limit).unwrap_or(usize::MAX) / 2);
-    half.clamp(OPEN_FILES_LEAST, OPEN_FILES_MOST)
+    half.clamp(MIN_OPEN_FILES, MAX_OPEN_FILES)
 }
 
 fn disk_error(error: io::Error) -> DiskError {

@@ -5,7 +5,7 @@ use lab_core::{
     client::AdminConfig,
     id::NodeId,
     tool::{INTERRUPT, ToolConfig, is_tool},
-    view::Typed,
+    view::TerminalCommand,
 };
 use tokio::{
     select,
@@ -35,7 +35,7 @@ impl Terminal {
         &mut self,
         bootstrap: &str,
         line: String,
-        tell: impl Fn(Typed) + Send + 'static,
+        tell: impl Fn(TerminalCommand) + Send + 'static,
     ) -> Result<(), String> {
         let line = match &self.running {
             Some(running) => match running.send(line) {
@@ -53,7 +53,8 @@ impl Terminal {
         let (bootstrap, number) = (bootstrap.to_owned(), self.commands);
         self.commands += 1;
         tokio::task::spawn_blocking(move || {
-            let said = |said: &str, runs| tell(Typed { number, line: line.clone(), said: said.to_owned(), runs });
+            let said =
+                |said: &str, runs| tell(TerminalCommand { number, line: line.clone(), said: said.to_owned(), runs });
             if let Err(failure) = run(&bootstrap, &line, typed, said) {
                 said(&failure.to_string(), false);
             }
@@ -76,7 +77,7 @@ pub fn run(bootstrap: &str, line: &str, mut typed: UnboundedReceiver<String>, te
         // Report a tool as running even before it prints anything, so that the next input line is routed to it.
         let mut told = None;
         loop {
-            let (said, runs) = tool.said();
+            let (said, runs) = tool.output();
             if told.as_ref() != Some(&said) || !runs {
                 tell(&said, runs);
                 told = Some(said);
@@ -88,7 +89,7 @@ pub fn run(bootstrap: &str, line: &str, mut typed: UnboundedReceiver<String>, te
                 line = typed.recv(), if !typed.is_closed() || !typed.is_empty() => {
                     tool.type_line(line.unwrap_or_else(|| INTERRUPT.into()));
                 }
-                () = tool.stirred() => {}
+                () = tool.wait_for_activity() => {}
             }
         }
     })

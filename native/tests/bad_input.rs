@@ -22,7 +22,7 @@ const THREE_BROKERS: &[&str] = &["--brokers", "3", "--controllers", "1"];
 
 /// Asserts that the command exited with `code` and that its stderr contains all of `words` and no backtrace.
 #[track_caller]
-fn refuses(output: &Output, code: i32, words: &[&str]) {
+fn assert_rejected(output: &Output, code: i32, words: &[&str]) {
     let said = stderr(output);
     assert_eq!(output.status.code(), Some(code), "{said}");
     words.iter().for_each(|word| assert!(said.contains(word), "it should say {word:?}: {said}"));
@@ -30,7 +30,7 @@ fn refuses(output: &Output, code: i32, words: &[&str]) {
 }
 
 #[track_caller]
-fn says(log: &str, words: &[&str]) {
+fn assert_log_contains(log: &str, words: &[&str]) {
     words.iter().for_each(|word| assert!(log.contains(word), "the log should say {word:?}: {log}"));
 }
 
@@ -49,38 +49,41 @@ fn create_orders(cluster: &Cluster) {
 fn command_line_and_configuration_name_the_mistake() {
     let dir = tempfile::tempdir().unwrap();
     let at = dir.path().join("x").to_string_lossy().into_owned();
-    refuses(&run(&["up", "--borker", "3"]), 2, &["--borker", "--brokers"]);
-    refuses(&run(&["stat"]), 2, &["stat", "status"]);
-    refuses(&run(&["up", "--port", "70000", "--dir", &at]), 2, &["70000", "65535"]);
-    refuses(&run(&["up", "--brokers", "many", "--dir", &at]), 2, &["many", "invalid digit"]);
-    refuses(&run(&["up", "--http", "here", "--dir", &at]), 2, &["--http here", "HOST:PORT"]);
+    assert_rejected(&run(&["up", "--borker", "3"]), 2, &["--borker", "--brokers"]);
+    assert_rejected(&run(&["stat"]), 2, &["stat", "status"]);
+    assert_rejected(&run(&["up", "--port", "70000", "--dir", &at]), 2, &["70000", "65535"]);
+    assert_rejected(&run(&["up", "--brokers", "many", "--dir", &at]), 2, &["many", "invalid digit"]);
+    assert_rejected(&run(&["up", "--http", "here", "--dir", &at]), 2, &["--http here", "HOST:PORT"]);
     // Kafka defines no bounds for this key, but does for the next one.
     let value = ["up", "--config", "replica.lag.time.max.ms=soon", "--dir", &at];
-    refuses(&run(&value), 2, &["replica.lag.time.max.ms=soon is not allowed: a whole number"]);
+    assert_rejected(&run(&value), 2, &["replica.lag.time.max.ms=soon is not allowed: a whole number"]);
     let value = ["up", "--config", "num.partitions=0", "--dir", &at];
-    refuses(&run(&value), 2, &["num.partitions=0 is not allowed: a whole number from 1 to 2147483647"]);
-    refuses(&run(&["up", "--config", "num.partitions", "--dir", &at]), 2, &["KEY=VALUE"]);
+    assert_rejected(&run(&value), 2, &["num.partitions=0 is not allowed: a whole number from 1 to 2147483647"]);
+    assert_rejected(&run(&["up", "--config", "num.partitions", "--dir", &at]), 2, &["KEY=VALUE"]);
     assert!(!dir.path().join("x").exists(), "wrong usage leaves nothing behind");
-    refuses(&run(&["attach", "--bootstrap", "here", "--http", "127.0.0.1:0"]), 2, &["here", "HOST:PORT"]);
+    assert_rejected(&run(&["attach", "--bootstrap", "here", "--http", "127.0.0.1:0"]), 2, &["here", "HOST:PORT"]);
     let nobody = format!("127.0.0.1:{}", free_ports());
-    refuses(&run(&["attach", "--bootstrap", &nobody, "--http", "127.0.0.1:0"]), 1, &[&nobody, "running there"]);
+    assert_rejected(&run(&["attach", "--bootstrap", &nobody, "--http", "127.0.0.1:0"]), 1, &[&nobody, "running there"]);
 
     // An unknown key only causes a warning that suggests the closest known key. The cluster still starts.
     let args = [ONE_EACH, &["--config", "num.partition=6", "--config", "log.retention.hour=1"]].concat();
     let cluster = Cluster::up(&args);
-    says(&cluster.log(1), &["unknown key num.partition", "did you mean num.partitions?", "log.retention.hours?"]);
-    refuses(&cluster.try_ask(&["kill", "7"]), 1, &["there is no node 7", "1, 101"]);
-    refuses(&cluster.try_ask(&["cut", "1", "1"]), 1, &["no link to itself"]);
-    refuses(&cluster.try_ask(&["resume", "1"]), 1, &["not paused"]);
-    refuses(&cluster.try_ask(&["start", "1"]), 1, &["already running"]);
+    assert_log_contains(
+        &cluster.log(1),
+        &["unknown key num.partition", "did you mean num.partitions?", "log.retention.hours?"],
+    );
+    assert_rejected(&cluster.try_control(&["kill", "7"]), 1, &["there is no node 7", "1, 101"]);
+    assert_rejected(&cluster.try_control(&["cut", "1", "1"]), 1, &["no link to itself"]);
+    assert_rejected(&cluster.try_control(&["resume", "1"]), 1, &["not paused"]);
+    assert_rejected(&cluster.try_control(&["start", "1"]), 1, &["already running"]);
 
     // A second process tries to use the same ports or the same directory.
     let port = cluster.port.to_string();
     let second = run(&["up", "--port", &port, "--http", "127.0.0.1:0", "--dir", &at]);
-    refuses(&second, 1, &["of 127.0.0.1 is in use", "choose another port"]);
-    refuses(&cluster.try_ask(&["up", "--port", "1"]), 1, &["already running", "--dir"]);
+    assert_rejected(&second, 1, &["of 127.0.0.1 is in use", "choose another port"]);
+    assert_rejected(&cluster.try_control(&["up", "--port", "1"]), 1, &["already running", "--dir"]);
     let node = cluster.dir.path().join("node-1/server.properties");
-    refuses(&run(&["node", "--config", &node.to_string_lossy()]), 1, &["used by another process", "log.dirs"]);
+    assert_rejected(&run(&["node", "--config", &node.to_string_lossy()]), 1, &["used by another process", "log.dirs"]);
     assert_eq!(cluster.status()["nodes"][0]["state"], "alive");
 }
 
@@ -90,19 +93,23 @@ fn topics_that_kafka_refuses() {
     let create = |args: &[&str]| cluster.try_client(&[&["topics", "create"], args].concat());
     let long = "x".repeat(250);
     let invalid = "INVALID_TOPIC_EXCEPTION";
-    refuses(&create(&["a/b"]), 1, &["a/b", invalid, "ASCII alphanumerics"]);
-    refuses(&create(&[".."]), 1, &[invalid, "'..'"]);
-    refuses(&create(&[&long]), 1, &[invalid, "249"]);
-    refuses(&create(&["t", "--replication-factor", "4"]), 1, &["INVALID_REPLICATION_FACTOR", "4", "1 broker"]);
-    refuses(&create(&["t", "--partitions", "0"]), 1, &["INVALID_PARTITIONS"]);
-    refuses(&create(&["t", "--config", "cleanup.policy=eat"]), 1, &["INVALID_CONFIG", "eat"]);
-    refuses(&create(&["t", "--config", "no.such.key=1"]), 1, &["INVALID_CONFIG", "no.such.key"]);
-    refuses(&cluster.try_client(&["topics", "delete", "t"]), 1, &["UNKNOWN_TOPIC_OR_PARTITION"]);
-    refuses(&cluster.try_client(&["consume", "t", "--exit"]), 1, &["UNKNOWN_TOPIC_OR_PARTITION", "topics list"]);
+    assert_rejected(&create(&["a/b"]), 1, &["a/b", invalid, "ASCII alphanumerics"]);
+    assert_rejected(&create(&[".."]), 1, &[invalid, "'..'"]);
+    assert_rejected(&create(&[&long]), 1, &[invalid, "249"]);
+    assert_rejected(&create(&["t", "--replication-factor", "4"]), 1, &["INVALID_REPLICATION_FACTOR", "4", "1 broker"]);
+    assert_rejected(&create(&["t", "--partitions", "0"]), 1, &["INVALID_PARTITIONS"]);
+    assert_rejected(&create(&["t", "--config", "cleanup.policy=eat"]), 1, &["INVALID_CONFIG", "eat"]);
+    assert_rejected(&create(&["t", "--config", "no.such.key=1"]), 1, &["INVALID_CONFIG", "no.such.key"]);
+    assert_rejected(&cluster.try_client(&["topics", "delete", "t"]), 1, &["UNKNOWN_TOPIC_OR_PARTITION"]);
+    assert_rejected(
+        &cluster.try_client(&["consume", "t", "--exit"]),
+        1,
+        &["UNKNOWN_TOPIC_OR_PARTITION", "topics list"],
+    );
     assert_eq!(cluster.client(&["topics", "list"]), "", "nothing was left behind");
     create(&["t"]);
-    refuses(&create(&["t"]), 1, &["TOPIC_ALREADY_EXISTS"]);
-    refuses(&cluster.try_client(&["consume", "t", "--partition", "9", "--exit"]), 1, &["no partition 9"]);
+    assert_rejected(&create(&["t"]), 1, &["TOPIC_ALREADY_EXISTS"]);
+    assert_rejected(&cluster.try_client(&["consume", "t", "--partition", "9", "--exit"]), 1, &["no partition 9"]);
 }
 
 #[test]
@@ -113,22 +120,26 @@ fn a_data_folder_of_somebody_else() {
     let data = cluster.dir.path().join("node-3/data");
     let meta = data.join("meta.properties");
     let text = fs::read_to_string(&meta).unwrap();
-    cluster.ask(&["stop", "3"]);
+    cluster.control(&["stop", "3"]);
     let start_with = |text: Option<String>| {
         match text {
             Some(text) => fs::write(&meta, text).unwrap(),
             None => fs::remove_file(&meta).unwrap(),
         }
-        cluster.try_ask(&["start", "3"])
+        cluster.try_control(&["start", "3"])
     };
     let cluster_id = text.lines().find_map(|line| line.strip_prefix("cluster.id=")).unwrap();
     let foreign = text.replace(cluster_id, "QUFBQUFBQUFBQUFBQUFBQQ");
     let output = start_with(Some(foreign));
-    refuses(&output, 1, &["belongs to cluster QUFBQUFBQUFBQUFBQUFBQQ", cluster_id, "folder of its own cluster"]);
+    assert_rejected(
+        &output,
+        1,
+        &["belongs to cluster QUFBQUFBQUFBQUFBQUFBQQ", cluster_id, "folder of its own cluster"],
+    );
     let output = start_with(Some(text.replace("node.id=3", "node.id=9")));
-    refuses(&output, 1, &["belongs to node 9", "node.id=3", "its own folder"]);
-    refuses(&start_with(Some("version=7\n".into())), 1, &["meta.properties", "version 7", "Restore the file"]);
-    refuses(&start_with(None), 1, &["not formatted", "kafka-lab format --config"]);
+    assert_rejected(&output, 1, &["belongs to node 9", "node.id=3", "its own folder"]);
+    assert_rejected(&start_with(Some("version=7\n".into())), 1, &["meta.properties", "version 7", "Restore the file"]);
+    assert_rejected(&start_with(None), 1, &["not formatted", "kafka-lab format --config"]);
     // The cluster kept running without the broker, which rejoins once its `meta.properties` is restored.
     cluster.produce("orders", &lines(100, 200));
     let output = start_with(Some(text));
@@ -210,7 +221,7 @@ fn a_full_disk_loses_nothing() {
         if !output.status.success() {
             // If broker 1 is the leader, it returns the error. If it is a follower, it stays in the ISR until it has
             // lagged for too long.
-            refuses(&output, 1, &["were not stored", "The last error was"]);
+            assert_rejected(&output, 1, &["were not stored", "The last error was"]);
             break;
         }
         stored.extend_from_slice(some);
@@ -219,7 +230,7 @@ fn a_full_disk_loses_nothing() {
     let log = until("broker 1 to say that its disk is full", || {
         Some(cluster.log(1)).filter(|log| log.contains("the disk is full"))
     });
-    says(&log, &["KAFKA_STORAGE_ERROR", "orders-", "Free space"]);
+    assert_log_contains(&log, &["KAFKA_STORAGE_ERROR", "orders-", "Free space"]);
     assert!(pids.iter().all(|pid| alive(*pid)), "every process stays up: {log}");
     // Once space is available, the broker recovers and catches up without a restart.
     disk.grow(256);
@@ -253,7 +264,7 @@ fn flip_byte_before_end(path: &Path, from_end: u64) {
     file.write_all_at(&[byte[0] ^ 0xff], at).unwrap();
 }
 
-fn cut_end(path: &Path, bytes: u64) {
+fn truncate_tail(path: &Path, bytes: u64) {
     let file = OpenOptions::new().write(true).open(path).unwrap();
     file.set_len(file.metadata().unwrap().len() - bytes).unwrap();
 }
@@ -272,24 +283,24 @@ fn a_corrupt_tail_is_cut_and_fetched_again() {
     create_orders(&cluster);
     let damages: [Damage; 3] = [
         ("a flipped byte", |path| flip_byte_before_end(path, 40)),
-        ("half a batch", |path| cut_end(path, 17)),
+        ("half a batch", |path| truncate_tail(path, 17)),
         ("a page of zeros", |path| add_zeros(path, 4096)),
     ];
     for (round, (damage, spoil)) in damages.into_iter().enumerate() {
         cluster.produce("orders", &lines(round * 200, round * 200 + 200));
         let (leader, _) = cluster.partition("orders").unwrap();
-        cluster.ask(&["kill", &leader.to_string()]);
+        cluster.control(&["kill", &leader.to_string()]);
         until("another leader", || cluster.partition("orders").filter(|(l, _)| *l > 0 && *l != leader));
         let path = segment(&cluster, leader);
         let whole = fs::metadata(&path).unwrap().len();
         spoil(&path);
         let before = cluster.log(leader as u32).len();
-        cluster.ask(&["start", &leader.to_string()]);
+        cluster.control(&["start", &leader.to_string()]);
         // A restarted broker first reports its stale metadata from before the crash: itself as leader, with a full ISR.
         let in_sync = |(l, isr): &(i64, usize)| *l != leader && *isr == 3;
         until("the old leader in sync again", || cluster.partition("orders").filter(in_sync));
         let log = cluster.log(leader as u32);
-        says(&log[before..], &["recovered orders-0", "invalid bytes"]);
+        assert_log_contains(&log[before..], &["recovered orders-0", "invalid bytes"]);
         let again = fs::metadata(&path).unwrap().len();
         assert!(again >= whole, "{damage}: {again} bytes after {whole}");
         let dump = run(&["log", "dump", &path.to_string_lossy(), "--json"]);
@@ -335,7 +346,10 @@ fn strangers_at_the_port_get_nothing_and_harm_nobody() {
             let _ = stream.write_all(&bytes);
         }
     }
-    says(&cluster.log(1), &["2147483647 bytes is announced, more than socket.request.max.bytes=104857600"]);
+    assert_log_contains(
+        &cluster.log(1),
+        &["2147483647 bytes is announced, more than socket.request.max.bytes=104857600"],
+    );
     assert!(pids.iter().all(|pid| alive(*pid)), "{}", cluster.log(1));
     assert_eq!(cluster.client(&["topics", "create", "quiet"]), "created topic quiet\n");
 }

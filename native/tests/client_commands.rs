@@ -106,13 +106,13 @@ fn produce_sends_while_it_waits_and_flushes_on_a_signal() {
         let mut input = producer.0.stdin.take().unwrap();
         input.write_all(b"first\n").unwrap();
         until("the first line", || (cli.text("consume t --exit") == format!("{before}first\n")).then_some(()));
-        cluster.ask(&["pause", "1"]);
+        cluster.control(&["pause", "1"]);
         input.write_all(b"second\nincomple").unwrap();
         signal(producer.0.id(), name);
         // The producer has stopped reading when it reports the incomplete line.
         let mut messages = BufReader::new(producer.0.stderr.take().unwrap()).lines().map(Result::unwrap);
         assert!(messages.any(|line| line == "line 3 is incomplete and was not sent"));
-        cluster.ask(&["resume", "1"]);
+        cluster.control(&["resume", "1"]);
         assert_eq!(producer.exit_code(), Some(status));
         assert_eq!(messages.last().unwrap(), "2 record(s) stored");
         assert_eq!(cli.text("consume t --exit"), format!("{before}first\nsecond\n"));
@@ -220,10 +220,10 @@ fn consume_commits_only_what_it_wrote() {
 fn names_are_escaped_and_a_directory_selects_its_cluster() {
     let cluster = cluster();
     let cli = Cli::of(&cluster);
-    cluster.ask(&["topics", "create", "t", "--partitions", "1"]);
-    cluster.ask(&["produce", "t", "--value", "a"]);
+    cluster.control(&["topics", "create", "t", "--partitions", "1"]);
+    cluster.control(&["produce", "t", "--value", "a"]);
     let (name, escaped) = ("a\x1b[2J\nb\u{9b}", r"a\u{1b}[2J\nb\u{9b}");
-    assert_eq!(cluster.ask(&["consume", "t", "--exit", "--group", name]), "a\n");
+    assert_eq!(cluster.control(&["consume", "t", "--exit", "--group", name]), "a\n");
     assert_eq!(cli.json("groups list")[0]["group"], name);
     assert!(cli.text("groups list --json").contains(r#""a\u001b[2J\nb\u009b""#));
     assert!(cli.text("groups list").lines().nth(1).unwrap().starts_with(&format!("{escaped}  Empty")));
@@ -233,7 +233,7 @@ fn names_are_escaped_and_a_directory_selects_its_cluster() {
     cli.fails(&format!("topics create {name}"), b"", &[escaped, "INVALID_TOPIC_EXCEPTION"]);
 
     assert!(run(&["topics", "describe", "t", "--bootstrap-server", &cli.0]).status.success());
-    assert_eq!(cluster.try_ask(&["topics", "list", "--bootstrap", &cli.0]).status.code(), Some(2));
+    assert_eq!(cluster.try_control(&["topics", "list", "--bootstrap", &cli.0]).status.code(), Some(2));
     // A copy of cluster.json names the ports of the original.
     let copy = tempfile::tempdir().unwrap();
     std::fs::copy(cluster.dir.path().join("cluster.json"), copy.path().join("cluster.json")).unwrap();

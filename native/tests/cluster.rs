@@ -24,21 +24,21 @@ use lab_core::{
 };
 use serde_json::Value;
 
-use kafka_lab::supervisor::layout::{Layout, Wish};
+use kafka_lab::supervisor::layout::{ClusterSpec, Layout};
 use lab::{Cluster, alive, free_ports, run, signal, stderr, until};
 
 const TEN_SECONDS: Duration = Duration::from_secs(10);
 
 /// Asserts that the topic contains exactly the `expected` records.
 #[track_caller]
-fn holds(cluster: &Cluster, topic: &str, expected: &[String]) {
+fn assert_topic_contains(cluster: &Cluster, topic: &str, expected: &[String]) {
     let found = cluster.consume_all(topic, expected.len());
     let missing = expected.iter().filter(|line| !found.contains(line)).count();
     assert!(found == expected, "{} records instead of {}, {missing} of them missing", found.len(), expected.len());
 }
 
 /// Sends one request over a new connection and returns the response.
-fn ask<R: Request>(port: u16, version: i16, request: &R) -> R::Response {
+fn send_request<R: Request>(port: u16, version: i16, request: &R) -> R::Response {
     let bytes = Records::Parts(frame::request_parts(version, 1, "test", request)).bytes();
     let mut stream = TcpStream::connect(("127.0.0.1", port)).expect("it listens");
     stream.set_read_timeout(Some(TEN_SECONDS)).expect("a time");
@@ -73,14 +73,14 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
 
     // After kill -9 of the leader, a new leader is elected and writes continue.
     let (leader, _) = cluster.partition("orders").unwrap();
-    let told: Value = serde_json::from_str(&cluster.ask(&["kill", &leader.to_string(), "--json"])).expect("json");
+    let told: Value = serde_json::from_str(&cluster.control(&["kill", &leader.to_string(), "--json"])).expect("json");
     assert_eq!((&told["asked"]["action"], &told["now"]["state"]), (&"kill".into(), &"down".into()), "{told}");
     let next =
         until("another leader", || cluster.partition("orders").map(|(l, _)| l).filter(|l| *l > 0 && *l != leader));
     assert_ne!(next, leader);
     cluster.produce("orders", &lines(500, 1000));
-    holds(&cluster, "orders", &lines(0, 1000));
-    cluster.ask(&["start", &leader.to_string()]);
+    assert_topic_contains(&cluster, "orders", &lines(0, 1000));
+    cluster.control(&["start", &leader.to_string()]);
     until("the old leader in sync again", || cluster.partition("orders").filter(|(_, isr)| *isr == 3));
 
     // kill -9 of all processes at once, the supervisor first.
@@ -88,10 +88,10 @@ fn acknowledged_records_survive_the_leader_and_then_everybody() {
     assert_eq!(pids.len(), 6);
     signal(cluster.supervisor_pid(), "KILL");
     pids.iter().for_each(|pid| signal(*pid, "KILL"));
-    cluster.again();
-    holds(&cluster, "orders", &lines(0, 1000));
+    cluster.restart();
+    assert_topic_contains(&cluster, "orders", &lines(0, 1000));
     cluster.produce("orders", &lines(1000, 1100));
-    holds(&cluster, "orders", &lines(0, 1100));
+    assert_topic_contains(&cluster, "orders", &lines(0, 1100));
 
     // SIGTERM stops all processes within ten seconds.
     let (pids, began) = (cluster.pids(), Instant::now());
@@ -188,14 +188,14 @@ fn the_limit_of_open_files_loses_nothing() {
     };
     write(0, 1000);
     assert!(open() <= 100, "{} files are open", open());
-    holds(&cluster, "many", &lines(0, 1000));
+    assert_topic_contains(&cluster, "many", &lines(0, 1000));
 
     // Fetch all partitions in one request, as a consumer with many partitions does.
     let partitions =
         (0..200).map(|partition| FetchPartition { partition, partition_max_bytes: 1 << 20, ..Default::default() });
     let topics = vec![FetchTopic { topic: "many".into(), partitions: partitions.collect(), ..Default::default() }];
     let request = FetchRequest { max_wait_ms: 500, min_bytes: 1, topics, ..Default::default() };
-    let response = ask(cluster.port, 12, &request);
+    let response = send_request(cluster.port, 12, &request);
     let records = response.responses.iter().flat_map(|topic| &topic.partitions).map(|p| p.records.bytes());
     let found: i32 =
         records.flat_map(|bytes| batches(&bytes).map(|b| b.unwrap().header.record_count).collect::<Vec<_>>()).sum();
@@ -207,7 +207,7 @@ fn the_limit_of_open_files_loses_nothing() {
     drop(clients);
     until("the node to go on", || cluster.log(1).contains("accepted again").then_some(()));
     write(1000, 1500);
-    holds(&cluster, "many", &lines(0, 1500));
+    assert_topic_contains(&cluster, "many", &lines(0, 1500));
     assert_eq!(cluster.pids(), [pid], "it is still the same process");
 }
 
@@ -216,7 +216,7 @@ fn combined_nodes_stop_within_ten_seconds_one_after_another() {
     let cluster = Cluster::up(&["--combined"]);
     for node in ["1", "2", "3"] {
         let began = Instant::now();
-        cluster.ask(&["stop", node]);
+        cluster.control(&["stop", node]);
         assert!(began.elapsed() < TEN_SECONDS, "node {node} took {:?}", began.elapsed());
         assert!(!cluster.log(node.parse().unwrap()).contains("BUG"), "{}", cluster.log(node.parse().unwrap()));
     }
@@ -226,7 +226,7 @@ fn combined_nodes_stop_within_ten_seconds_one_after_another() {
 #[test]
 fn a_killed_supervisor_leaves_no_orphans_not_even_a_paused_one() {
     let mut cluster = Cluster::up(&[]);
-    cluster.ask(&["pause", "2"]);
+    cluster.control(&["pause", "2"]);
     assert_eq!(cluster.status()["nodes"][1]["state"], "paused");
     let pids = cluster.pids();
     signal(cluster.supervisor_pid(), "KILL");
@@ -284,7 +284,8 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
     fails(1, &["up", "--port", &port_text, "--dir", &path("c"), "--http", "127.0.0.1:0"], &["in use", "another port"]);
     drop(blocker);
     assert!(!dir.path().join("c").exists());
-    let wish = Wish { brokers: 3, controllers: 3, combined: false, port, config: Vec::new(), host: None, bind: None };
+    let wish =
+        ClusterSpec { brokers: 3, controllers: 3, combined: false, port, config: Vec::new(), host: None, bind: None };
     drop(Layout::open(&dir.path().join("c"), &wish).unwrap());
     fails(2, &["up", "--fresh", "--port", &port_text, "--dir", &path("c")], &["--yes"]);
     fails(1, &["up", "--brokers", "5", "--port", &port_text, "--dir", &path("c")], &["another shape", "--fresh"]);
@@ -295,12 +296,12 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
 fn recorded_nodes_replay() {
     let mut cluster = Cluster::up(&["--brokers", "1", "--controllers", "1", "--record"]);
     cluster.produce("orders", &lines(0, 300));
-    cluster.ask(&["kill", "1"]);
-    cluster.ask(&["start", "1"]);
+    cluster.control(&["kill", "1"]);
+    cluster.control(&["start", "1"]);
     // The controller accepts the broker once the session of its previous incarnation has expired.
     until("the broker to serve again", || cluster.try_produce("again", &lines(0, 1)).status.success().then_some(()));
     cluster.produce("orders", &lines(300, 400));
-    holds(&cluster, "orders", &lines(0, 400));
+    assert_topic_contains(&cluster, "orders", &lines(0, 400));
     signal(cluster.supervisor_pid(), "TERM");
     assert!(cluster.wait().success());
     for (name, program, ended) in [

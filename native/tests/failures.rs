@@ -108,12 +108,12 @@ fn a_follower_reports_a_corrupt_batch_and_its_lag() {
     let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1", "--config", "broker.session.timeout.ms=3000"]);
     cluster.client(&["topics", "create", "orders", "--partitions", "1", "--replication-factor", "2"]);
     until("a full ISR", || cluster.partition("orders").filter(|(_, isr)| *isr == 2));
-    cluster.ask(&["stop", "2"]);
+    cluster.control(&["stop", "2"]);
     cluster.produce("orders", &records(0, 10));
     let segment = cluster.dir.path().join("node-1/data/orders-0/00000000000000000000.log");
     OpenOptions::new().write(true).open(segment).unwrap().write_all_at(b"!", 1000).unwrap();
     assert_eq!(health(cluster.http_port()), (200, "ok\n".into()), "a node that was stopped on purpose is no failure");
-    cluster.ask(&["start", "2"]);
+    cluster.control(&["start", "2"]);
 
     let leader = format!("127.0.0.1:{}", cluster.port);
     warning(|| cluster.log(2), &["cannot replicate orders-0 at offset 0 from broker 1", "corrupt batch", &leader]);
@@ -206,14 +206,14 @@ fn a_normal_start_and_a_clean_stop_log_no_warning() {
 fn a_rejected_registration_and_a_cut_link_are_logged() {
     let cluster = Cluster::up(&["--brokers", "1", "--controllers", "1", "--config", "broker.session.timeout.ms=6000"]);
     let controller = format!("node 101 is at 127.0.0.1:{}", cluster.port + 100);
-    cluster.ask(&["kill", "1"]);
-    cluster.ask(&["start", "1"]);
+    cluster.control(&["kill", "1"]);
+    cluster.control(&["start", "1"]);
     warning(|| cluster.log(1), &["DUPLICATE_BROKER_REGISTRATION", &controller]);
 
     let controller = format!("node 101 at 127.0.0.1:{}", cluster.port + 100);
-    cluster.ask(&["cut", "1", "101"]);
+    cluster.control(&["cut", "1", "101"]);
     warning(|| cluster.log(1), &[&format!("cannot reach {controller}: the connection attempt timed out")]);
-    cluster.ask(&["heal"]);
+    cluster.control(&["heal"]);
     until("the recovery", || cluster.log(1).contains(&format!("{controller} is reachable again")).then_some(()));
 }
 

@@ -45,7 +45,7 @@ fn start(release: &str) -> Cluster {
 }
 
 /// Checks records, committed offsets and configurations, then writes one more record. Returns the broker's address.
-fn assert_whole(cluster: &Cluster) -> String {
+fn assert_data_intact(cluster: &Cluster) -> String {
     let bootstrap = format!("127.0.0.1:{}", cluster.port);
     let client = |args: &[&str]| {
         let output = run(&[args, &["--bootstrap", &bootstrap]].concat());
@@ -69,7 +69,7 @@ fn assert_whole(cluster: &Cluster) -> String {
 
 #[test]
 fn a_directory_of_0_2_0_starts_with_all_its_data() {
-    assert_whole(&start("0.2.0"));
+    assert_data_intact(&start("0.2.0"));
 }
 
 /// That release had no transactions, so the feature stays at level 0 until `kafka-features upgrade`.
@@ -77,7 +77,7 @@ fn a_directory_of_0_2_0_starts_with_all_its_data() {
 fn a_directory_of_0_1_0_starts_with_all_its_data_and_can_be_upgraded() {
     const FEATURE: &str = "transaction.version";
     let cluster = start("0.1.0");
-    let bootstrap = assert_whole(&cluster);
+    let bootstrap = assert_data_intact(&cluster);
     let connect = || Client::connect(&bootstrap).expect("it listens");
     let level = || {
         let (client_software_name, client_software_version) = ("test".into(), "1".into());

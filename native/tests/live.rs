@@ -19,7 +19,7 @@ use lab_core::{
     trace::{EventKind, FrameFacts},
     view::{ClusterView, ConnectedClient, GroupState},
     wire::{
-        annotate::{What, annotate},
+        annotate::{FrameKind, annotate},
         api::ApiKey,
     },
 };
@@ -88,7 +88,7 @@ impl Page {
     }
 
     /// Reads and applies one message (RFC 6455: text, unmasked, unfragmented).
-    fn take(&mut self) {
+    fn receive(&mut self) {
         let mut head = [0; 2];
         self.stream.read_exact(&mut head).unwrap();
         assert_eq!(head[0], 0x81, "a text message");
@@ -120,7 +120,7 @@ impl Page {
         bytes
     }
 
-    fn say(&mut self, text: &str) {
+    fn send(&mut self, text: &str) {
         assert!(text.len() < 126);
         // An all-zero mask is valid and leaves the payload unchanged.
         let frame = [&[0x81, 0x80 | text.len() as u8, 0, 0, 0, 0], text.as_bytes()].concat();
@@ -135,12 +135,12 @@ impl Page {
                 return value;
             }
             assert!(began.elapsed() < lab::DEADLINE, "waited in vain for {what}");
-            self.take();
+            self.receive();
         }
     }
 
     /// Returns the response to request `id` if it has arrived: `Some(None)` on success, otherwise the error message.
-    fn answer(&self, id: u64) -> Option<Option<String>> {
+    fn response(&self, id: u64) -> Option<Option<String>> {
         self.answers.iter().find_map(|answer| match answer {
             ServerMessage::Done { id: answered, error } if *answered == id => Some(error.clone()),
             _ => None,
@@ -172,7 +172,7 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     // Later updates are deltas. In an idle cluster only heartbeats and the quorum's own records change.
     let (began, before) = (Instant::now(), page.bytes);
     while began.elapsed() < Duration::from_secs(3) {
-        page.take();
+        page.receive();
     }
     let rate = (page.bytes - before) as f64 / began.elapsed().as_secs_f64();
     println!("an idle cluster is watched with {:.1} KB/s", rate / 1000.0);
@@ -191,10 +191,10 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     });
     assert!(client.versions.iter().any(|(api, version)| api == "Fetch" && *version >= 12), "{client:?}");
 
-    a_request_is_seen_with_its_answer_and_bytes(&cluster, &mut page);
-    what_cannot_be_done_says_why(&mut page);
-    page.say(r#"{"id":6,"action":"pause","node":2}"#);
-    assert_eq!(page.until("the pause", |page| page.answer(6)), None);
+    assert_request_and_response_are_visible(&cluster, &mut page);
+    assert_invalid_requests_are_rejected(&mut page);
+    page.send(r#"{"id":6,"action":"pause","node":2}"#);
+    assert_eq!(page.until("the pause", |page| page.response(6)), None);
     page.until("broker 2 to be paused", |page| {
         let node = page.view().nodes.iter().find(|node| node.id.0 == 2)?;
         (node.process == lab_core::view::ProcessState::Paused).then_some(())
@@ -203,7 +203,7 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
 
 /// A node reports a limited number of frames per second and skips the rest, so this produces a record every second
 /// until one is reported.
-fn a_request_is_seen_with_its_answer_and_bytes(cluster: &Cluster, page: &mut Page) {
+fn assert_request_and_response_are_visible(cluster: &Cluster, page: &mut Page) {
     let produce = ApiKey::Produce.code();
     let produced_at: Cell<Option<Instant>> = Cell::new(None);
     let (request, facts) = page.until("a Produce request", |page| {
@@ -220,7 +220,7 @@ fn a_request_is_seen_with_its_answer_and_bytes(cluster: &Cluster, page: &mut Pag
         page.sent.iter().find(|(_, cause, f)| *cause == Some(request) && f.response).map(|(_, _, facts)| facts.clone())
     });
     assert_eq!((answer.to, answer.correlation_id), (facts.from, facts.correlation_id));
-    page.say(&format!(r#"{{"id":1,"frame":{}}}"#, request.0));
+    page.send(&format!(r#"{{"id":1,"frame":{}}}"#, request.0));
     let bytes = page.until("its bytes", |page| {
         page.answers.iter().find_map(|answer| match answer {
             ServerMessage::Frame { id: 1, hex, len, .. } => Some((from_hex(hex).unwrap(), *len)),
@@ -228,18 +228,18 @@ fn a_request_is_seen_with_its_answer_and_bytes(cluster: &Cluster, page: &mut Pag
         })
     });
     assert_eq!((bytes.0.len(), bytes.1), (facts.bytes as usize, facts.bytes));
-    let notes = annotate(&bytes.0.into(), What::Request);
+    let notes = annotate(&bytes.0.into(), FrameKind::Request);
     assert!(notes.iter().any(|note| note.value.contains("record-0")), "{notes:?}");
 }
 
 /// Asserts that invalid requests are rejected with a reason, including one for frame bytes that are no longer retained.
-fn what_cannot_be_done_says_why(page: &mut Page) {
-    page.say(r#"{"id":2,"action":"kill","node":9}"#);
-    page.say(r#"{"id":3,"action":"power_loss","node":1}"#);
-    page.say(r#"{"id":4,"frame":12345}"#);
-    page.say(r#"{"id":5,"action":"dance"}"#);
+fn assert_invalid_requests_are_rejected(page: &mut Page) {
+    page.send(r#"{"id":2,"action":"kill","node":9}"#);
+    page.send(r#"{"id":3,"action":"power_loss","node":1}"#);
+    page.send(r#"{"id":4,"frame":12345}"#);
+    page.send(r#"{"id":5,"action":"dance"}"#);
     for (id, words) in [(2, "there is no node 9"), (3, "cut the power"), (4, "no longer kept"), (5, "not understood")] {
-        let error = page.until("a refusal", |page| page.answer(id)).expect("it is refused");
+        let error = page.until("a refusal", |page| page.response(id)).expect("it is refused");
         assert!(error.contains(words), "{error}");
     }
 }
@@ -270,12 +270,12 @@ fn attach_shows_a_cluster_by_asking() {
     let leader = leader.expect("orders-0 has a leader");
 
     // An attached page can produce, but cannot stop processes that it does not own.
-    page.say(r#"{"id":1,"action":"produce","topic":"orders","value":"three"}"#);
-    page.say(&format!(r#"{{"id":2,"action":"kill","node":{leader}}}"#));
-    page.say(r#"{"id":3,"lesson":"kill-the-leader"}"#);
-    assert_eq!(page.until("the record", |page| page.answer(1)), None);
+    page.send(r#"{"id":1,"action":"produce","topic":"orders","value":"three"}"#);
+    page.send(&format!(r#"{{"id":2,"action":"kill","node":{leader}}}"#));
+    page.send(r#"{"id":3,"lesson":"kill-the-leader"}"#);
+    assert_eq!(page.until("the record", |page| page.response(1)), None);
     for (id, words) in [(2, "only looks"), (3, "simulator")] {
-        let error = page.until("a refusal", |page| page.answer(id)).expect("it is refused");
+        let error = page.until("a refusal", |page| page.response(id)).expect("it is refused");
         assert!(error.contains(words), "{error}");
     }
     page.until("the third record everywhere", |page| (replicas(page, 3) == 3).then_some(()));
@@ -291,7 +291,7 @@ fn attach_shows_a_cluster_by_asking() {
     drop(consumer);
 
     // A broker failure and the resulting leader election.
-    cluster.ask(&["kill", &leader.to_string()]);
+    cluster.control(&["kill", &leader.to_string()]);
     page.until("the election", |page| {
         let elected = |kind: &EventKind| match kind {
             EventKind::PartitionChanged { partition, leader: new, previous_leader, .. } => {

@@ -27,14 +27,14 @@ const TELLERS: u64 = 4;
 
 /// The outcome of a transfer as reported to the teller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Told {
+enum TransferOutcome {
     Committed,
     Aborted,
     /// The teller requested the commit but was dropped before the response.
     Nothing,
 }
 
-type Transfers = BTreeMap<String, Told>;
+type Transfers = BTreeMap<String, TransferOutcome>;
 
 /// Runs transfers one at a time until `stop` is set. In every second transfer the teller is dropped midway and replaced
 /// by a new producer with the same transactional id. Of the others, every seventh is aborted.
@@ -72,14 +72,14 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
             // Drop the producer before or during the commit.
             let _ = tokio::time::timeout(Duration::from_millis(random.u64(..6)), producer.end(true)).await;
             producer = start();
-            Told::Nothing
+            TransferOutcome::Nothing
         } else if producer.end(!number.is_multiple_of(7)).await.expect("nobody else has its id") {
-            Told::Committed
+            TransferOutcome::Committed
         } else {
-            Told::Aborted
+            TransferOutcome::Aborted
         };
         producer.deliveries();
-        has_left_open = told == Told::Nothing;
+        has_left_open = told == TransferOutcome::Nothing;
         transfers.insert(transfer, told);
     }
     transfers
@@ -114,16 +114,16 @@ fn entries(bootstrap: &str) -> Vec<(String, i64)> {
 }
 
 /// Kills, pauses or stops one node at a time, restoring each before the next. Returns the count of each kind of fault.
-fn accidents(cluster: &Cluster, lasting: Duration, seed: u64) -> [u32; 3] {
+fn inject_faults(cluster: &Cluster, lasting: Duration, seed: u64) -> [u32; 3] {
     let mut random = fastrand::Rng::with_seed(seed);
     let (began, mut counts) = (Instant::now(), [0; 3]);
     while began.elapsed() < lasting {
         let kind = counts.iter().sum::<u32>() as usize % 3;
         let (away, back) = [("kill", "start"), ("pause", "resume"), ("stop", "start")][kind];
         let node = random.u32(1..=3).to_string();
-        cluster.ask(&[away, &node]);
+        cluster.control(&[away, &node]);
         thread::sleep(Duration::from_millis(random.u64(200..4000)));
-        cluster.ask(&[back, &node]);
+        cluster.control(&[back, &node]);
         thread::sleep(Duration::from_millis(random.u64(500..2500)));
         counts[kind] += 1;
     }
@@ -154,13 +154,13 @@ fn money_is_neither_created_nor_lost() {
                 })
             })
             .collect();
-        let accidents = accidents(&cluster, lasting, seed);
+        let accidents = inject_faults(&cluster, lasting, seed);
         stop.store(true, Ordering::Relaxed);
         let transfers: Transfers = tellers.into_iter().flat_map(|teller| teller.join().expect("no panic")).collect();
         (transfers, accidents)
     });
 
-    let wanted = transfers.values().filter(|told| **told == Told::Committed).count();
+    let wanted = transfers.values().filter(|told| **told == TransferOutcome::Committed).count();
     // The markers of the last transactions may still be in flight.
     let entries =
         until("all that was committed", || Some(entries(&bootstrap)).filter(|found| found.len() >= 2 * wanted));
@@ -170,9 +170,9 @@ fn money_is_neither_created_nor_lost() {
         let found = halves.get(transfer.as_str()).map_or(&[][..], Vec::as_slice);
         let is_whole = found.len() == 2 && found[0] + found[1] == 0;
         let is_right = match told {
-            Told::Committed => is_whole,
-            Told::Aborted => found.is_empty(),
-            Told::Nothing => is_whole || found.is_empty(),
+            TransferOutcome::Committed => is_whole,
+            TransferOutcome::Aborted => found.is_empty(),
+            TransferOutcome::Nothing => is_whole || found.is_empty(),
         };
         assert!(is_right, "transfer {transfer}: told {told:?}, and its entries are {found:?} (seed {seed})");
     }

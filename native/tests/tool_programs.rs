@@ -309,7 +309,7 @@ fn brokers_are_listed_and_unregistered() {
             (rows == expected).then_some(())
         });
     };
-    tools.0.ask(&["stop", "2"]);
+    tools.0.control(&["stop", "2"]);
     wait_for(" --include-fenced-brokers", &["ID STATE", "1 unfenced", "2 fenced"]);
     wait_for("", &["ID STATE", "1 unfenced"]);
     assert_eq!(tools.text("kafka-cluster unregister -i 2"), "Broker 2 is no longer registered.\n");

@@ -18,7 +18,7 @@ use crate::{
     hooks::{use_animation_frame, use_is_phone, use_keys},
     inspector::{Inspector, WireRoom},
     keys,
-    lab::{Lab, Said, Snapshot},
+    lab::{Lab, Notification, Snapshot},
     lesson::{Lesson, use_guide},
     library,
     memory::Memory,
@@ -31,11 +31,11 @@ use crate::{
     site::{DocumentPage, DocumentProps},
     stage::{MAX_BROKER_CARDS, Stage, StatusRow, WholeMirror},
     timeline::Timeline,
-    ui::{Choose, Layout, Selection, Ui, UiHandle},
+    ui::{Layout, Selection, Ui, UiAction, UiHandle},
 };
 
 /// How long a notification stays visible.
-const SAID_MS: u32 = 9000;
+const NOTIFICATION_MS: u32 = 9000;
 
 #[component]
 pub fn App() -> Html {
@@ -114,7 +114,7 @@ struct ClusterProps {
 
 #[component]
 fn Cluster(props: &ClusterProps) -> Html {
-    let (said, is_home) = (use_said(), Section::of(&props.address) == Section::Home);
+    let (said, is_home) = (use_notification(), Section::of(&props.address) == Section::Home);
     let (lab, snapshot) = use_cluster(&props.address, &said);
     let ui = use_ui(&snapshot);
     use_effect_with(ui.settings.clone(), |settings| {
@@ -181,7 +181,7 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
         let dispatch = ui.dispatcher();
         use_effect_with((gone, first), move |(gone, first)| {
             if let (true, Some(first)) = (gone, first) {
-                dispatch.dispatch(Choose::Large(first.clone()));
+                dispatch.dispatch(UiAction::Large(first.clone()));
             }
         });
     }
@@ -192,7 +192,7 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
         let dispatch = ui.dispatcher();
         use_effect_with((snapshot.course.as_ref().map(|course| course.step), about), move |(_, about)| {
             if let Some(about) = about {
-                dispatch.dispatch(Choose::Large(about.clone()));
+                dispatch.dispatch(UiAction::Large(about.clone()));
             }
         });
     }
@@ -211,21 +211,21 @@ fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     use_effect_with(topics, move |topics| {
         let before = std::mem::replace(&mut *known.borrow_mut(), topics.clone());
         if let Some(new) = topics.difference(&before).next().filter(|_| is_ours && !before.is_empty()) {
-            choose.dispatch(Choose::Large(TopicPartition::new(new, 0)));
+            choose.dispatch(UiAction::Large(TopicPartition::new(new, 0)));
         }
     });
 }
 
 /// The current notification. It disappears after a timeout unless it has a link to copy.
 #[hook]
-fn use_said() -> UseStateHandle<Option<Said>> {
-    let said = use_state(|| None::<Said>);
+fn use_notification() -> UseStateHandle<Option<Notification>> {
+    let said = use_state(|| None::<Notification>);
     let leaving = said.clone();
     use_effect_with(said.clone(), move |text| {
         let timer = text
             .as_ref()
             .is_some_and(|said| said.link.is_none())
-            .then(|| Timeout::new(SAID_MS, move || leaving.set(None)));
+            .then(|| Timeout::new(NOTIFICATION_MS, move || leaving.set(None)));
         move || drop(timer)
     });
     said
@@ -233,7 +233,10 @@ fn use_said() -> UseStateHandle<Option<Said>> {
 
 /// Opens the cluster that the URL names and subscribes to its snapshots.
 #[hook]
-fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab, UseStateHandle<Rc<Snapshot>>) {
+fn use_cluster(
+    address: &AttrValue,
+    said: &UseStateHandle<Option<Notification>>,
+) -> (Lab, UseStateHandle<Rc<Snapshot>>) {
     let lab = {
         let (address, said) = (address.clone(), said.clone());
         use_memo((), move |()| {
@@ -241,7 +244,7 @@ fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab
             let (lab, trouble) = Lab::open(&address);
             let messages: Vec<String> = trouble.into_iter().chain(unreadable).collect();
             if !messages.is_empty() {
-                said.set(Some(Said { text: messages.join(" "), is_trouble: true, link: None }));
+                said.set(Some(Notification { text: messages.join(" "), is_trouble: true, link: None }));
             }
             lab
         })
@@ -253,7 +256,7 @@ fn use_cluster(address: &AttrValue, said: &UseStateHandle<Option<Said>>) -> (Lab
     };
     let (publish, say) = (snapshot.setter(), said.setter());
     use_effect_with(lab.clone(), move |lab| {
-        let say = Callback::from(move |text: Said| say.set(Some(text)));
+        let say = Callback::from(move |text: Notification| say.set(Some(text)));
         lab.listen(Callback::from(move |snapshot: Rc<Snapshot>| publish.set(snapshot)), say);
         bridge::install(lab);
     });
@@ -273,13 +276,13 @@ struct DeskProps {
 
 /// Restores the layout and the dock that this cluster was left with, and records later changes.
 #[hook]
-fn use_kept_panels(ui: &Ui) {
+fn use_saved_panels(ui: &Ui) {
     let (lab, choose) = (use_lab(), use_choose());
     let kept = use_memo((), |()| lab.workspace().panels);
     use_effect_with(*kept, move |kept| {
         if let Some((layout, dock)) = *kept {
-            choose.dispatch(Choose::Layout(layout));
-            choose.dispatch(Choose::Dock(dock));
+            choose.dispatch(UiAction::Layout(layout));
+            choose.dispatch(UiAction::Dock(dock));
         }
     });
     use_effect_with((ui.layout, ui.dock), move |panels| lab.workspace().panels = Some(*panels));
@@ -287,7 +290,7 @@ fn use_kept_panels(ui: &Ui) {
 
 #[component]
 fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
-    use_kept_panels(ui);
+    use_saved_panels(ui);
     let guide = use_guide(snapshot, &ui.settings);
     let has_column = guide.as_ref().is_none_or(|(is_open, _)| *is_open);
     html! {

@@ -46,10 +46,10 @@ pub(crate) fn install_with(open: impl FnOnce() -> Lab + 'static) {
         let lab = lab.clone();
         Closure::<dyn Fn(JsValue) -> JsValue>::new(move |action: JsValue| match read(&action, &lab) {
             _ if action.as_string().is_some_and(|line| lab::is_wait(&line)) => {
-                answer(lab.run_on(&action.as_string().unwrap_or_default()))
+                error_or_null(lab.run_on(&action.as_string().unwrap_or_default()))
             }
-            Ok(action) if lab.is_live() => later(&lab, &action).into(),
-            Ok(action) => answer(lab.act(&action)),
+            Ok(action) if lab.is_live() => act_async(&lab, &action).into(),
+            Ok(action) => error_or_null(lab.act(&action)),
             Err(error) => JsValue::from_str(&error),
         })
     };
@@ -73,14 +73,14 @@ fn bench(run: &JsValue) -> Result<JsValue, String> {
     backend::bench(&run, || clock.now()).map(|outcome| to_js(&outcome))
 }
 
-fn answer(result: Result<(), String>) -> JsValue {
+fn error_or_null(result: Result<(), String>) -> JsValue {
     result.err().map_or(JsValue::NULL, |error| JsValue::from_str(&error))
 }
 
 /// Sends an action to a live cluster and returns a promise of its result.
-fn later(lab: &Lab, action: &Action) -> Promise {
+fn act_async(lab: &Lab, action: &Action) -> Promise {
     Promise::new(&mut |resolve, _| {
-        lab.act_then(action, move |result| drop(resolve.call1(&JsValue::NULL, &answer(result))));
+        lab.act_then(action, move |result| drop(resolve.call1(&JsValue::NULL, &error_or_null(result))));
     })
 }
 

@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use lab_core::goal::Mishap;
+use lab_core::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
 use crate::{
     lab::Lab,
     model::RecordId,
-    ui::{Choose, UiDispatcher},
+    ui::{UiAction, UiDispatcher},
 };
 
 #[derive(Clone, PartialEq)]
@@ -37,12 +37,12 @@ pub fn use_marked() -> Marked {
 pub struct Marked {
     /// The record selected in the inspector.
     pub picked: Option<RecordId>,
-    pub mishaps: Rc<[Mishap]>,
+    pub mishaps: Rc<[ProcessingAnomaly]>,
 }
 
 /// Returns a click handler that dispatches `choice()`.
 #[hook]
-pub fn use_click<F: Fn() -> Choose + 'static>(choice: F) -> Callback<MouseEvent> {
+pub fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
     let choose = use_choose();
     Callback::from(move |_| choose.dispatch(choice()))
 }

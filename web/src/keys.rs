@@ -11,7 +11,7 @@ use crate::{
     backend::Step,
     lab::{Lab, Snapshot},
     roving,
-    ui::{Choose, Dialog, Dock, Layout, Tab, UiHandle},
+    ui::{Dialog, Dock, Layout, Tab, UiAction, UiHandle},
 };
 
 /// The shortcuts and their descriptions, for the help dialog.
@@ -47,10 +47,10 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
     let key = event.key();
     if key == "Escape" {
         return match (ui.dialog, ui.wide, ui.dock) {
-            (Some(_), ..) => ui.dispatch(Choose::Dialog(None)),
-            (None, true, _) => ui.dispatch(Choose::Wide(false)),
-            (None, false, Some(_)) => ui.dispatch(Choose::Dock(None)),
-            (None, false, None) => ui.dispatch(Choose::Inspect(false)),
+            (Some(_), ..) => ui.dispatch(UiAction::Dialog(None)),
+            (None, true, _) => ui.dispatch(UiAction::Wide(false)),
+            (None, false, Some(_)) => ui.dispatch(UiAction::Dock(None)),
+            (None, false, None) => ui.dispatch(UiAction::Inspect(false)),
         };
     }
     if ui.dialog.is_none() && !event.alt_key() && !event.ctrl_key() && roving::handle(event, target.as_ref()) {
@@ -100,28 +100,28 @@ fn shortcut(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, ui: &UiH
         "r" | "R" => press("Produce"),
         "v" | "V" => {
             let next = if ui.layout == Layout::Partitions { Layout::Fleet } else { ui.layout.zoom(1) };
-            ui.dispatch(Choose::Layout(next));
+            ui.dispatch(UiAction::Layout(next));
         }
-        "+" | "=" => ui.dispatch(Choose::Layout(ui.layout.zoom(1))),
-        "-" => ui.dispatch(Choose::Layout(ui.layout.zoom(-1))),
-        "x" | "X" => ui.dispatch(Choose::Wide(!ui.wide)),
-        "w" | "W" => ui.dispatch(Choose::Tab(Tab::Why)),
+        "+" | "=" => ui.dispatch(UiAction::Layout(ui.layout.zoom(1))),
+        "-" => ui.dispatch(UiAction::Layout(ui.layout.zoom(-1))),
+        "x" | "X" => ui.dispatch(UiAction::Wide(!ui.wide)),
+        "w" | "W" => ui.dispatch(UiAction::Tab(Tab::Why)),
         "b" | "B" => lab.set_background(!snapshot.background),
-        "/" => ui.dispatch(Choose::Dock(Some(Dock::Console))),
+        "/" => ui.dispatch(UiAction::Dock(Some(Dock::Console))),
         "e" | "E" => toggle(ui, Dock::Events),
         "m" | "M" => toggle(ui, Dock::Metrics),
         "c" | "C" => toggle(ui, Dock::Compare),
-        "d" => lab.tell(describe(target)),
-        "D" => lab.tell(crate::model::describe(&snapshot.view)),
-        "g" | "G" => ui.dispatch(Choose::Dialog(Some(Dialog::Words))),
-        "?" => ui.dispatch(Choose::Dialog(Some(Dialog::Help))),
+        "d" => lab.notify(describe(target)),
+        "D" => lab.notify(crate::model::describe(&snapshot.view)),
+        "g" | "G" => ui.dispatch(UiAction::Dialog(Some(Dialog::Words))),
+        "?" => ui.dispatch(UiAction::Dialog(Some(Dialog::Help))),
         _ => return false,
     }
     true
 }
 
 fn toggle(ui: &UiHandle, dock: Dock) {
-    ui.dispatch(Choose::Dock(if ui.dock == Some(dock) { None } else { Some(dock) }));
+    ui.dispatch(UiAction::Dock(if ui.dock == Some(dock) { None } else { Some(dock) }));
 }
 
 /// Applies `action` to the focused broker, controller or consumer.
@@ -131,8 +131,9 @@ fn on_node(target: Option<&Element>, snapshot: &Snapshot, lab: &Lab, action: fn(
     let view = &snapshot.view;
     let nodes = view.nodes.iter().map(|n| (n.id, n.process)).chain(view.consumers().map(|c| (c.id, c.process)));
     match nodes.into_iter().find(|(node, _)| Some(*node) == id) {
-        Some((node, process)) => lab.wish(&action(node, process)),
-        None => lab.say("Move the focus to a broker, controller or consumer first (Tab), then press the key again."),
+        Some((node, process)) => lab.act_or_notify(&action(node, process)),
+        None => lab
+            .notify_error("Move the focus to a broker, controller or consumer first (Tab), then press the key again."),
     }
 }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_lessons::{
     LIST,
     answers::{self, Answer},
-    bring, is_here,
+    is_loaded, register,
 };
 use serde::{Deserialize, de::DeserializeOwned};
 use wasm_bindgen::JsCast;
@@ -41,19 +41,19 @@ pub fn missing(address: &str) -> Vec<&'static str> {
         let rounds = Memory::load().sitting.unwrap_or_default().rounds;
         names.extend(rounds.into_iter().flat_map(|round| round.into_lessons()));
     }
-    LIST.iter().map(|entry| entry.name).filter(|known| names.contains(*known) && !is_here(known)).collect()
+    LIST.iter().map(|entry| entry.name).filter(|known| names.contains(*known) && !is_loaded(known)).collect()
 }
 
 /// Downloads the files of these lessons. A failed download is reported when the lesson is opened.
 pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     let files = files();
-    for name in names.into_iter().filter(|name| !is_here(name)) {
+    for name in names.into_iter().filter(|name| !is_loaded(name)) {
         let Some(address) = files.get(name) else { continue };
         if let Some(File { lesson, words, quiz, exercise }) = file(address).await {
             if let Some(text) = exercise {
-                lab_lessons::exercise::bring(name, text);
+                lab_lessons::exercise::register(name, text);
             }
-            bring(name, [lesson, words, quiz]);
+            register(name, [lesson, words, quiz]);
         }
     }
 }

@@ -2,11 +2,11 @@
 //! generator.
 
 /// Returns a random index in `0..of`.
-pub fn draw(of: usize) -> usize {
+pub fn random_index(of: usize) -> usize {
     (js_sys::Math::random() * of as f64) as usize
 }
 
 /// Returns a random seed, for an incident or an interview.
 pub fn seed() -> u64 {
-    draw(u32::MAX as usize) as u64
+    random_index(u32::MAX as usize) as u64
 }

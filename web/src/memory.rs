@@ -26,18 +26,18 @@ const KEY: &str = "kafka-lab.learner";
 /// The event that browsers send to other tabs when storage changes. This tab dispatches it to itself after an import.
 pub const CHANGED: &str = "storage";
 /// The maximum number of stored answers. The oldest are evicted.
-const ANSWERS: usize = 400;
+const MAX_STORED_ANSWERS: usize = 400;
 /// The maximum number of saved lesson positions, each of which contains a whole session. The oldest are evicted.
-const PLACES: usize = 12;
+const MAX_STORED_PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Memory {
     /// Progress by lesson name.
-    pub lessons: BTreeMap<String, Taken>,
+    pub lessons: BTreeMap<String, LessonProgress>,
     /// Interview answers, oldest first.
     pub answers: Vec<Answer>,
     /// The position at which each of these lessons resumes.
-    pub places: BTreeMap<String, Left>,
+    pub places: BTreeMap<String, SavedPosition>,
     /// The current interview, or the last one with its results.
     pub sitting: Option<Sitting>,
     /// Stored entries that could not be read. They stay in storage and in saved files, so that they can be repaired.
@@ -59,7 +59,7 @@ pub struct Unreadable {
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Taken {
+pub struct LessonProgress {
     /// The farthest step, from 0.
     pub step: usize,
     pub passed: bool,
@@ -82,7 +82,7 @@ pub struct Answer {
 /// The saved position in a lesson.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Left {
+pub struct SavedPosition {
     /// Milliseconds since 1970.
     pub at_ms: f64,
     pub lesson: String,
@@ -99,7 +99,7 @@ pub struct Left {
     pub passed: bool,
 }
 
-impl Left {
+impl SavedPosition {
     pub fn load(lesson: &str) -> Option<Self> {
         Memory::load().places.remove(lesson)
     }
@@ -107,11 +107,11 @@ impl Left {
     pub fn store(&self) {
         let mut memory = Memory::load();
         memory.places.insert(self.lesson.clone(), Self { at_ms: js_sys::Date::now(), ..self.clone() });
-        memory.forget_old();
+        memory.evict_oldest();
         memory.store();
     }
 
-    pub fn forget(lesson: &str) {
+    pub fn remove(lesson: &str) {
         let mut memory = Memory::load();
         memory.places.remove(lesson);
         memory.store();
@@ -156,7 +156,7 @@ impl Memory {
     }
 
     /// Stores the current interview, or clears it.
-    pub fn sit(sitting: Option<Sitting>) {
+    pub fn save_sitting(sitting: Option<Sitting>) {
         let memory = Self::load();
         if memory.sitting != sitting {
             Self { sitting, ..memory }.store();
@@ -171,7 +171,7 @@ impl Memory {
     pub fn add(&mut self, other: Self) {
         for (name, taken) in other.lessons {
             let known = self.lessons.entry(name).or_default();
-            *known = Taken { step: known.step.max(taken.step), passed: known.passed || taken.passed };
+            *known = LessonProgress { step: known.step.max(taken.step), passed: known.passed || taken.passed };
         }
         let new: Vec<Answer> = other.answers.into_iter().filter(|answer| !self.answers.contains(answer)).collect();
         self.answers.extend(new);
@@ -182,13 +182,13 @@ impl Memory {
             }
         }
         self.sitting = self.sitting.take().or(other.sitting);
-        self.forget_old();
+        self.evict_oldest();
     }
 
-    fn forget_old(&mut self) {
-        let surplus = self.answers.len().saturating_sub(ANSWERS);
+    fn evict_oldest(&mut self) {
+        let surplus = self.answers.len().saturating_sub(MAX_STORED_ANSWERS);
         self.answers.drain(..surplus);
-        while self.places.len() > PLACES {
+        while self.places.len() > MAX_STORED_PLACES {
             let oldest = self.places.iter().min_by(|(_, a), (_, b)| a.at_ms.total_cmp(&b.at_ms));
             let Some(lesson) = oldest.map(|(lesson, _)| lesson.clone()) else { break };
             self.places.remove(&lesson);
@@ -196,7 +196,7 @@ impl Memory {
     }
 
     /// Returns a one-line summary of the progress.
-    pub fn says(&self) -> String {
+    pub fn summary(&self) -> String {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
         let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
         format!(
@@ -207,12 +207,12 @@ impl Memory {
         )
     }
 
-    pub fn lesson(name: &str, now: Taken) {
+    pub fn lesson(name: &str, now: LessonProgress) {
         let mut memory = Self::load();
         let taken = memory.lessons.entry(name.into()).or_default();
         let before = *taken;
-        *taken = Taken { step: before.step.max(now.step), passed: before.passed || now.passed };
-        if *taken != before || before == Taken::default() {
+        *taken = LessonProgress { step: before.step.max(now.step), passed: before.passed || now.passed };
+        if *taken != before || before == LessonProgress::default() {
             memory.store();
         }
     }
@@ -224,7 +224,7 @@ impl Memory {
     pub fn answered(answer: Answer) {
         let mut memory = Self::load();
         memory.answers.push(answer);
-        memory.forget_old();
+        memory.evict_oldest();
         memory.store();
     }
 }
@@ -235,7 +235,7 @@ pub fn has_moved(changed: &Event, address: &str) -> bool {
     let place = |field| {
         let (mut memory, _) = text(field).map(|text| Memory::read(&text)).unwrap_or_default();
         let left = address.strip_prefix("#lesson=").and_then(|lesson| memory.places.remove(lesson));
-        (left.map(|left| Left { at_ms: 0.0, ..left }), memory.sitting.filter(|_| address == "#interview"))
+        (left.map(|left| SavedPosition { at_ms: 0.0, ..left }), memory.sitting.filter(|_| address == "#interview"))
     };
     text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
 }

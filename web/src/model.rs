@@ -4,15 +4,15 @@
 mod api;
 pub mod group;
 pub(crate) mod health;
-mod journey;
 pub(crate) mod key;
+mod lifecycle;
+mod pending;
 pub(crate) mod rack;
 pub(crate) mod reassign;
 pub mod record;
 mod seen;
 mod strip;
 mod transaction;
-mod wish;
 
 use lab_core::{
     id::NodeId,
@@ -25,12 +25,12 @@ use lab_core::{
 
 pub use self::{
     api::{Family, api_mark},
-    journey::journey,
-    record::{Record, RecordId, transaction_words},
+    lifecycle::lifecycle,
+    pending::{needs_time, summarize},
+    record::{Record, RecordId, transaction_description},
     seen::is_seen,
     strip::{Pin, Role, Strip, strip},
-    transaction::{phase_words, state_words, transactional_words},
-    wish::{needs_time, together},
+    transaction::{phase_label, state_label, transactional_label},
 };
 
 /// The status shown on a broker's card.
@@ -74,14 +74,14 @@ pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
 
 /// Whether every node is alive and unfenced and no link has a fault. Otherwise a session may still expire without
 /// further action.
-pub fn is_whole(view: &ClusterView) -> bool {
+pub fn is_fault_free(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| node.process == ProcessState::Alive && !fenced(view, node.id);
     view.nodes.iter().all(runs) && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
 }
 
 /// Whether the cluster is quiescent: nothing is pending that will complete on its own, such as an abandoned
 /// transaction.
-pub fn is_settled(view: &ClusterView) -> bool {
+pub fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
     // A producer inside a transaction is going to end it.
     let ends =
@@ -96,7 +96,7 @@ pub fn is_settled(view: &ClusterView) -> bool {
     };
     let all_joined =
         view.consumers().filter(|c| c.process == ProcessState::Alive && c.group_id.is_some()).all(is_member);
-    is_whole(view)
+    is_fault_free(view)
         && nobody_waits
         && all_joined
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
@@ -126,7 +126,7 @@ pub fn controllers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
 pub fn headlines(view: &ClusterView) -> Vec<Headline> {
     let mut headlines = view.headline();
     if headlines.is_empty() {
-        headlines = believed(view);
+        headlines = headlines_from_brokers(view);
     }
     // Internal topics come after user topics.
     headlines.sort_by_key(|h| is_internal(&h.partition));
@@ -138,7 +138,7 @@ pub fn is_internal(partition: &PartitionView) -> bool {
     partition.name.topic.starts_with("__")
 }
 
-fn believed(view: &ClusterView) -> Vec<Headline> {
+fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
     let mut found: Vec<Headline> = Vec::new();
     for (node, broker) in brokers(view) {
         for r in &broker.replicas {
@@ -187,7 +187,7 @@ pub fn with_names(view: &ClusterView, text: &str) -> String {
 }
 
 /// Returns a label such as `ISR 2/3 ≥ min 2`. Without an active controller the minimum is unknown and omitted.
-pub fn isr_words(p: &PartitionView) -> String {
+pub fn isr_label(p: &PartitionView) -> String {
     let (isr, all, min) = (p.isr.len(), p.replicas.len(), p.min_insync_replicas);
     match min {
         0 => format!("ISR {isr}/{all}"),
@@ -201,14 +201,14 @@ pub fn list(nodes: &[NodeId], between: &str) -> String {
 }
 
 /// Formats a number, or "unknown" if it is negative, as for values that an attached cluster does not report.
-pub fn known(number: impl Into<i64>) -> String {
+pub fn number_or_unknown(number: impl Into<i64>) -> String {
     let number = number.into();
     if number < 0 { "unknown".into() } else { number.to_string() }
 }
 
 /// Returns a partition's accessible description, in the contract's format: `leader broker 1, epoch 3, in-sync 1 2 3,
 /// high watermark 41, log end 42`.
-pub fn partition_words(h: &Headline) -> String {
+pub fn partition_description(h: &Headline) -> String {
     let leader = if h.partition.leader < 0 { "none".into() } else { format!("broker {}", h.partition.leader) };
     format!(
         "leader {leader}, epoch {}, in-sync {}, high watermark {}, log end {}",
@@ -220,7 +220,7 @@ pub fn partition_words(h: &Headline) -> String {
 }
 
 /// Returns a broker's accessible description: `alive, rack b, leads orders-0, follows orders-1 (in sync)`.
-pub fn broker_words(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
+pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
     let condition = condition(view, node);
     let mut words = vec![condition.word().to_string()];
     if condition != Condition::Fenced && fenced(view, node.id) {
@@ -242,15 +242,15 @@ pub fn broker_words(view: &ClusterView, node: &NodeView, headlines: &[Headline])
 /// Describes the whole cluster in one paragraph.
 pub fn describe(view: &ClusterView) -> String {
     let headlines = headlines(view);
-    let brokers =
-        brokers(view).map(|(node, _)| format!("{}: {}", view.name(node.id), broker_words(view, node, &headlines)));
-    let partitions = headlines.iter().map(|h| format!("{}: {}", h.partition.name, partition_words(h)));
+    let brokers = brokers(view)
+        .map(|(node, _)| format!("{}: {}", view.name(node.id), broker_description(view, node, &headlines)));
+    let partitions = headlines.iter().map(|h| format!("{}: {}", h.partition.name, partition_description(h)));
     let all: Vec<String> = brokers.chain(partitions).collect();
-    format!("{}. {}.", up_words(view), all.join(". "))
+    format!("{}. {}.", nodes_up_summary(view), all.join(". "))
 }
 
 /// Returns a summary such as `2 of 3 brokers up, 3 of 3 controllers`.
-pub fn up_words(view: &ClusterView) -> String {
+pub fn nodes_up_summary(view: &ClusterView) -> String {
     let up = |node: &&NodeView| node.process != ProcessState::Down;
     let (all_brokers, all_controllers) = (brokers(view).count(), controllers(view).count());
     let (brokers, controllers) =
@@ -277,17 +277,17 @@ mod tests {
             sim.act(&lab_core::view::Action::Produce { producer, topic, partition: None, key: None, value }).unwrap();
             sim.seek(sim.now().plus_ms(5000));
         }
-        assert!(!is_settled(&sim.view()), "P1 does not know yet that it was replaced");
+        assert!(!is_quiescent(&sim.view()), "P1 does not know yet that it was replaced");
         sim.seek(sim.now().plus_ms(40_000));
-        assert!(is_settled(&sim.view()));
+        assert!(is_quiescent(&sim.view()));
     }
 
     #[test]
     fn time_runs_on_for_a_consumer_that_has_to_join() {
         let mut sim = Sim::after("groups,quiet", &["kill A", "start A"]);
-        assert!(!is_settled(&sim.view()));
+        assert!(!is_quiescent(&sim.view()));
         sim.seek(sim.now().plus_ms(60_000));
-        assert!(is_settled(&sim.view()));
+        assert!(is_quiescent(&sim.view()));
     }
 
     #[test]

@@ -9,8 +9,8 @@ use lab_core::{
 
 /// Number of events retained. Older ones leave the timeline, except for actions and decisions; the backend still has
 /// them.
-const KEPT: usize = 20_000;
-/// Excess allowed over `KEPT`, so that pruning does not run for every new event.
+const MAX_EVENTS: usize = 20_000;
+/// Excess allowed over `MAX_EVENTS`, so that pruning does not run for every new event.
 const SLACK: usize = 2_000;
 
 /// A process exit within this time after a kill is attributed to the kill.
@@ -18,7 +18,7 @@ const KILL_ENDS_MS: u64 = 1000;
 
 /// Visible events of the current branch up to its head, oldest first.
 #[derive(Default)]
-pub struct Story {
+pub struct EventHistory {
     events: Vec<Event>,
     /// Number of backend events consumed, including hidden ones.
     taken: usize,
@@ -27,7 +27,7 @@ pub struct Story {
     pub version: u64,
 }
 
-impl Story {
+impl EventHistory {
     /// Index of the first backend event not yet consumed.
     pub fn taken(&self) -> usize {
         self.taken
@@ -38,9 +38,9 @@ impl Story {
         self.taken = count;
         let before = self.events.len();
         self.events.extend(new.into_iter().filter(|event| background || !event.kind.is_background()));
-        let surplus = self.events.len().saturating_sub(KEPT);
+        let surplus = self.events.len().saturating_sub(MAX_EVENTS);
         if surplus > SLACK {
-            self.thin(surplus);
+            self.prune(surplus);
         }
         if self.events.len() != before || surplus > SLACK {
             self.version += 1;
@@ -49,16 +49,16 @@ impl Story {
 
     /// Evicts the oldest `surplus` events, except actions and decisions, which may be causes of later events. Those
     /// fill at most half of the capacity.
-    fn thin(&mut self, surplus: usize) {
-        let old: Vec<Event> = self.events.drain(..surplus).filter(lasts).collect();
-        let from = old.len().saturating_sub(KEPT / 2);
+    fn prune(&mut self, surplus: usize) {
+        let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
+        let from = old.len().saturating_sub(MAX_EVENTS / 2);
         self.events.splice(..0, old.into_iter().skip(from));
         self.is_thinned = true;
     }
 
     /// Whether events up to `now` have been evicted, leaving only actions and decisions.
-    pub fn has_forgotten(&self, now: Time) -> bool {
-        self.is_thinned && self.until(now).iter().all(lasts)
+    pub fn is_pruned_until(&self, now: Time) -> bool {
+        self.is_thinned && self.until(now).iter().all(survives_pruning)
     }
 
     /// Removes all events, after a change of branch or event filter.
@@ -80,7 +80,7 @@ impl Story {
 
     /// Returns the event that took this node down, if it is still down. A kill is preferred to the process exit that it
     /// caused.
-    pub fn befell(&self, node: NodeId, now: Time) -> Option<&Event> {
+    pub fn outage_cause(&self, node: NodeId, now: Time) -> Option<&Event> {
         let mut ended = None::<&Event>;
         for event in self.until(now).iter().rev().filter(|event| event.node == node) {
             match event.kind {
@@ -106,7 +106,7 @@ impl Story {
 }
 
 /// Whether the event survives pruning. Actions and decisions do, because the Why tab may need them much later.
-fn lasts(event: &Event) -> bool {
+fn survives_pruning(event: &Event) -> bool {
     let kind = &event.kind;
     kind.is_action()
         || matches!(
@@ -123,15 +123,15 @@ mod tests {
 
     #[test]
     fn a_long_story_keeps_what_was_done_and_says_that_it_has_forgotten() {
-        let (node, count) = (NodeId(1), 2 * KEPT);
+        let (node, count) = (NodeId(1), 2 * MAX_EVENTS);
         let event = |ms: u64| {
             let kind =
                 if ms == 5 { EventKind::Killed } else { EventKind::GroupStable { group: "g".into(), generation: 1 } };
             Event { id: lab_core::id::EventId::new(node, ms), at: Time::from_ms(ms), node, cause: None, kind }
         };
-        let mut story = Story::default();
+        let mut story = EventHistory::default();
         story.extend((0..count as u64).map(event).collect(), count, false);
-        assert_eq!((story.all().len(), story.all()[0].at), (KEPT + 1, Time::from_ms(5)));
-        assert!(story.has_forgotten(Time::from_ms(1)) && !story.has_forgotten(Time::from_ms(count as u64)));
+        assert_eq!((story.all().len(), story.all()[0].at), (MAX_EVENTS + 1, Time::from_ms(5)));
+        assert!(story.is_pruned_until(Time::from_ms(1)) && !story.is_pruned_until(Time::from_ms(count as u64)));
     }
 }

@@ -110,7 +110,7 @@ pub enum Sheet {
     Console,
 }
 
-pub enum Choose {
+pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
@@ -173,60 +173,60 @@ impl Ui {
 }
 
 impl Reducible for Ui {
-    type Action = Choose;
+    type Action = UiAction;
 
-    fn reduce(self: Rc<Self>, action: Choose) -> Rc<Self> {
+    fn reduce(self: Rc<Self>, action: UiAction) -> Rc<Self> {
         let mut ui = (*self).clone();
         ui.inspecting |= matches!(
             action,
-            Choose::Select(_) | Choose::Tab(_) | Choose::Frame(_) | Choose::Why(_) | Choose::Dock(Some(_))
+            UiAction::Select(_) | UiAction::Tab(_) | UiAction::Frame(_) | UiAction::Why(_) | UiAction::Dock(Some(_))
         );
         match action {
-            Choose::Inspect(inspecting) => ui.inspecting = inspecting,
-            Choose::Layout(layout) => (ui.layout, ui.scene) = (layout, None),
-            Choose::Scene(scene) => ui.scene = scene,
-            Choose::Select(selection) => ui.select(selection),
-            Choose::Large(partition) => {
+            UiAction::Inspect(inspecting) => ui.inspecting = inspecting,
+            UiAction::Layout(layout) => (ui.layout, ui.scene) = (layout, None),
+            UiAction::Scene(scene) => ui.scene = scene,
+            UiAction::Select(selection) => ui.select(selection),
+            UiAction::Large(partition) => {
                 if matches!(ui.selection, Selection::Partition(_)) {
                     ui.selection = Selection::Partition(partition.clone());
                 }
                 ui.partition = partition;
             }
-            Choose::Tab(tab) => {
+            UiAction::Tab(tab) => {
                 ui.wide &= tab == Tab::Wire;
                 ui.tab = tab;
             }
-            Choose::Unfold(unfolded) => ui.unfolded = unfolded,
-            Choose::Wide(wide) => {
+            UiAction::Unfold(unfolded) => ui.unfolded = unfolded,
+            UiAction::Wide(wide) => {
                 ui.wide = wide;
                 if wide {
                     ui.tab = Tab::Wire;
                 }
             }
-            Choose::Frame(frame) => {
+            UiAction::Frame(frame) => {
                 ui.frame = Some(frame);
                 ui.selection = Selection::Event(frame);
                 ui.tab = Tab::Wire;
                 ui.sheet = Sheet::Inspect;
             }
-            Choose::Why(event) => {
+            UiAction::Why(event) => {
                 ui.selection = Selection::Event(event);
                 ui.wide = false;
                 ui.tab = Tab::Why;
                 ui.sheet = Sheet::Inspect;
             }
-            Choose::Dock(dock) => ui.dock = dock,
-            Choose::Dialog(dialog) => ui.dialog = dialog,
-            Choose::Settings(settings) => {
+            UiAction::Dock(dock) => ui.dock = dock,
+            UiAction::Dialog(dialog) => ui.dialog = dialog,
+            UiAction::Settings(settings) => {
                 // Close Compare, which would cover the subject of the tour's next step.
                 ui.dock.take_if(|dock| *dock == Dock::Compare && settings.tour_step > ui.settings.tour_step);
                 ui.settings = settings;
             }
-            Choose::Sheet(sheet) => {
+            UiAction::Sheet(sheet) => {
                 ui.sheet_up = if ui.sheet == sheet { !ui.sheet_up } else { ui.sheet_up || sheet != Sheet::Lesson };
                 ui.sheet = sheet;
             }
-            Choose::SheetUp(up) => ui.sheet_up = up,
+            UiAction::SheetUp(up) => ui.sheet_up = up,
         }
         if ui == *self { self } else { Rc::new(ui) }
     }

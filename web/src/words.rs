@@ -127,7 +127,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
             Ok(command) => Ok(Action::TellConsumer { consumer: node(0)?, command }),
             Err(why) => Err(format!("{line:?} {why}")),
         },
-        "admin" => administer(rest, view).map_err(|why| format!("{line:?} {why}")),
+        "admin" => parse_admin(rest, view).map_err(|why| format!("{line:?} {why}")),
         // The remaining commands (lose-rack, slow-disk, disk-full) use the syntax of links and scenarios.
         other if VERBS.split_whitespace().any(|known| known == other) => read_action(&words.join(" ")),
         other => Err(format!("there is no command {other:?}; type help to list the commands")),
@@ -135,7 +135,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
 }
 
 /// Parses an `admin` command. The caller prefixes an error with the command line.
-fn administer(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
+fn parse_admin(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
     let command = AdminCommand::parse(rest)?;
     if let AdminCommand::Reassign { replicas, .. } = &command {
         let is_known = |id: &&i32| model::brokers(view).any(|(node, _)| node.id.0 == **id);

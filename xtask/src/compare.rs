@@ -7,18 +7,18 @@
 //! names.
 
 mod batch;
-mod blank;
 mod codec;
 mod decode;
 mod diff;
-mod draw;
-mod draw_batch;
-mod draw_config;
 mod encode;
 mod errors;
+mod generate;
+mod generate_batch;
+mod generate_config;
 mod known;
 mod mutate;
 mod names;
+mod normalize;
 mod pair;
 mod report;
 mod request;
@@ -39,11 +39,11 @@ use std::{
 use anyhow::{Context, Result, bail, ensure};
 
 use crate::{
-    bench::cluster::{Ours, wait_port},
+    bench::cluster::{LabCluster, wait_port},
     lab,
     peer::{self, Peer},
     schemas,
-    tools::say,
+    tools::print_status,
 };
 use report::Report;
 use worker::{BothServed, Worker};
@@ -79,14 +79,14 @@ struct Options {
 pub fn compare(args: &[String]) -> Result<()> {
     let options = Options::parse(args)?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
-    let schemas = schemas::read_jars(&schemas::in_folder(&libs))?;
+    let schemas = schemas::read_jars(&schemas::in_directory(&libs))?;
     let apis = schema::apis(&schemas)?;
     let binary = match &options.binary {
         Some(binary) => binary.clone(),
         None => lab::build_for_clients(lab::Build::Checked)?,
     };
-    say("starting Apache Kafka and the lab, one node each");
-    let (kafka, ours) = pair_up(&libs, &binary)?;
+    print_status("starting Apache Kafka and the lab, one node each");
+    let (kafka, ours) = start_pair(&libs, &binary)?;
     let theirs = pair::served(&apis, &kafka.bootstrap)?;
     let ours_serve = pair::served(&apis, &ours.bootstrap)?;
     let (built, mut unbuilt): (seeds::Served, seeds::Served) =
@@ -123,9 +123,9 @@ pub fn compare(args: &[String]) -> Result<()> {
         // Only one per 100 seeds, because each needs its own clusters and Java starts slowly.
         let count = if options.api.is_some() { 0 } else { options.seeds.div_ceil(100) };
         for seed in options.start..options.start + count {
-            let (kafka, ours) = pair_up(&libs, &binary)?;
+            let (kafka, ours) = start_pair(&libs, &binary)?;
             let mut worker = Worker::new(0, &apis, &served, &report, &kafka.bootstrap, &ours.bootstrap)?;
-            worker.ending(seed).with_context(|| format!("seed {seed}, on dedicated clusters"))?;
+            worker.run_cluster_wide(seed).with_context(|| format!("seed {seed}, on dedicated clusters"))?;
         }
         Ok(())
     });
@@ -140,9 +140,9 @@ pub fn compare(args: &[String]) -> Result<()> {
 }
 
 /// Starts one node of each implementation and waits until both listen.
-fn pair_up(libs: &Path, binary: &Path) -> Result<(Peer, Ours)> {
+fn start_pair(libs: &Path, binary: &Path) -> Result<(Peer, LabCluster)> {
     let kafka = Peer::up_with(libs, 1, &CONFIG)?;
-    let ours = Ours::up_with(binary, 1, &CONFIG)?;
+    let ours = LabCluster::up_with(binary, 1, &CONFIG)?;
     wait_port(&kafka.bootstrap)?;
     Ok((kafka, ours))
 }

@@ -8,7 +8,7 @@ use xshell::{Shell, cmd};
 use crate::{
     lab::{self, Build},
     page,
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 const NAME: &str = concat!("kafka-lab-", env!("CARGO_PKG_VERSION"));
@@ -34,7 +34,7 @@ fn site(sh: &Shell) -> Result<()> {
         sh.copy_file(file, &site)?;
     }
     sh.copy_file("LICENSE", &site)?;
-    say(&format!("the static site is in {}", site.display()));
+    print_status(&format!("the static site is in {}", site.display()));
     pack(sh, "site", &format!("{NAME}-site")).map(drop)
 }
 
@@ -61,7 +61,7 @@ fn archive(sh: &Shell) -> Result<PathBuf> {
 fn pack(sh: &Shell, directory: &str, name: &str) -> Result<PathBuf> {
     let archive = crate::root().join(format!("target/dist/{name}.tar.gz"));
     cmd!(sh, "tar -czf {archive} -C target/dist {directory}").quiet().run()?;
-    say(&format!("wrote {}", archive.display()));
+    print_status(&format!("wrote {}", archive.display()));
     Ok(archive)
 }
 
@@ -89,13 +89,13 @@ fn check_program(binary: &Path) -> Result<()> {
     sh.change_dir(binary.parent().context("a binary has a directory")?);
     lab::check_page(binary)?;
     tools::which("kcat").context("the check needs kcat (Debian: apt-get install kcat)")?;
-    let cluster = crate::bench::cluster::Ours::up(binary, 3)?;
+    let cluster = crate::bench::cluster::LabCluster::up(binary, 3)?;
     let bootstrap = &cluster.bootstrap;
     cmd!(sh, "kcat -b {bootstrap} -t orders -P").stdin("coffee\n").quiet().run()?;
     let read = cmd!(sh, "kcat -b {bootstrap} -t orders -C -e -q").quiet().read()?;
     ensure!(read == "coffee", "kcat read {read:?}");
     let zoo = cmd!(sh, "{binary} zoo").quiet().read_stderr()?;
     ensure!(zoo.contains("cannot switch mutations on"), "the binary has mutations");
-    say(&format!("{} served the page and passed a kcat round trip", binary.display()));
+    print_status(&format!("{} served the page and passed a kcat round trip", binary.display()));
     Ok(())
 }

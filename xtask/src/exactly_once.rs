@@ -3,8 +3,8 @@
 //! compared with the results computed from the input: none may be lost or duplicated. Finally it runs a longer version
 //! of `native/tests/money.rs`, which transfers money between accounts with core's own clients.
 
-mod accidents;
 mod copier;
+mod faults;
 mod instance;
 mod records;
 mod streams;
@@ -17,12 +17,12 @@ use std::{
 use anyhow::{Context, Result, bail, ensure};
 use xshell::cmd;
 
-use self::{accidents::Accidents, instance::Java};
+use self::{faults::FaultInjector, instance::Java};
 use crate::{
     interrupt, lab,
     peers::cluster::Cluster,
     test,
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 const HELP: &str = "\
@@ -61,7 +61,7 @@ pub struct Stage<'a> {
     cluster: Cluster,
     binary: &'a Path,
     java: Java,
-    accidents: Accidents,
+    accidents: FaultInjector,
 }
 
 #[derive(Default)]
@@ -108,7 +108,7 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
 
 /// Runs the money transfer test, which prints its own metrics.
 fn money(binary: &Path, seconds: u64) -> Result<()> {
-    say(&format!("exactly-once: {MONEY}"));
+    print_status(&format!("exactly-once: {MONEY}"));
     let sh = tools::shell()?;
     let test = cmd!(sh, "cargo test --quiet").args(test::HOST).args(["--test", MONEY, "--", "--nocapture"]);
     Ok(test.env("KAFKA_LAB", binary.canonicalize()?).env("SECONDS", seconds.to_string()).quiet().run()?)
@@ -120,13 +120,13 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
     for (name, trial) in trials {
         let cluster =
             if options.kafka { Cluster::kafka()?.context("Apache Kafka needs Java")? } else { Cluster::ours(binary)? };
-        say(&format!("exactly-once: {name} on {}", cluster.bootstrap()));
-        let accidents = Accidents::new(Duration::from_secs(options.seconds));
+        print_status(&format!("exactly-once: {name} on {}", cluster.bootstrap()));
+        let accidents = FaultInjector::new(Duration::from_secs(options.seconds));
         let mut stage = Stage { cluster, binary, java: java.clone(), accidents };
         let begun = Instant::now();
         let outcome = trial(&mut stage).with_context(|| (*name).to_owned())?;
         interrupt::check()?;
-        let Accidents { nodes, applications, .. } = stage.accidents;
+        let FaultInjector { nodes, applications, .. } = stage.accidents;
         let verdict = if outcome.wrong.is_empty() { "exactly once" } else { "WRONG" };
         let seconds = begun.elapsed().as_secs();
         rows.push(format!(

@@ -7,7 +7,7 @@ use xshell::{Shell, cmd};
 
 use crate::{
     peer,
-    tools::{self, say, which},
+    tools::{self, print_status, which},
 };
 
 const DEV: [&str; 6] = ["dev", "--port", "0", "--topic", "orders:3", "--"];
@@ -32,7 +32,7 @@ pub fn check(binary: &Path) -> Result<bool> {
         if which(program).is_some() {
             check(&sh, binary)?;
         } else {
-            say(&format!("not found: {program}. Its check is skipped."));
+            print_status(&format!("not found: {program}. Its check is skipped."));
             is_complete = false;
         }
     }

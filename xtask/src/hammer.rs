@@ -4,7 +4,7 @@
 use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
-use crate::tools::say;
+use crate::tools::print_status;
 
 const KINDS: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];
 
@@ -26,13 +26,13 @@ pub fn hammer(args: &[String]) -> Result<()> {
     }
     let sh = Shell::new()?;
     sh.change_dir(crate::root());
-    say("building the input fuzzer, optimized and with all assertions");
+    print_status("building the input fuzzer, optimized and with all assertions");
     let (inputs, seed) = (inputs.to_string(), seed.to_string());
     cmd!(sh, "cargo build --quiet --profile hammer --package lab-core --example hammer").quiet().run()?;
     let program = crate::root().join("target/hammer/examples/hammer");
     let mut failed = Vec::new();
     for kind in kinds {
-        say(&format!("{kind}: {inputs} inputs"));
+        print_status(&format!("{kind}: {inputs} inputs"));
         if cmd!(sh, "{program} {kind} {inputs} {seed}").quiet().run().is_err() {
             failed.push(kind);
         }

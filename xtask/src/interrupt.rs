@@ -27,12 +27,12 @@ pub fn listen() -> Result<()> {
     Ok(())
 }
 
-pub fn came() -> bool {
+pub fn is_interrupted() -> bool {
     CAME.load(Ordering::SeqCst)
 }
 
 /// Returns an error if a signal has been received.
 pub fn check() -> Result<()> {
-    ensure!(!came(), "interrupted");
+    ensure!(!is_interrupted(), "interrupted");
     Ok(())
 }

@@ -8,15 +8,15 @@ use xshell::{Shell, cmd};
 use crate::{root, tidy};
 
 /// Files under `dir` must not contain any of `words`, except the files for which `allowed` holds.
-struct Absent {
+struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,
     words: &'static [&'static str],
     allowed: fn(&str) -> bool,
 }
 
-const ABSENT: &[Absent] = &[
-    Absent {
+const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
+    ForbiddenWords {
         invariant: "core must not use clocks, threads, files or sockets",
         dir: "core/src",
         words: &[
@@ -33,25 +33,25 @@ const ABSENT: &[Absent] = &[
         // Tests read their text files; they are never part of the library.
         allowed: |file| file.contains("/tests/") || file.ends_with("/tests.rs"),
     },
-    Absent {
+    ForbiddenWords {
         invariant: "the page must not use simulator types outside backend/",
         dir: "web/src",
         words: &["lab_core::sim", "sim::World", "sim::timeline"],
         allowed: |file| file.starts_with("web/src/backend"),
     },
-    Absent {
+    ForbiddenWords {
         invariant: "the driver must not depend on Kafka's protocol beyond the length prefix",
         dir: "native/src/driver",
         words: &["lab_core::wire", "ApiKey", "Produce", "Fetch", "record batch"],
         allowed: |_| false,
     },
-    Absent {
+    ForbiddenWords {
         invariant: "a seed must give the same run on 32 and 64 bits: take random usize values from core/src/random.rs",
         dir: "core/src",
         words: &["rng.usize(", ".choice(", "rng.shuffle(", "rng.isize("],
         allowed: |file| file.contains("/tests") || file.ends_with("properties.rs") || file.ends_with("any_request.rs"),
     },
-    Absent {
+    ForbiddenWords {
         invariant: "no unsafe code in core, lessons and web",
         dir: "core/src",
         words: &["unsafe {", "unsafe fn"],
@@ -62,9 +62,9 @@ const ABSENT: &[Absent] = &[
 pub fn check() -> Result<()> {
     let files = tidy::files(&root())?;
     let mut broken = Vec::new();
-    for rule in ABSENT {
+    for rule in FORBIDDEN_WORDS {
         for file in files.iter().filter(|f| f.starts_with(rule.dir) && f.extension().is_some_and(|e| e == "rs")) {
-            broken.extend(breaches(rule, file)?);
+            broken.extend(violations(rule, file)?);
         }
     }
     for krate in ["core/src/lib.rs", "lessons/src/lib.rs", "web/src/main.rs"] {
@@ -77,7 +77,7 @@ pub fn check() -> Result<()> {
     check_dependencies()
 }
 
-fn breaches(rule: &Absent, file: &Path) -> Result<Vec<String>> {
+fn violations(rule: &ForbiddenWords, file: &Path) -> Result<Vec<String>> {
     let name = file.to_string_lossy();
     if (rule.allowed)(&name) {
         return Ok(Vec::new());

@@ -13,7 +13,7 @@ use xshell::{Shell, cmd};
 
 use crate::{
     interrupt, page,
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 /// The purpose of a build.
@@ -62,7 +62,7 @@ pub fn lab(args: &[String]) -> Result<()> {
     if check {
         return check_page(&binary);
     }
-    say(&format!("the lab is at http://{http}/ (press Ctrl-C to stop)"));
+    print_status(&format!("the lab is at http://{http}/ (press Ctrl-C to stop)"));
     let status = Command::new(binary).args(["serve", "--http", &http]).status()?;
     ensure!(status.success(), "kafka-lab serve exited with {status}");
     Ok(())
@@ -97,7 +97,7 @@ pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
 
 pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
     let usually = if build == Build::Dist { "5 minutes" } else { "3 minutes the first time, then seconds" };
-    say(&format!("building kafka-lab (usually {usually})"));
+    print_status(&format!("building kafka-lab (usually {usually})"));
     build.cargo(sh).quiet().run()?;
     Ok(build.binary())
 }
@@ -163,7 +163,7 @@ pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T>
         if let Some(answer) = ask() {
             return Some(answer);
         }
-        if Instant::now() > end || interrupt::came() {
+        if Instant::now() > end || interrupt::is_interrupted() {
             return None;
         }
         std::thread::sleep(Duration::from_millis(30));

@@ -15,10 +15,10 @@ use anyhow::{Context, Result, bail, ensure};
 
 use self::suite::{Outcome, Scenario, Suite};
 use crate::{
-    bench::cluster::{Ours, wait_port},
+    bench::cluster::{LabCluster, wait_port},
     lab,
     peer::{self, Peer},
-    tools::say,
+    tools::print_status,
 };
 
 /// The broker configuration that the suite's scenarios require (`tests/scenarios/*.json`).
@@ -77,7 +77,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
 type Outcomes = BTreeMap<String, Outcome>;
 
 fn on_ours(binary: &Path, suite: &Suite, scenario: Scenario, tests: &[suite::Test]) -> Result<Outcomes> {
-    let nodes = Ours::up_with(binary, NODES, &config(scenario))?;
+    let nodes = LabCluster::up_with(binary, NODES, &config(scenario))?;
     run("kafka-lab", suite, scenario, tests, &nodes.bootstrap)
 }
 
@@ -95,7 +95,7 @@ fn config(scenario: Scenario) -> Vec<(&'static str, &'static str)> {
 
 /// Runs the tests and prints each result as it completes.
 fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], bootstrap: &str) -> Result<Outcomes> {
-    say(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
+    print_status(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
     let mut outcomes = Outcomes::new();
     // Tests that share a number run together: the suite selects by number.
     let numbers: BTreeSet<String> = tests.iter().map(suite::Test::number).collect();

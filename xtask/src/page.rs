@@ -17,7 +17,7 @@ use xshell::{Shell, cmd};
 
 use crate::{
     lab::Build,
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 /// The paths that the page is built from.
@@ -50,14 +50,14 @@ fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
         && newest(&SOURCES.map(|source| crate::root().join(source)))? < built
         && (build != Build::Dist || stamp.exists())
     {
-        say("the page is up to date");
+        print_status("the page is up to date");
         return Ok(());
     }
     tools::ensure_target(sh, tools::WASM)?;
     sh.remove_path(&stamp)?;
     match build {
-        Build::Quick | Build::Checked => say("building the page (usually 3 minutes the first time, then one)"),
-        Build::Dist => say("building the small page (usually 10 minutes)"),
+        Build::Quick | Build::Checked => print_status("building the page (usually 3 minutes the first time, then one)"),
+        Build::Dist => print_status("building the small page (usually 10 minutes)"),
     }
     // A running server reads the directory and browsers cache its files indefinitely, so publish no file until all are
     // complete.
@@ -104,7 +104,7 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
             "css" | "icon" => {
                 let path = web.join(value("href")?);
                 let content = std::fs::read(&path).with_context(|| path.display().to_string())?;
-                let name = named(&path, &content)?;
+                let name = hashed_name(&path, &content)?;
                 let kind = if rel == "css" { r#"rel="stylesheet""# } else { r#"rel="icon" type="image/svg+xml""# };
                 page.push_str(&format!(r#"<link {kind} href="./{name}">"#));
                 files.push((name, content));
@@ -158,7 +158,7 @@ fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<[Asset
     let names = names.iter().enumerate().map(|(number, name)| format!("{number} {name}\n"));
     std::fs::write(out.join("later.txt"), names.collect::<String>())?;
     let part = |name: &str, content: Vec<u8>| -> Result<Asset> {
-        Ok((named(Path::new(&format!("{bin}_{name}.wasm")), &content)?, content))
+        Ok((hashed_name(Path::new(&format!("{bin}_{name}.wasm")), &content)?, content))
     };
     let (first, later) = (part("first", first)?, part("later", later)?);
 
@@ -170,7 +170,7 @@ fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<[Asset
     }
     let script = script.replacen(imports, &format!("{imports} bring_later,"), 1).replacen(start, "start_page();", 1)
         + &bring.replace(&format!("{bin}_later.wasm"), &later.0);
-    Ok([(named(Path::new(&format!("{bin}.js")), script.as_bytes())?, script.into_bytes()), first, later])
+    Ok([(hashed_name(Path::new(&format!("{bin}.js")), script.as_bytes())?, script.into_bytes()), first, later])
 }
 
 fn target_path(bin: &str, profile: &str) -> PathBuf {
@@ -184,7 +184,7 @@ fn attribute<'a>(tag: &'a str, name: &str) -> Result<&'a str> {
 
 /// Returns a content-hashed file name, such as `base-HASH.css` for `base.css`, so that browsers can cache it
 /// indefinitely.
-fn named(path: &Path, content: &[u8]) -> Result<String> {
+fn hashed_name(path: &Path, content: &[u8]) -> Result<String> {
     let name = path.file_name().and_then(|name| name.to_str()).context("a file without a name")?;
     let (stem, ending) = name.rsplit_once('.').with_context(|| format!("{name} has no extension"))?;
     let mut hash = DefaultHasher::new();

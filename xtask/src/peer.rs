@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 
-use crate::tools::{say, which};
+use crate::tools::{print_status, which};
 
 pub const VERSION: &str = "4.3.1";
 
@@ -32,7 +32,7 @@ fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pa
 pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
-        say("not found: java. Comparisons with Apache Kafka are skipped; install a JDK 17 or newer.");
+        print_status("not found: java. Comparisons with Apache Kafka are skipped; install a JDK 17 or newer.");
         return Ok(None);
     }
     // A download for an earlier artifact list may be incomplete.
@@ -41,11 +41,11 @@ pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Optio
         return Ok(Some(libs));
     }
     if which("mvn").is_none() {
-        say("not found: mvn. Comparisons with Apache Kafka are skipped; install Maven.");
+        print_status("not found: mvn. Comparisons with Apache Kafka are skipped; install Maven.");
         return Ok(None);
     }
     let names = artifacts.iter().map(|[_, name, version]| format!("{name} {version}")).collect::<Vec<_>>().join(", ");
-    say(&format!("fetching {names} with Maven"));
+    print_status(&format!("fetching {names} with Maven"));
     std::fs::create_dir_all(&libs)?;
     let pom = libs.with_file_name("pom.xml");
     std::fs::write(&pom, &wanted)?;

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 
-use self::{cluster::Cluster, libraries::Here};
+use self::{cluster::Cluster, libraries::Availability};
 use crate::{interrupt, lab, peer};
 
 const HELP: &str = "\
@@ -77,16 +77,16 @@ fn tables(options: &Options, binary: &Path) -> Result<Vec<String>> {
     ensure!(!libraries.is_empty(), "no library matches {}", options.only.join(" or "));
     let mut wrong = Vec::new();
     for (library, here) in &libraries {
-        if let (Here::Absent(why), true) = (here, options.strict) {
+        if let (Availability::Absent(why), true) = (here, options.strict) {
             wrong.push(format!("{} is unavailable: {why}", library.name));
         }
     }
     interrupt::listen()?;
-    let ours = table::play("kafka-lab", &Cluster::ours(binary)?, &libraries, binary)?;
+    let ours = table::run("kafka-lab", &Cluster::ours(binary)?, &libraries, binary)?;
     let theirs = match options.kafka {
         true => {
             let kafka = Cluster::kafka()?.context("--kafka needs Java and Maven")?;
-            Some(table::play("Apache Kafka", &kafka, &libraries, binary)?)
+            Some(table::run("Apache Kafka", &kafka, &libraries, binary)?)
         }
         false => None,
     };

@@ -25,7 +25,7 @@ pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
         .arg(&dir)
         .stdout(Stdio::piped())
         .spawn()?;
-    let lived = live(sh, binary, &dir, &bootstrap, &mut up);
+    let lived = run_workload(sh, binary, &dir, &bootstrap, &mut up);
     let pid = up.id().to_string();
     cmd!(sh, "kill -TERM {pid}").quiet().run()?;
     let ended = up.wait()?;
@@ -49,7 +49,7 @@ pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
 }
 
 /// Runs the workload and the broker restart that are recorded.
-fn live(sh: &Shell, binary: &Path, dir: &Path, bootstrap: &str, up: &mut Child) -> Result<()> {
+fn run_workload(sh: &Shell, binary: &Path, dir: &Path, bootstrap: &str, up: &mut Child) -> Result<()> {
     let mut lines = BufReader::new(up.stdout.take().expect("piped")).lines();
     if !lines.by_ref().map_while(|line| line.ok()).any(|line| line.starts_with("ready bootstrap=")) {
         bail!("the cluster to be recorded did not start");

@@ -14,7 +14,7 @@ use crate::{
     interrupt,
     peer::{self, Peer},
     test::HOST,
-    tools::say,
+    tools::print_status,
 };
 
 const START_WITHIN: Duration = Duration::from_secs(180);
@@ -28,7 +28,7 @@ pub fn releases() -> Result<()> {
 }
 
 fn test(version: &str, variable: &str, kafka: &Peer) -> Result<()> {
-    say(&format!("Apache Kafka {version}"));
+    print_status(&format!("Apache Kafka {version}"));
     let deadline = Instant::now() + START_WITHIN;
     while TcpStream::connect(&kafka.bootstrap).is_err() {
         interrupt::check()?;

@@ -18,7 +18,7 @@ use xshell::{Shell, cmd};
 
 use crate::{
     peer, test,
-    tools::{say, which},
+    tools::{print_status, which},
 };
 
 /// The jars that contain the schemas that Kafka Lab implements.
@@ -49,7 +49,7 @@ pub fn compare(args: &[String]) -> Result<bool> {
     ensure!(differences.is_empty(), "differs from Kafka {}:\n  {}", peer::VERSION, differences.join("\n  "));
     configuration_keys(&jars, false)?;
     let messages = list(&ours["messages"]).len();
-    say(&format!("{messages} messages with {fields} fields match Apache Kafka {}", peer::VERSION));
+    print_status(&format!("{messages} messages with {fields} fields match Apache Kafka {}", peer::VERSION));
     Ok(true)
 }
 
@@ -57,11 +57,11 @@ pub fn compare(args: &[String]) -> Result<bool> {
 /// Java.
 fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<()> {
     let Some(folder) = jars.first().and_then(|jar| jar.parent()).filter(|_| which("java").is_some()) else {
-        say("skipped: comparing configuration keys needs Java");
+        print_status("skipped: comparing configuration keys needs Java");
         return Ok(());
     };
     if !folder.join(format!("kafka-server-{}.jar", peer::VERSION)).exists() {
-        say("skipped: comparing configuration keys needs a directory with all of Kafka's jars");
+        print_status("skipped: comparing configuration keys needs a directory with all of Kafka's jars");
         return Ok(());
     }
     generated_table(folder, "core/testdata/configs/Definitions.java", "core/protocol/src/config/keys.txt", renew)?;
@@ -87,7 +87,11 @@ fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Re
         peer::VERSION,
         differences.join("\n  ")
     );
-    say(&format!("{} configuration keys of {table} match Apache Kafka {}", known.lines().count() - 2, peer::VERSION));
+    print_status(&format!(
+        "{} configuration keys of {table} match Apache Kafka {}",
+        known.lines().count() - 2,
+        peer::VERSION
+    ));
     Ok(())
 }
 
@@ -95,7 +99,7 @@ fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Re
 fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
     let complete = |jars: &[PathBuf; 5]| jars.iter().all(|jar| jar.exists());
     if let Some(folder) = given {
-        let jars = in_folder(folder);
+        let jars = in_directory(folder);
         ensure!(
             complete(&jars),
             "{} does not contain {}",
@@ -106,7 +110,7 @@ fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
     }
     let mut places = Vec::new();
     if let Some(peer) = env::var_os("PEER_DIR") {
-        places.push(in_folder(&Path::new(&peer).join("libs")));
+        places.push(in_directory(&Path::new(&peer).join("libs")));
     }
     if let Some(home) = env::var_os("HOME") {
         let repository = Path::new(&home).join(".m2/repository/org/apache/kafka");
@@ -117,12 +121,12 @@ fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
         return Ok(Some(jars.to_vec()));
     }
     if which("mvn").is_none() {
-        say(
+        print_status(
             "skipped: comparing schemas needs Kafka's jars. Install Maven, or pass a directory: cargo xtask schemas PATH",
         );
         return Ok(None);
     }
-    Ok(peer::jars()?.map(|libs| in_folder(&libs).to_vec()))
+    Ok(peer::jars()?.map(|libs| in_directory(&libs).to_vec()))
 }
 
 fn file_name(path: &Path) -> String {
@@ -130,7 +134,7 @@ fn file_name(path: &Path) -> String {
 }
 
 /// Returns the paths of the schema jars in a directory.
-pub fn in_folder(folder: &Path) -> [PathBuf; 5] {
+pub fn in_directory(folder: &Path) -> [PathBuf; 5] {
     JARS.map(|jar| folder.join(format!("{jar}-{}.jar", peer::VERSION)))
 }
 

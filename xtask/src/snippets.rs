@@ -10,7 +10,7 @@ use toml::{Table, Value};
 
 use crate::{
     peer,
-    tools::{say, which},
+    tools::{print_status, which},
 };
 
 const SPRING_KAFKA_VERSION: &str = "4.2.0";
@@ -101,7 +101,7 @@ struct CompileError {
 /// Returns `false` if the check was skipped.
 pub fn compile() -> Result<bool> {
     if which("javac").is_none() {
-        say("skipped: compiling the lessons' Java needs javac. Install a JDK 17 or newer.");
+        print_status("skipped: compiling the lessons' Java needs javac. Install a JDK 17 or newer.");
         return Ok(false);
     }
     let artifacts = [
@@ -114,7 +114,7 @@ pub fn compile() -> Result<bool> {
     let problems = problems(&snippets, &javac(&snippets, &jars)?);
     ensure!(problems.is_empty(), "the lessons' Java has mistakes:\n{}", problems.join("\n"));
     let faulty = MUST_NOT_COMPILE.len();
-    say(&format!(
+    print_status(&format!(
         "{} snippets compile against kafka-clients {} and Spring Kafka {SPRING_KAFKA_VERSION}, and {faulty} fail as intended",
         snippets.len() - faulty,
         peer::VERSION

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use xshell::{Shell, cmd};
 
-use crate::tools::say;
+use crate::tools::print_status;
 
 const PROGRAM: &str = "target/swarm/examples/swarm";
 
@@ -29,7 +29,7 @@ pub fn swarm(args: &[String]) -> Result<()> {
     if !profile.exists() {
         count(&sh, &profile)?;
     }
-    say("building the fuzz for speed");
+    print_status("building the fuzz for speed");
     build(&sh, &format!("-Cprofile-use={}\x1f-Cllvm-args=-no-pgo-warn-mismatch", profile.display()))?;
     let (start, seeds) = (start.to_string(), seeds.to_string());
     let again = format!("`kafka-lab fuzz --scenario {scenario} --seeds 1 --start SEED` makes a seed small");
@@ -37,7 +37,7 @@ pub fn swarm(args: &[String]) -> Result<()> {
 }
 
 fn count(sh: &Shell, profile: &Path) -> Result<()> {
-    say("building the fuzz to count where its time goes");
+    print_status("building the fuzz to count where its time goes");
     cmd!(sh, "rustup --quiet component add llvm-tools").quiet().run()?;
     let counts = sh.create_temp_dir()?;
     let counts = counts.path();

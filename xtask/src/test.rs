@@ -14,7 +14,7 @@ use crate::{
     compat, examples, invariants,
     lab::{self, Build},
     recording, schemas, snippets, tidy,
-    tools::{self, Tools, say},
+    tools::{self, Tools, print_status},
     zoo,
 };
 
@@ -76,7 +76,7 @@ pub fn test(args: &[String]) -> Result<()> {
     let mut runner = is_needed.then(|| std::thread::spawn(tools::ensure_wasm_test_runner));
     let mut times: Vec<(&str, Duration, &str)> = vec![("tools", started.elapsed(), "")];
     for (name, run) in STAGES.iter().filter(|(name, _)| is_wanted(name)) {
-        say(name);
+        print_status(name);
         let begun = Instant::now();
         if let Some(installing) = runner.take_if(|_| needs_runner(name)) {
             installing.join().expect("installing a tool does not panic")?;
@@ -165,7 +165,7 @@ fn clippy(sh: &Shell, _: &Tools) -> Result<Outcome> {
 fn macos(sh: &Shell, _: &Tools) -> Result<Outcome> {
     let target = "aarch64-apple-darwin";
     if let Err(error) = tools::ensure_target(sh, target) {
-        say(&format!("{error:#}"));
+        print_status(&format!("{error:#}"));
         return Ok(Outcome::Skipped("skipped: the Apple target could not be installed"));
     }
     cmd!(sh, "cargo check --quiet --target {target} --workspace --exclude lab-web").quiet().run()?;

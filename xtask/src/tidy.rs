@@ -38,8 +38,8 @@ fn check(file: &Path, text: &str) -> Vec<String> {
         if !text.starts_with("//!") {
             complaints.push("the file must start with a `//!` comment that states its purpose".into());
         }
-        if text.lines().count() > MOST_LINES {
-            complaints.push(format!("more than {MOST_LINES} lines: split the file"));
+        if text.lines().count() > MAX_LINES {
+            complaints.push(format!("more than {MAX_LINES} lines: split the file"));
         }
         if name.starts_with("web/") && text.contains("#[test]") && !text.contains("wasm_bindgen_test as test") {
             complaints.push("in WASM no test runs without `use wasm_bindgen_test::wasm_bindgen_test as test`".into());
@@ -77,7 +77,7 @@ fn in_code_only(text: &str) -> bool {
 }
 
 /// Maximum number of lines in a Rust file. The limit for functions is in `clippy.toml`.
-const MOST_LINES: usize = 600;
+const MAX_LINES: usize = 600;
 
 const TEXT: &[&str] = &[".rs", ".md", ".toml", ".css", ".html", ".txt"];
 

@@ -29,7 +29,7 @@ pub fn shell() -> Result<Shell> {
 /// Installs the standard library for a target, or names the command that does.
 pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
     if !PathBuf::from(cmd!(sh, "rustc --print target-libdir --target {target}").quiet().read()?).is_dir() {
-        say(&format!("installing the target {target} with rustup"));
+        print_status(&format!("installing the target {target} with rustup"));
         let advice = || format!("the target {target} is missing; install it with `rustup target add {target}`");
         cmd!(sh, "rustup target add {target}").run().with_context(advice)?;
     }
@@ -40,7 +40,7 @@ pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
 pub fn ensure_wasm_test_runner() -> Result<()> {
     let (sh, bindgen) = (&shell()?, locked_version("wasm-bindgen")?);
     if !version_is(sh, "wasm-bindgen", &bindgen) {
-        say("installing wasm-bindgen-cli (usually 2 minutes, once)");
+        print_status("installing wasm-bindgen-cli (usually 2 minutes, once)");
         cargo_install(sh, &["wasm-bindgen-cli", "--version", &bindgen])?;
     }
     Ok(())
@@ -55,7 +55,7 @@ pub fn ensure_all() -> Result<Tools> {
     if !missing.is_empty() {
         let packages: Vec<&str> = missing.iter().map(|&name| debian_package(name)).collect();
         if which("apt-get").is_some() && cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0") {
-            say(&format!("installing {} with apt", packages.join(", ")));
+            print_status(&format!("installing {} with apt", packages.join(", ")));
             let installed = cmd!(sh, "apt-get update -q").quiet().ignore_stdout().run().and_then(|()| {
                 cmd!(sh, "apt-get install -qy {packages...}")
                     .env("DEBIAN_FRONTEND", "noninteractive")
@@ -64,10 +64,10 @@ pub fn ensure_all() -> Result<Tools> {
                     .run()
             });
             if let Err(error) = installed {
-                say(&format!("apt failed ({error}); continuing without these packages"));
+                print_status(&format!("apt failed ({error}); continuing without these packages"));
             }
         } else {
-            say(&format!(
+            print_status(&format!(
                 "not found: {}. On Debian: apt-get install {}. Their tests are skipped.",
                 missing.join(", "),
                 packages.join(" ")
@@ -81,7 +81,9 @@ pub fn ensure_all() -> Result<Tools> {
         node: which("node"),
     };
     if tools.node.is_none() {
-        say("not found: node. The golden traces on wasm32 are skipped; install Node.js 20 or newer to run them.");
+        print_status(
+            "not found: node. The golden traces on wasm32 are skipped; install Node.js 20 or newer to run them.",
+        );
     }
     Ok(tools)
 }
@@ -101,15 +103,15 @@ pub fn ensure_axe(sh: &Shell) -> Option<PathBuf> {
     let script = home.join("node_modules/axe-core/axe.min.js");
     if !script.is_file() {
         if which("npm").is_none() {
-            say("not found: npm, which fetches axe-core. The accessibility test is skipped.");
+            print_status("not found: npm, which fetches axe-core. The accessibility test is skipped.");
             return None;
         }
-        say("fetching axe-core with npm");
+        print_status("fetching axe-core with npm");
         let package = format!("axe-core@{AXE}");
         if let Err(error) =
             cmd!(sh, "npm install --silent --no-fund --no-audit --prefix {home} {package}").quiet().run()
         {
-            say(&format!("npm failed ({error}); the accessibility test is skipped"));
+            print_status(&format!("npm failed ({error}); the accessibility test is skipped"));
         }
     }
     script.is_file().then_some(script)
@@ -131,7 +133,7 @@ fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     };
     let locked: Vec<&str> = args.iter().copied().chain(["--locked"]).collect();
     if let Err(error) = install(&locked) {
-        say(&format!("{error}; retrying {} without --locked", args[0]));
+        print_status(&format!("{error}; retrying {} without --locked", args[0]));
         install(args).with_context(|| format!("cargo install {}", args.join(" ")))?;
     }
     sh.remove_path(built)?;
@@ -175,6 +177,6 @@ pub fn which(name: &str) -> Option<PathBuf> {
     dirs.chain([cargo_home().join("bin")]).map(|dir| dir.join(name)).find(|file| file.is_file())
 }
 
-pub fn say(what: &str) {
+pub fn print_status(what: &str) {
     eprintln!("\x1b[1m==> {what}\x1b[0m");
 }

@@ -23,7 +23,7 @@ const SEEDS: u64 = 300;
 const SEEDS_BESIDE_TEST: u64 = 10;
 
 /// Number of bugs tested in parallel.
-const HUNTERS: usize = 2;
+const WORKERS: usize = 2;
 
 /// Bugs that the fuzzer does not detect yet, each with the core test that does and the reason the fuzzer misses it.
 const BY_TEST: &[(&str, &str, &str)] = &[
@@ -158,9 +158,9 @@ struct Bug {
 }
 
 /// The check that detected a bug, or `None` if it went undetected.
-type Caught = Option<By>;
+type Caught = Option<Detector>;
 
-enum By {
+enum Detector {
     /// The first seed that violated this invariant or failed this assertion.
     Fuzz {
         seed: String,
@@ -172,7 +172,7 @@ enum By {
     },
 }
 
-impl fmt::Display for By {
+impl fmt::Display for Detector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Fuzz { seed, what } => write!(f, "seed {seed}: {what}"),
@@ -190,11 +190,11 @@ pub fn zoo(names: &[String]) -> Result<()> {
         bail!("unknown bug {unknown}; choose from {}", known.join(", "));
     }
     let chosen: Vec<&Bug> = all.iter().filter(|bug| names.is_empty() || names.contains(&bug.name)).collect();
-    let hunts = hunt_all(&program, &chosen, SEEDS)?;
+    let hunts = detect_all(&program, &chosen, SEEDS)?;
     if names.is_empty() {
-        keep(&chosen, &hunts)?;
+        write_table(&chosen, &hunts)?;
     }
-    none_got_away(&chosen, &hunts)
+    ensure_all_detected(&chosen, &hunts)
 }
 
 /// The stage of `cargo xtask test`.
@@ -225,17 +225,17 @@ fn bugs(program: &Path) -> Result<Vec<Bug>> {
 }
 
 /// Tests the bugs in parallel and prints each result as it completes. Returns the results in the order of `bugs`.
-fn hunt_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> {
+fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> {
     let waiting = Mutex::new(bugs.iter().enumerate());
     let ended = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
-        for _ in 0..HUNTERS {
+        for _ in 0..WORKERS {
             scope.spawn(|| {
                 while let Some((at, bug)) = { waiting.lock().expect("no worker panics").next() } {
                     let begun = Instant::now();
-                    let caught = hunt(program, &bug.name, seeds);
+                    let caught = detect(program, &bug.name, seeds);
                     if let Ok(caught) = &caught {
-                        let by = caught.as_ref().map_or_else(|| "not detected".to_owned(), By::to_string);
+                        let by = caught.as_ref().map_or_else(|| "not detected".to_owned(), Detector::to_string);
                         println!("{:<28} {:>5.0} s  {by}", bug.name, begun.elapsed().as_secs_f64());
                     }
                     ended.lock().expect("no worker panics").push((at, caught));
@@ -249,13 +249,13 @@ fn hunt_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> {
 }
 
 /// Tries to detect a bug with the fuzzer, and then with the test listed for it.
-fn hunt(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
+fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
     let mut first = 1;
-    while let Some((seed, by)) = first_catch(program, Some(bug), first, seeds)? {
+    while let Some((seed, by)) = first_violation(program, Some(bug), first, seeds)? {
         // A seed that also violates an invariant without the bug does not count.
-        if first_catch(program, None, seed, seed)?.is_none() {
+        if first_violation(program, None, seed, seed)?.is_none() {
             return Ok(Some(by));
         }
         first = seed + 1;
@@ -267,35 +267,35 @@ fn hunt(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
         .arg(name)
         .env("LAB_BUG", bug);
     let printed = test.quiet().ignore_status().ignore_stderr().read()?;
-    Ok(printed.contains("1 failed").then_some(By::Test { name, why }))
+    Ok(printed.contains("1 failed").then_some(Detector::Test { name, why }))
 }
 
 /// Returns the first seed in the range that violates an invariant, and which one.
-fn first_catch(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Result<Option<(u64, By)>> {
+fn first_violation(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Result<Option<(u64, Detector)>> {
     let (sh, seeds, first) = (shell()?, (last + 1 - first).to_string(), first.to_string());
     let printed = cmd!(sh, "{program} zoo --seeds {seeds} --start {first}").envs(bug.map(|bug| ("LAB_BUG", bug)));
     let printed = printed.quiet().ignore_stderr().read()?;
     let cells: Vec<&str> = printed.split('\t').collect();
     let [seed, scenario, what, ..] = cells[..] else { return Ok(None) };
-    let by = By::Fuzz { seed: format!("{seed} in {scenario}"), what: what.into() };
+    let by = Detector::Fuzz { seed: format!("{seed} in {scenario}"), what: what.into() };
     Ok(Some((seed.parse()?, by)))
 }
 
 /// Rewrites the table in `docs/zoo.md`.
-fn keep(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
+fn write_table(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
     const HEAD: &str = "| Bug | What it does | Caught by |\n|---|---|---|\n";
     let path = crate::root().join("docs/zoo.md");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let (before, _) = text.split_once(HEAD).with_context(|| format!("{} has no table", path.display()))?;
     let mut text = format!("{before}{HEAD}");
     for (bug, caught) in bugs.iter().zip(hunts) {
-        let by = caught.as_ref().map_or_else(|| "**nobody**".to_owned(), By::to_string);
+        let by = caught.as_ref().map_or_else(|| "**nobody**".to_owned(), Detector::to_string);
         writeln!(text, "| {} | {}: {} | {by} |", bug.name, bug.of, bug.what)?;
     }
     std::fs::write(&path, text).with_context(|| path.display().to_string())
 }
 
-fn none_got_away(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
+fn ensure_all_detected(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
     let free: Vec<&str> = bugs.iter().zip(hunts).filter(|(_, by)| by.is_none()).map(|(b, _)| b.name.as_str()).collect();
     ensure!(free.is_empty(), "{} of {} bugs were not detected: {}", free.len(), bugs.len(), free.join(", "));
     println!("all {} bugs were detected", bugs.len());

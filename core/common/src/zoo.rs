@@ -257,7 +257,7 @@ bugs! {
 }
 
 /// Whether this build contains the injectable bugs.
-pub const IS_OPEN: bool = cfg!(feature = "zoo");
+pub const IS_ENABLED: bool = cfg!(feature = "zoo");
 
 /// Whether `bug` is enabled, which it never is in this build.
 #[cfg(not(feature = "zoo"))]

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use lab_storage::log::{
-    cleaner::work::{Work, Worked},
-    refusal::Refusal,
+    cleaner::work::{Work, WorkResult},
+    rejection::Rejection,
     validator::{RecordRules, ValidBatch, validate},
 };
 
@@ -24,9 +24,9 @@ pub enum Job {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobResult {
     /// The validation result of each batch.
-    Validated(Vec<Result<ValidBatch, Refusal>>),
+    Validated(Vec<Result<ValidBatch, Rejection>>),
     /// The result of a compaction step, or the reason that a batch could not be read.
-    Cleaned(Result<Worked, String>),
+    Cleaned(Result<WorkResult, String>),
 }
 
 impl Job {
@@ -34,7 +34,7 @@ impl Job {
     pub fn run(&self) -> JobResult {
         match self {
             Self::ValidateBatches { batches } => JobResult::Validated(
-                batches.iter().map(|(bytes, rules)| validate(bytes, rules).map_err(Refusal::from)).collect(),
+                batches.iter().map(|(bytes, rules)| validate(bytes, rules).map_err(Rejection::from)).collect(),
             ),
             Self::Clean(work) => JobResult::Cleaned(work.run()),
         }

@@ -15,7 +15,7 @@ pub use sections::{Assembly, Changes, Section, Update};
 
 use crate::{
     trace::Event,
-    view::{Action, Typed},
+    view::{Action, TerminalCommand},
 };
 use lab_common::id::EventId;
 
@@ -38,7 +38,7 @@ pub enum ServerMessage {
         /// `HOST:PORT,...` for Kafka clients.
         bootstrap: String,
         /// Features that a real cluster does not support. The page shows the reason in place of the control.
-        cannot: Vec<Cannot>,
+        cannot: Vec<UnsupportedFeature>,
     },
     /// The changed sections of the view. `at` and all other times use the supervisor's clock.
     Update(Box<Update>),
@@ -47,7 +47,7 @@ pub enum ServerMessage {
     /// The response to the action with this id. `error` is set if the action failed.
     Done { id: u64, error: Option<String> },
     /// The contents of this page's terminal, sent on every change.
-    Typed(Typed),
+    Typed(TerminalCommand),
     /// The response to [`Ask::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
     /// `len` is its full length.
     Frame { id: u64, frame: EventId, hex: String, len: u32 },
@@ -55,7 +55,7 @@ pub enum ServerMessage {
 
 /// A simulator feature that a real cluster does not support.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Cannot {
+pub struct UnsupportedFeature {
     /// "rewind", "power_loss", ...
     pub what: String,
     pub why: String,
@@ -67,12 +67,12 @@ pub struct ClientMessage {
     /// Chosen by the page and echoed in the response.
     pub id: u64,
     #[serde(flatten)]
-    pub ask: Ask,
+    pub ask: LiveRequest,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
-pub enum Ask {
+pub enum LiveRequest {
     /// Requests the bytes of a frame from a recent `Sent` event.
     Frame {
         frame: EventId,
@@ -105,9 +105,9 @@ mod tests {
     #[test]
     fn a_client_message_is_what_it_asks_with_an_id() {
         for (text, ask) in [
-            (r#"{"id":7,"action":"kill","node":1}"#, Ask::Act(Action::Kill { node: NodeId(1) })),
-            (r#"{"id":7,"frame":41}"#, Ask::Frame { frame: EventId(41) }),
-            (r#"{"id":7,"lesson":"isr"}"#, Ask::Lesson { lesson: "isr".into() }),
+            (r#"{"id":7,"action":"kill","node":1}"#, LiveRequest::Act(Action::Kill { node: NodeId(1) })),
+            (r#"{"id":7,"frame":41}"#, LiveRequest::Frame { frame: EventId(41) }),
+            (r#"{"id":7,"lesson":"isr"}"#, LiveRequest::Lesson { lesson: "isr".into() }),
         ] {
             let message = ClientMessage { id: 7, ask };
             assert_eq!(serde_json::from_str::<ClientMessage>(text).unwrap(), message);

@@ -57,7 +57,7 @@ impl Reply {
         let parts = response_parts::<R>(self.version, self.correlation_id, response);
         match self.envelope {
             None => parts,
-            Some(envelope) => seal(envelope, Some(Records::Parts(parts).bytes()), ErrorCode::None),
+            Some(envelope) => envelope_response(envelope, Some(Records::Parts(parts).bytes()), ErrorCode::None),
         }
     }
 
@@ -67,13 +67,13 @@ impl Reply {
     pub fn frame_not_controller<R: Request>(&self, response: &R::Response) -> Vec<Part> {
         match self.envelope {
             None => self.frame::<R>(response),
-            Some(envelope) => seal(envelope, None, ErrorCode::NotController),
+            Some(envelope) => envelope_response(envelope, None, ErrorCode::NotController),
         }
     }
 
     /// Encodes a response that rejects the envelope itself.
-    pub fn frame_refused(&self, error: ErrorCode) -> Vec<Part> {
-        seal(self.envelope.unwrap_or(self.correlation_id), None, error)
+    pub fn frame_envelope_error(&self, error: ErrorCode) -> Vec<Part> {
+        envelope_response(self.envelope.unwrap_or(self.correlation_id), None, error)
     }
 
     pub fn send(&self, ctx: &mut Ctx<'_>, parts: Vec<Part>) {
@@ -90,7 +90,7 @@ impl Reply {
     }
 }
 
-fn seal(correlation_id: i32, response_data: Option<Bytes>, error: ErrorCode) -> Vec<Part> {
+fn envelope_response(correlation_id: i32, response_data: Option<Bytes>, error: ErrorCode) -> Vec<Part> {
     let response = EnvelopeResponse { response_data, error_code: error.code() };
     response_parts::<EnvelopeRequest>(0, correlation_id, &response)
 }

@@ -2,12 +2,12 @@
 //! goals and golden traces are projections of it. Each event kind has a description ([`EventKind::text`]) and a
 //! reference to the Kafka code behind it ([`EventKind::rule`]).
 
+mod classify;
 mod leaders;
 mod names;
 mod payload;
 mod rule;
 mod settings;
-mod sort;
 mod text;
 
 pub use leaders::{Leading, leaders};
@@ -461,15 +461,15 @@ impl QuorumRole {
 /// The details of a partition leader election, as known to the controller that ran it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Elected {
-    pub claim: Claim,
-    pub occasion: Occasion,
+    pub claim: ElectionBasis,
+    pub occasion: ElectionTrigger,
 }
 
 /// The reason why a replica qualified as leader (KIP-966; Kafka: `PartitionChangeBuilder.electLeader`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
-pub enum Claim {
+pub enum ElectionBasis {
     /// The replica is in the ISR.
     Isr,
     /// No ISR member is available, and the replica is an eligible leader replica (ELR), so it has every committed
@@ -485,7 +485,7 @@ pub enum Claim {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
-pub enum Occasion {
+pub enum ElectionTrigger {
     /// A broker's session expired, or the broker requested fencing.
     Fenced,
     /// A broker hands over leadership in a controlled shutdown (KIP-631).

@@ -8,17 +8,17 @@ mod action;
 mod clients;
 mod records;
 mod reduce;
-mod typed;
+mod terminal;
 
 pub use self::{
     action::Action,
     clients::{
-        ApplicationPhase, ApplicationView, ClientView, ConnectedClient, ConsumerView, PoolView, ProducerView,
-        TransactionPhase, Who,
+        ApplicationPhase, ApplicationView, ClientIdentity, ClientView, ConnectedClient, ConsumerView, PoolView,
+        ProducerView, TransactionPhase,
     },
     records::PendingBatch,
     reduce::Headline,
-    typed::Typed,
+    terminal::TerminalCommand,
 };
 pub use crate::trace::{Payload, RecordPreview};
 
@@ -399,7 +399,7 @@ impl RecordView {
     }
 
     /// Sets the outcome of each transactional record in `tail` from its producer's next marker.
-    pub fn settle(tail: &mut [Self]) {
+    pub fn resolve_transactions(tail: &mut [Self]) {
         let mut ends: BTreeMap<i64, InTransaction> = BTreeMap::new();
         for record in tail.iter_mut().rev() {
             match record.transaction {

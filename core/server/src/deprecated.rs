@@ -7,8 +7,8 @@ use lab_protocol::wire::{batch::Batch, error::ErrorCode, primitive::DecodeError}
 use lab_runtime::seam::{Ctx, Input};
 
 use crate::{
-    coordinator::{Append, CoordinatorRecord, Within},
-    group::{GroupCoordinator, Shard, Then, record::GroupRecord},
+    coordinator::{Append, CoordinatorRecord, WriteKind},
+    group::{Continuation, GroupCoordinator, Shard, record::GroupRecord},
     metadata::image::MetadataImage,
     replica::{manager::ReplicaManager, session::Sessions},
 };
@@ -55,13 +55,20 @@ impl GroupCoordinator {
         self.runtime.replay(ctx, &MetadataImage::default(), partition, batches, end);
     }
 
-    pub fn appended(&mut self, ctx: &mut Ctx, partition: i32, records: &[GroupRecord], end: Option<i64>, then: Then) {
-        let append = Append { partition, records: records.to_vec(), within: Within::Nothing, then, cause: None };
+    pub fn appended(
+        &mut self,
+        ctx: &mut Ctx,
+        partition: i32,
+        records: &[GroupRecord],
+        end: Option<i64>,
+        then: Continuation,
+    ) {
+        let append = Append { partition, records: records.to_vec(), within: WriteKind::Nothing, then, cause: None };
         self.runtime.appended(ctx, &MetadataImage::default(), append, Ok(end));
     }
 
-    pub fn append_failed(&mut self, ctx: &mut Ctx, partition: i32, then: Then, error: ErrorCode) {
-        let append = Append { partition, records: Vec::new(), within: Within::Nothing, then, cause: None };
+    pub fn append_failed(&mut self, ctx: &mut Ctx, partition: i32, then: Continuation, error: ErrorCode) {
+        let append = Append { partition, records: Vec::new(), within: WriteKind::Nothing, then, cause: None };
         self.runtime.appended(ctx, &MetadataImage::default(), append, Err(error));
     }
 
@@ -70,7 +77,7 @@ impl GroupCoordinator {
     }
 
     pub fn reached(&mut self, ctx: &mut Ctx, partition: i32, high_watermark: i64) {
-        self.runtime.reached(ctx, &MetadataImage::default(), partition, high_watermark);
+        self.runtime.update_high_watermark(ctx, &MetadataImage::default(), partition, high_watermark);
     }
 
     pub fn topic_deleted(&mut self, ctx: &mut Ctx, topic: &str, topic_id: Uuid) {

@@ -1,7 +1,7 @@
 //! The runnable programs: `Program` holds the configuration to start one, and `Process` is a running instance.
 
 #[cfg(test)]
-pub mod toy;
+pub mod test_machine;
 
 use serde::{Deserialize, Serialize};
 
@@ -74,7 +74,7 @@ impl Program {
             Self::Admin(config) => Process::Admin(Box::new(Admin::start(*config, ctx))),
             Self::Tool(config) => Process::Tool(Box::new(Tool::start(*config, ctx))),
             #[cfg(test)]
-            Self::Toy(id) => Process::Toy(Box::new(toy::Toy::start(id, ctx))),
+            Self::Toy(id) => Process::Toy(Box::new(test_machine::Toy::start(id, ctx))),
         })
     }
 }
@@ -100,7 +100,7 @@ pub enum Process {
     Admin(Box<Admin>),
     Tool(Box<Tool>),
     #[cfg(test)]
-    Toy(Box<toy::Toy>),
+    Toy(Box<test_machine::Toy>),
 }
 
 impl Process {

@@ -30,14 +30,14 @@ pub mod placement {
 
 #[deprecated(since = "0.2.0", note = "use `coordinator::timers` and `group::timer`")]
 pub mod timers {
-    pub use crate::group::timer::What;
+    pub use crate::group::timer::GroupTimerKind;
     use crate::{coordinator::timers, group::timer::GroupTimer, id::EventId, seam::Time};
 
     #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub struct TimerKey {
         pub partition: i32,
         pub group: String,
-        pub what: What,
+        pub what: GroupTimerKind,
     }
 
     #[derive(Clone, Debug, Default)]
@@ -66,7 +66,10 @@ pub mod timers {
         }
 
         pub fn session_ends(&self, partition: i32, group: &str, member: &str) -> Option<Time> {
-            self.0.when(partition, &GroupTimer { group: group.into(), what: What::Session { member: member.into() } })
+            self.0.when(
+                partition,
+                &GroupTimer { group: group.into(), what: GroupTimerKind::Session { member: member.into() } },
+            )
         }
     }
 }

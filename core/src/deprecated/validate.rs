@@ -5,13 +5,13 @@ use serde::{Deserialize, Serialize};
 
 use super::batch::unrestricted;
 use crate::{
-    log::{self, LogConfig, refusal, validator::validate},
+    log::{self, LogConfig, rejection, validator::validate},
     replica::settings::Settings,
     wire::{batch::Batch, error::ErrorCode},
 };
 
-#[deprecated(since = "0.2.0", note = "use `log::refusal::Refusal`")]
-pub type Refusal = refusal::Refusal;
+#[deprecated(since = "0.2.0", note = "use `log::rejection::Refusal`")]
+pub type Refusal = rejection::Rejection;
 
 #[deprecated(since = "0.2.0", note = "use `log::RecordRules`")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,9 +35,9 @@ impl RecordRules {
     }
 }
 
-#[deprecated(since = "0.2.0", note = "use `log::refusal::the_batch`")]
+#[deprecated(since = "0.2.0", note = "use `log::rejection::the_batch`")]
 pub fn the_batch(records: &Bytes, version: i16) -> Result<Batch, Refusal> {
-    let batch = Batch::parse(&refusal::the_batch(records, version)?);
+    let batch = Batch::parse(&rejection::single_batch(records, version)?);
     batch.map_err(|error| Refusal::new(ErrorCode::CorruptMessage, error.to_string()))
 }
 

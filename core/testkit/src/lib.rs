@@ -6,12 +6,12 @@ pub mod random;
 
 /// Runs every file in `core/testdata/FOLDER` with a fresh handler from `new_story` (see [`files::compare`]). The
 /// handler receives one command at a time and returns its output, which may be empty.
-pub fn play<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
-    files::compare(folder, |text| Ok(tell(text, new_story())));
+pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
+    files::compare(folder, |text| Ok(run_script(text, new_story())));
 }
 
 /// Returns `text` with each block's output regenerated. Lines that start with `#` are comments.
-fn tell(text: &str, mut story: impl FnMut(&str) -> String) -> String {
+fn run_script(text: &str, mut story: impl FnMut(&str) -> String) -> String {
     let mut told = String::new();
     for block in text.split("\n\n") {
         let block = block.trim_matches('\n');
@@ -34,9 +34,9 @@ fn tell(text: &str, mut story: impl FnMut(&str) -> String) -> String {
 }
 
 /// The arguments of a command: `key=value` pairs or plain words.
-pub struct Words<'a>(pub Vec<&'a str>);
+pub struct CommandArgs<'a>(pub Vec<&'a str>);
 
-impl<'a> Words<'a> {
+impl<'a> CommandArgs<'a> {
     /// Splits a command into its verb and arguments.
     pub fn of(command: &'a str) -> (&'a str, Self) {
         let mut words = command.split_whitespace();

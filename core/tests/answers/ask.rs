@@ -18,7 +18,7 @@ use std::fmt::Write as _;
 
 use lab_core::{
     id::{NodeId, Uuid},
-    sim::Answer,
+    sim::ExternalResponse,
     wire::{
         api::ApiKey,
         header::ResponseHeader,
@@ -28,16 +28,16 @@ use lab_core::{
 };
 
 use super::{
-    Asker, CONTROLLER, Words,
+    CONTROLLER, CommandArgs, TestClient,
     fields::{Tree, unescaped},
-    request::Out,
-    response::Shown,
+    request::RequestEncoder,
+    response::ResponsePrinter,
 };
 
-impl Asker {
+impl TestClient {
     pub fn ask_fields(&mut self, line: &str) -> String {
         let (head, body) = line.split_at(line.find('{').expect("{fields}"));
-        let words = Words(head.split_whitespace().collect());
+        let words = CommandArgs(head.split_whitespace().collect());
         let asked = if words.0[0] == "ask-controller" { CONTROLLER } else { self.asked };
         let key = ApiKey::ALL.iter().find(|key| key.name() == words.0[1]).expect("an API of Kafka's");
         let versions = words.0[2].strip_prefix('v').expect("v and a version, or two");
@@ -60,7 +60,7 @@ impl Asker {
         printed.trim_end().to_owned()
     }
 
-    fn ask_once(&mut self, asked: NodeId, key: ApiKey, version: i16, words: &Words<'_>, tree: &Tree) -> String {
+    fn ask_once(&mut self, asked: NodeId, key: ApiKey, version: i16, words: &CommandArgs<'_>, tree: &Tree) -> String {
         let schema = key.request_schema().expect("an API that the lab can read and write");
         let mut frame = Writer::new();
         frame.i16(key.code());
@@ -77,17 +77,19 @@ impl Asker {
         if key.request_header_version(version) >= 2 {
             frame.uvarint(0);
         }
-        let mut out = Out { version, frame, asker: self };
+        let mut out = RequestEncoder { version, frame, asker: self };
         out.fields(schema, schema.flexible.contains(version), tree);
         let mut frame = out.frame.into_bytes().to_vec();
         frame.resize((frame.len() + words.number("trailing", 0)).saturating_sub(words.number("cut", 0)), 0);
-        match self.cluster.ask(asked, frame.into(), self.who) {
-            Answer::Frame(_) | Answer::Nothing if words.flag("unanswered") => "not answered by Kafka".into(),
-            Answer::Frame(bytes) => {
+        match self.cluster.request(asked, frame.into(), self.who) {
+            ExternalResponse::Frame(_) | ExternalResponse::Nothing if words.flag("unanswered") => {
+                "not answered by Kafka".into()
+            }
+            ExternalResponse::Frame(bytes) => {
                 let schema = key.response_schema().expect("an API that the lab can read and write");
                 let mut left = Reader::new(&bytes);
                 ResponseHeader::decode(key.response_header_version(version), &mut left).expect("a header");
-                let mut read = Shown {
+                let mut read = ResponsePrinter {
                     version,
                     left,
                     sorted: words.flag("sorted"),
@@ -99,14 +101,14 @@ impl Asker {
                 let left = read.left.remaining();
                 if left == 0 { said } else { format!("{said} and {left} bytes more") }
             }
-            Answer::Closed => "the connection is closed".into(),
-            Answer::Refused => "no connection is accepted".into(),
-            Answer::Nothing => "no answer".into(),
+            ExternalResponse::Closed => "the connection is closed".into(),
+            ExternalResponse::Refused => "no connection is accepted".into(),
+            ExternalResponse::Nothing => "no answer".into(),
         }
     }
 
     /// Sends a request whose body is all zeros, which most APIs decode as empty.
-    pub fn key(&mut self, key: &str, words: &Words<'_>) -> String {
+    pub fn key(&mut self, key: &str, words: &CommandArgs<'_>) -> String {
         let number = |text: &str| text.parse::<i16>().expect("a number");
         let version = number(words.0[2].strip_prefix('v').expect("v and a number"));
         let mut frame = Writer::new();
@@ -114,15 +116,15 @@ impl Asker {
         frame.i16(version);
         frame.put(&[0; 80]);
         let asked = if words.flag("controller") { CONTROLLER } else { self.asked };
-        match self.cluster.ask(asked, frame.into_bytes(), self.who) {
-            Answer::Closed => "closed".into(),
-            Answer::Frame(_) => "answered".into(),
+        match self.cluster.request(asked, frame.into_bytes(), self.who) {
+            ExternalResponse::Closed => "closed".into(),
+            ExternalResponse::Frame(_) => "answered".into(),
             other => format!("{other:?}"),
         }
     }
 
     /// Returns a stable placeholder for a value that the cluster generated.
-    pub fn name_drawn(&mut self, letter: char, value: String) -> String {
+    pub fn placeholder_for(&mut self, letter: char, value: String) -> String {
         if let Some((name, _)) = self.drawn.iter().find(|(_, known)| *known == value) {
             return format!("${name}");
         }

@@ -1,6 +1,6 @@
 //! The version-independent field values of an `ask` command.
 
-use super::Asker;
+use super::TestClient;
 
 #[derive(Clone, Debug)]
 pub enum Tree {
@@ -13,7 +13,7 @@ pub enum Tree {
 
 impl Tree {
     /// Parses the fields, querying the cluster for topic IDs.
-    pub fn parse(text: &str, asker: &mut Asker) -> Self {
+    pub fn parse(text: &str, asker: &mut TestClient) -> Self {
         Parser { text: text.as_bytes(), at: 0, asker }.whole()
     }
 }
@@ -56,7 +56,7 @@ pub fn unescaped(text: &str) -> Vec<u8> {
 struct Parser<'a> {
     text: &'a [u8],
     at: usize,
-    asker: &'a mut Asker,
+    asker: &'a mut TestClient,
 }
 
 impl Parser<'_> {

@@ -32,25 +32,25 @@ use lab_core::{
     },
 };
 
-use super::{Asker, Words, name_of, split};
+use super::{CommandArgs, TestClient, name_of, split};
 
-type Said = Result<String, String>;
+type CommandResult = Result<String, String>;
 
-fn text(words: &Words<'_>, name: &str) -> Option<String> {
+fn text(words: &CommandArgs<'_>, name: &str) -> Option<String> {
     words.get(name).map(|text| if text == "none" { String::new() } else { text.into() })
 }
 
-fn group_id(words: &Words<'_>) -> String {
+fn group_id(words: &CommandArgs<'_>) -> String {
     text(words, "group").unwrap_or_else(|| "g".into())
 }
 
 /// Returns the groups of a batched request: `group=g,h`.
-fn group_ids(words: &Words<'_>) -> Vec<String> {
+fn group_ids(words: &CommandArgs<'_>) -> Vec<String> {
     group_id(words).split(',').map(String::from).collect()
 }
 
 /// Parses partitions, with an offset (`t-0=5`) or without (`t-0`).
-fn parts(words: &Words<'_>) -> Vec<(String, i32, i64)> {
+fn parts(words: &CommandArgs<'_>) -> Vec<(String, i32, i64)> {
     let all = words.0.iter().skip(1).map(|word| word.split_once('=').unwrap_or((word, "-1")));
     let parts = all.filter(|(name, _)| name.rsplit_once('-').is_some_and(|(_, index)| index.parse::<i32>().is_ok()));
     parts
@@ -88,9 +88,9 @@ fn assignment() -> Bytes {
     consumer_protocol::encode(&ConsumerProtocolAssignment { assigned_partitions, user_data: None })
 }
 
-impl Asker {
+impl TestClient {
     /// Runs a group command, or returns `None` if `verb` is not one.
-    pub fn group(&mut self, verb: &str, name: &str, words: &Words<'_>) -> Option<Said> {
+    pub fn group(&mut self, verb: &str, name: &str, words: &CommandArgs<'_>) -> Option<CommandResult> {
         let said = match verb {
             "coordinator" => return Some(self.coordinator(name)),
             "join" => self.join(name, words),
@@ -112,22 +112,22 @@ impl Asker {
         Some(Ok(format!("{}\n{state}", said.unwrap_or_else(|why| why))))
     }
 
-    fn member(&self, name: &str, words: &Words<'_>) -> (String, i32) {
+    fn member(&self, name: &str, words: &CommandArgs<'_>) -> (String, i32) {
         let own = self.members.get(name).cloned().unwrap_or((String::new(), -1));
         let other = text(words, "member").map(|other| self.members.get(&other).map_or(other, |(id, _)| id.clone()));
         (other.unwrap_or(own.0), words.number("generation", own.1))
     }
 
     /// Waits until the group's coordinator is ready.
-    fn coordinator(&mut self, group: &str) -> Said {
+    fn coordinator(&mut self, group: &str) -> CommandResult {
         for _ in 0..200 {
             let request = FindCoordinatorRequest { coordinator_keys: vec![group.into()], ..Default::default() };
-            let found = self.ask(4, &request)?.coordinators.remove(0);
+            let found = self.request(4, &request)?.coordinators.remove(0);
             if found.error_code == 0 {
                 self.asked = NodeId(found.node_id);
             }
             let request = DescribeGroupsRequest { groups: vec![group.into()], ..Default::default() };
-            let served = self.ask(5, &request)?.groups[0].error_code;
+            let served = self.request(5, &request)?.groups[0].error_code;
             if found.error_code == 0 && served == 0 {
                 return Ok("NONE".into());
             }
@@ -137,9 +137,9 @@ impl Asker {
     }
 
     /// Returns the group's externally visible state.
-    fn state(&mut self, group: &str) -> Said {
+    fn state(&mut self, group: &str) -> CommandResult {
         let request = DescribeGroupsRequest { groups: vec![group.into()], ..Default::default() };
-        let described = self.ask(5, &request)?.groups.remove(0);
+        let described = self.request(5, &request)?.groups.remove(0);
         if described.error_code != 0 {
             return Ok(format!("  {}", name_of(described.error_code)));
         }
@@ -152,7 +152,7 @@ impl Asker {
         Ok(format!("  {} {protocol}, {} members{members}; {offsets}", described.group_state, described.members.len()))
     }
 
-    fn join(&mut self, name: &str, words: &Words<'_>) -> Said {
+    fn join(&mut self, name: &str, words: &CommandArgs<'_>) -> CommandResult {
         let version = words.number("version", 9);
         let (member_id, _) = self.member(name, words);
         let protocols = words.get("protocols").unwrap_or("range");
@@ -170,7 +170,7 @@ impl Asker {
             protocols: protocols.split(',').filter(|p| *p != "none").map(protocol).collect(),
             reason: None,
         };
-        let r = self.ask(version, &request)?;
+        let r = self.request(version, &request)?;
         let is_id = !r.member_id.is_empty() && r.member_id != request.member_id;
         if r.error_code == 0 || r.error_code == ErrorCode::MemberIdRequired.code() {
             self.members.insert(name.into(), (r.member_id.clone(), r.generation_id));
@@ -186,7 +186,7 @@ impl Asker {
         Ok(format!("NONE, generation {generation}, {protocol}, {leads} {members} members{skip}"))
     }
 
-    fn sync(&mut self, name: &str, words: &Words<'_>) -> Said {
+    fn sync(&mut self, name: &str, words: &CommandArgs<'_>) -> CommandResult {
         let (member_id, generation_id) = self.member(name, words);
         let given = words.get("assign").into_iter().flat_map(|all| all.split(','));
         let given = given.map(|text| {
@@ -207,18 +207,18 @@ impl Asker {
             protocol_type: named("type", "consumer"),
             protocol_name: named("protocol", "range"),
         };
-        let r = self.ask(words.number("version", 5), &request)?;
+        let r = self.request(words.number("version", 5), &request)?;
         Ok(if r.error_code == 0 { format!("NONE, {} bytes", r.assignment.len()) } else { name_of(r.error_code) })
     }
 
-    fn heartbeat(&mut self, name: &str, words: &Words<'_>) -> Said {
+    fn heartbeat(&mut self, name: &str, words: &CommandArgs<'_>) -> CommandResult {
         let (member_id, generation_id) = self.member(name, words);
         let group_instance_id = text(words, "instance");
         let request = HeartbeatRequest { group_id: group_id(words), generation_id, member_id, group_instance_id };
-        Ok(name_of(self.ask(words.number("version", 4), &request)?.error_code))
+        Ok(name_of(self.request(words.number("version", 4), &request)?.error_code))
     }
 
-    fn leave(&mut self, name: &str, words: &Words<'_>) -> Said {
+    fn leave(&mut self, name: &str, words: &CommandArgs<'_>) -> CommandResult {
         let version = words.number("version", 5);
         let (member_id, _) = self.member(name, words);
         let mut request = LeaveGroupRequest { group_id: group_id(words), ..Default::default() };
@@ -228,12 +228,12 @@ impl Asker {
         } else {
             request.member_id = member_id;
         }
-        let r = self.ask(version, &request)?;
+        let r = self.request(version, &request)?;
         let each: Vec<String> = r.members.iter().map(|m| name_of(m.error_code)).collect();
         Ok(format!("{} {}", name_of(r.error_code), each.join(" ")).trim_end().into())
     }
 
-    fn offset_commit(&mut self, name: &str, words: &Words<'_>) -> Said {
+    fn offset_commit(&mut self, name: &str, words: &CommandArgs<'_>) -> CommandResult {
         let (member_id, generation_id_or_member_epoch) = self.member(name, words);
         let metadata = words.get("metadata").map(|length| "m".repeat(length.parse().expect("a length")));
         let version = words.number("version", 9);
@@ -256,17 +256,17 @@ impl Asker {
             retention_time_ms: words.number("retention", -1),
             topics,
         };
-        let r = self.ask(version, &request)?;
+        let r = self.request(version, &request)?;
         let each =
             r.topics.iter().flat_map(|t| t.partitions.iter().map(|p| (&t.name, p.partition_index, p.error_code)));
         Ok(listed(each))
     }
 
     /// Returns the group's committed offsets, for the partitions in `of` or else for all.
-    fn committed(&mut self, group: &str, of: Option<Vec<OffsetFetchRequestTopics>>) -> Said {
+    fn committed(&mut self, group: &str, of: Option<Vec<OffsetFetchRequestTopics>>) -> CommandResult {
         let asked = OffsetFetchRequestGroup { group_id: group.into(), topics: of, ..Default::default() };
         let request = OffsetFetchRequest { groups: vec![asked], ..Default::default() };
-        let r = self.ask(9, &request)?.groups.remove(0);
+        let r = self.request(9, &request)?.groups.remove(0);
         if r.error_code != 0 {
             return Ok(name_of(r.error_code));
         }
@@ -285,7 +285,7 @@ impl Asker {
         Ok(if all.is_empty() { "no offsets".into() } else { all.join(", ") })
     }
 
-    fn offset_fetch(&mut self, words: &Words<'_>) -> Said {
+    fn offset_fetch(&mut self, words: &CommandArgs<'_>) -> CommandResult {
         let topic =
             |(name, index, _)| OffsetFetchRequestTopics { name, partition_indexes: vec![index], ..Default::default() };
         let topics: Vec<_> = parts(words).into_iter().map(topic).collect();
@@ -306,39 +306,39 @@ impl Asker {
             request.group_id = group_id(words);
             request.topics = Some(topics.into_iter().map(old).collect());
         }
-        Ok(name_of(self.ask(version, &request)?.error_code))
+        Ok(name_of(self.request(version, &request)?.error_code))
     }
 
-    fn offset_delete(&mut self, words: &Words<'_>) -> Said {
+    fn offset_delete(&mut self, words: &CommandArgs<'_>) -> CommandResult {
         let topic = |(name, partition_index, _)| OffsetDeleteRequestTopic {
             name,
             partitions: vec![OffsetDeleteRequestPartition { partition_index }],
         };
         let topics = parts(words).into_iter().map(topic).collect();
-        let r = self.ask(0, &OffsetDeleteRequest { group_id: group_id(words), topics })?;
+        let r = self.request(0, &OffsetDeleteRequest { group_id: group_id(words), topics })?;
         let each =
             r.topics.iter().flat_map(|t| t.partitions.iter().map(|p| (&t.name, p.partition_index, p.error_code)));
         Ok(format!("{} {}", name_of(r.error_code), listed(each)).trim_end().into())
     }
 
-    fn describe(&mut self, words: &Words<'_>) -> Said {
+    fn describe(&mut self, words: &CommandArgs<'_>) -> CommandResult {
         let request = DescribeGroupsRequest { groups: group_ids(words), ..Default::default() };
-        let r = self.ask(words.number("version", 5), &request)?.groups.remove(0);
+        let r = self.request(words.number("version", 5), &request)?.groups.remove(0);
         Ok(format!("{}, {}", name_of(r.error_code), r.group_state))
     }
 
-    fn list(&mut self, words: &Words<'_>) -> Said {
+    fn list(&mut self, words: &CommandArgs<'_>) -> CommandResult {
         let list = |name| text(words, name).into_iter().collect();
         let request = ListGroupsRequest { states_filter: list("state"), types_filter: list("type") };
-        let r = self.ask(words.number("version", 5), &request)?;
+        let r = self.request(words.number("version", 5), &request)?;
         let mut groups: Vec<String> =
             r.groups.iter().map(|g| format!(", {} {} {}", g.group_id, g.group_state, g.group_type)).collect();
         groups.sort();
         Ok(format!("{}{}", name_of(r.error_code), groups.concat()))
     }
 
-    fn delete_group(&mut self, words: &Words<'_>) -> Said {
-        let r = self.ask(words.number("version", 2), &DeleteGroupsRequest { groups_names: group_ids(words) })?;
+    fn delete_group(&mut self, words: &CommandArgs<'_>) -> CommandResult {
+        let r = self.request(words.number("version", 2), &DeleteGroupsRequest { groups_names: group_ids(words) })?;
         Ok(name_of(r.results[0].error_code))
     }
 }

@@ -23,10 +23,10 @@ use lab_core::{
     },
 };
 
-use super::{Asker, Words, name_of, split};
+use super::{CommandArgs, TestClient, name_of, split};
 
-impl Asker {
-    pub fn create(&mut self, topic: &str, words: &Words<'_>) -> Result<String, String> {
+impl TestClient {
+    pub fn create(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let configs = words.others(&["partitions", "rf", "name"]);
         let topic = CreatableTopic {
             name: words.get("name").map_or(topic.into(), |length| "x".repeat(length.parse().expect("a length"))),
@@ -40,9 +40,9 @@ impl Asker {
         };
         let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 5000, validate_only: false };
         let name = request.topics[0].name.clone();
-        let error = self.ask(7, &request)?.topics[0].error_code;
+        let error = self.request(7, &request)?.topics[0].error_code;
         // The broker learns of the topic shortly after the controller creates it.
-        let begins = Words(vec!["timestamp=-2"]);
+        let begins = CommandArgs(vec!["timestamp=-2"]);
         for _ in 0..if error == 0 { 100 } else { 1 } {
             self.cluster.wait_ms(50);
             if self.offsets(&format!("{name}-0"), &begins)?.starts_with("NONE") {
@@ -54,25 +54,25 @@ impl Asker {
 
     pub fn delete(&mut self, topic: &str) -> Result<String, String> {
         let topics = vec![DeleteTopicState { name: Some(topic.into()), ..Default::default() }];
-        let response = self.ask(6, &DeleteTopicsRequest { topics, timeout_ms: 5000, ..Default::default() })?;
+        let response = self.request(6, &DeleteTopicsRequest { topics, timeout_ms: 5000, ..Default::default() })?;
         Ok(name_of(response.responses[0].error_code))
     }
 
-    pub fn partitions(&mut self, topic: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn partitions(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let topic = CreatePartitionsTopic { name: topic.into(), count: words.number("count", 1), assignments: None };
         let request = CreatePartitionsRequest { topics: vec![topic], timeout_ms: 5000, validate_only: false };
-        Ok(name_of(self.ask(3, &request)?.results[0].error_code))
+        Ok(name_of(self.request(3, &request)?.results[0].error_code))
     }
 
-    pub fn config(&mut self, topic: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn config(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let set = |(name, value)| AlterableConfig { name, config_operation: 0, value: Some(value) };
         let configs = words.others(&[]).into_iter().map(set).collect();
         let resource = AlterConfigsResource { resource_type: 2, resource_name: topic.into(), configs };
         let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
-        Ok(name_of(self.ask(1, &request)?.responses[0].error_code))
+        Ok(name_of(self.request(1, &request)?.responses[0].error_code))
     }
 
-    pub fn init(&mut self, name: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn init(&mut self, name: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let request = InitProducerIdRequest {
             transactional_id: words.get("txn").map(|id| id.trim_matches('"').into()),
             transaction_timeout_ms: words.number("timeout", 60_000),
@@ -81,13 +81,13 @@ impl Asker {
             ..Default::default()
         };
         let version = words.number("version", 4);
-        let mut response = self.ask(version, &request)?;
+        let mut response = self.request(version, &request)?;
         // A broker that has just started has no block of producer IDs yet.
         let loading = ErrorCode::CoordinatorLoadInProgress as i16;
         for _ in 0..100 {
             if response.error_code == loading {
                 self.cluster.wait_ms(50);
-                response = self.ask(version, &request)?;
+                response = self.request(version, &request)?;
             }
         }
         if response.error_code == 0 {
@@ -102,9 +102,9 @@ impl Asker {
         self.producers.get(pid).copied().unwrap_or_else(|| (pid.parse().expect("a name or a number"), 0))
     }
 
-    pub fn describe_cluster(&mut self, words: &Words<'_>) -> Result<String, String> {
+    pub fn describe_cluster(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let request = DescribeClusterRequest { endpoint_type: words.number("endpoint", 1), ..Default::default() };
-        let response = self.ask(1, &request)?;
+        let response = self.request(1, &request)?;
         Ok(format!("{}, {} brokers", name_of(response.error_code), response.brokers.len()))
     }
 
@@ -115,13 +115,13 @@ impl Asker {
             let (topic_name, partition_index) = split(partition);
             vec![TopicData { topic_name, partitions: vec![PartitionData { partition_index }] }]
         };
-        let response = self.ask(1, &DescribeQuorumRequest { topics })?;
+        let response = self.request(1, &DescribeQuorumRequest { topics })?;
         let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
         let partitions: Vec<String> = partitions.map(|partition| name_of(partition.error_code)).collect();
         Ok(format!("{}, partitions {partitions:?}", name_of(response.error_code)).replace('"', ""))
     }
 
-    pub fn produce(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn produce(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, index) = split(partition);
         let version = words.number("version", 9);
         let topic_id = if version >= 13 { self.topic_id(&name) } else { Uuid::ZERO };
@@ -140,7 +140,7 @@ impl Asker {
             timeout_ms: 1500,
             topic_data: vec![data],
         };
-        let response = self.ask(version, &request)?;
+        let response = self.request(version, &request)?;
         let part = &response.responses[0].partition_responses[0];
         let (offset, start) = (part.base_offset, part.log_start_offset);
         let bad: Vec<i32> = part.record_errors.iter().map(|e| e.batch_index).collect();
@@ -157,7 +157,7 @@ impl Asker {
             let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).expect("hexadecimal digits");
             return (0..digits.len()).step_by(2).map(byte).collect();
         }
-        let words = Words(text.split(',').collect());
+        let words = CommandArgs(text.split(',').collect());
         let (pid, epoch) = words.get("pid").map_or((-1, -1), |pid| self.producer(pid));
         let epoch = words.number("producer-epoch", epoch);
         let mut builder = BatchBuilder::new().producer(pid, epoch, words.number("seq", -1));
@@ -193,7 +193,7 @@ impl Asker {
         bytes
     }
 
-    pub fn fetch(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn fetch(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let version = words.number("version", 12);
         let topic_id = if version >= 13 { self.topic_id(&topic) } else { Uuid::ZERO };
@@ -214,7 +214,7 @@ impl Asker {
             topics: vec![FetchTopic { topic, topic_id, partitions: vec![asked] }],
             ..Default::default()
         };
-        let response = self.ask(version, &request)?;
+        let response = self.request(version, &request)?;
         let Some(topic) = response.responses.first() else {
             return Ok(format!("{} for all of it", name_of(response.error_code)));
         };
@@ -234,7 +234,7 @@ impl Asker {
 
     /// Shows the header of the batch stored at an offset, and its records if uncompressed. With the flag `attributes`,
     /// shows only the attributes.
-    pub fn stored(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn stored(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let fetch_offset = words.number("offset", 0);
         let asked = FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
@@ -244,7 +244,7 @@ impl Asker {
             topics: vec![FetchTopic { topic, partitions: vec![asked], ..Default::default() }],
             ..Default::default()
         };
-        let response = self.ask(12, &request)?;
+        let response = self.request(12, &request)?;
         let records = response.responses[0].partitions[0].records.bytes();
         let batch = lab_core::wire::batch::batches(&records).find_map(Result::ok).ok_or("nothing")?;
         let h = &batch.header;
@@ -266,7 +266,7 @@ impl Asker {
         ))
     }
 
-    pub fn offsets(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn offsets(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, partition_index) = split(partition);
         let asked = ListOffsetsPartition {
             partition_index,
@@ -275,13 +275,13 @@ impl Asker {
         };
         let topics = vec![ListOffsetsTopic { name, partitions: vec![asked] }];
         let request = ListOffsetsRequest { replica_id: -1, topics, ..Default::default() };
-        let response = self.ask(words.number("version", 7), &request)?;
+        let response = self.request(words.number("version", 7), &request)?;
         let p = &response.topics[0].partitions[0];
         let (time, offset, epoch) = (p.timestamp, p.offset, p.leader_epoch);
         Ok(format!("{}, offset {offset}, timestamp {time}, epoch {epoch}", name_of(p.error_code)))
     }
 
-    pub fn epoch_end(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn epoch_end(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let asked = OffsetForLeaderPartition {
             partition,
@@ -290,26 +290,27 @@ impl Asker {
         };
         let topics = vec![OffsetForLeaderTopic { topic, partitions: vec![asked] }];
         let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };
-        let response = self.ask(4, &request)?;
+        let response = self.request(4, &request)?;
         let p = &response.topics[0].partitions[0];
         Ok(format!("{}, epoch {} ends at {}", name_of(p.error_code), p.leader_epoch, p.end_offset))
     }
 
-    pub fn delete_records(&mut self, partition: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn delete_records(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (name, partition_index) = split(partition);
         let asked = DeleteRecordsPartition { partition_index, offset: words.number("offset", -1) };
         let topic = DeleteRecordsTopic { name, partitions: vec![asked] };
         let request = DeleteRecordsRequest { topics: vec![topic], timeout_ms: 1500 };
-        let response = self.ask(2, &request)?;
+        let response = self.request(2, &request)?;
         let part = &response.topics[0].partitions[0];
         Ok(format!("{}, low watermark {}", name_of(part.error_code), part.low_watermark))
     }
 
-    pub fn metadata(&mut self, topic: &str, words: &Words<'_>) -> Result<String, String> {
+    pub fn metadata(&mut self, topic: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let topic = MetadataRequestTopic { name: Some(topic.into()), ..Default::default() };
         let request = MetadataRequest { topics: Some(vec![topic]), ..Default::default() };
         let request = MetadataRequest { allow_auto_topic_creation: false, ..request };
-        let response = self.ask_trailing(words.number("version", 12), &request, words.number("trailing", 0))?;
+        let response =
+            self.request_with_trailing(words.number("version", 12), &request, words.number("trailing", 0))?;
         let topic = &response.topics[0];
         Ok(format!("{}, {} partitions", name_of(topic.error_code), topic.partitions.len()))
     }
@@ -319,7 +320,7 @@ impl Asker {
         let topic = MetadataRequestTopic { name: Some(topic.into()), ..Default::default() };
         let request =
             MetadataRequest { topics: Some(vec![topic]), allow_auto_topic_creation: false, ..Default::default() };
-        let id = self.ask(12, &request).expect("an answer").topics[0].topic_id;
+        let id = self.request(12, &request).expect("an answer").topics[0].topic_id;
         if id.is_zero() { Uuid([9; 16]) } else { id }
     }
 }

@@ -8,10 +8,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_core::sim::Answer;
+use lab_core::sim::ExternalResponse;
 use socket2::{Domain, Socket, Type};
 
-use super::Who;
+use super::Principal;
 
 pub struct Peer {
     address: String,
@@ -27,7 +27,7 @@ impl Peer {
         std::thread::sleep(Duration::from_millis(ms));
     }
 
-    pub fn ask(&self, frame: &Bytes, who: Who) -> Answer {
+    pub fn request(&self, frame: &Bytes, who: Principal) -> ExternalResponse {
         let from = SocketAddr::from((who.address(), 0));
         let address: SocketAddr = self.address.parse().expect("an address like 127.0.0.1:9092");
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None).expect("a socket");
@@ -42,10 +42,12 @@ impl Peer {
             Ok(()) => {
                 let mut bytes = vec![0; u32::from_be_bytes(length) as usize];
                 stream.read_exact(&mut bytes).expect("the whole answer");
-                Answer::Frame(bytes.into())
+                ExternalResponse::Frame(bytes.into())
             }
-            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => Answer::Nothing,
-            Err(_) => Answer::Closed,
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
+                ExternalResponse::Nothing
+            }
+            Err(_) => ExternalResponse::Closed,
         }
     }
 }

@@ -28,7 +28,7 @@ use lab_core::{
     },
 };
 
-use super::{Asker, Words, name_of, split};
+use super::{CommandArgs, TestClient, name_of, split};
 
 const OPTIONS: &[&str] = &["version", "timeout", "type", "cluster"];
 
@@ -36,7 +36,7 @@ fn ids(text: &str) -> Vec<i32> {
     text.split(',').filter(|id| !id.is_empty()).map(|id| id.parse().expect("an id")).collect()
 }
 
-fn said(code: i16, message: &Option<String>) -> String {
+fn format_error(code: i16, message: &Option<String>) -> String {
     message.as_ref().map_or_else(|| name_of(code), |message| format!("{}: {message}", name_of(code)))
 }
 
@@ -45,9 +45,9 @@ fn lines(top: String, parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().fold(top, |text, part| text + "\n" + &part)
 }
 
-impl Asker {
+impl TestClient {
     /// Runs a controller command, or returns `None` if `verb` is not one.
-    pub fn reassignments(&mut self, verb: &str, words: &Words<'_>) -> Option<Result<String, String>> {
+    pub fn reassignments(&mut self, verb: &str, words: &CommandArgs<'_>) -> Option<Result<String, String>> {
         Some(match verb {
             "place" => self.place(words),
             "replicas" => self.replicas(words),
@@ -62,7 +62,7 @@ impl Asker {
         })
     }
 
-    fn place(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn place(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let assignment = |(partition_index, replicas): (i32, &str)| CreatableReplicaAssignment {
             partition_index,
             broker_ids: ids(replicas),
@@ -76,16 +76,16 @@ impl Asker {
             configs: words.others(OPTIONS).into_iter().map(config).collect(),
         };
         let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 5000, validate_only: false };
-        let topic = &self.ask(7, &request)?.topics[0];
-        let answer = said(topic.error_code, &topic.error_message);
+        let topic = &self.request(7, &request)?.topics[0];
+        let answer = format_error(topic.error_code, &topic.error_message);
         self.cluster.wait_ms(1000);
         Ok(answer)
     }
 
-    fn replicas(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn replicas(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let topics = vec![TopicRequest { name: words.0[1].into() }];
         let request = DescribeTopicPartitionsRequest { topics, response_partition_limit: 100, cursor: None };
-        let response = self.ask(0, &request)?;
+        let response = self.request(0, &request)?;
         let topic = &response.topics[0];
         let partition = |p: &lab_core::wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition| {
             let mut isr = p.isr_nodes.clone();
@@ -96,7 +96,7 @@ impl Asker {
         Ok(lines(name_of(topic.error_code), topic.partitions.iter().map(partition)))
     }
 
-    fn elect(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn elect(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let topic_partitions = match words.0[2] {
             "all" => None,
             "none" => Some(Vec::new()),
@@ -116,18 +116,17 @@ impl Asker {
             topic_partitions,
             timeout_ms: words.number("timeout", 5000),
         };
-        let response = self.ask(words.number("version", 2), &request)?;
+        let response = self.request(words.number("version", 2), &request)?;
         self.cluster.wait_ms(500);
         let parts = response.replica_election_results.iter().flat_map(|t| {
-            t.partition_result
-                .iter()
-                .map(move |p| (t, p))
-                .map(|(t, p)| format!("{}-{} {}", t.topic, p.partition_id, said(p.error_code, &p.error_message)))
+            t.partition_result.iter().map(move |p| (t, p)).map(|(t, p)| {
+                format!("{}-{} {}", t.topic, p.partition_id, format_error(p.error_code, &p.error_message))
+            })
         });
         Ok(lines(name_of(response.error_code), parts))
     }
 
-    fn reassign(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn reassign(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let topics = words.others(OPTIONS).into_iter().map(|(partition, replicas)| {
             let (name, partition_index) = split(&partition);
             let replicas = (replicas != "null").then(|| ids(&replicas));
@@ -138,20 +137,19 @@ impl Asker {
             allow_replication_factor_change: !words.flag("same-factor"),
             topics: topics.collect(),
         };
-        let response = self.ask(words.number("version", 1), &request)?;
+        let response = self.request(words.number("version", 1), &request)?;
         // Allow time for the new replicas to catch up.
         self.cluster.wait_ms(3000);
         let parts = response.responses.iter().flat_map(|t| {
-            t.partitions
-                .iter()
-                .map(move |p| (t, p))
-                .map(|(t, p)| format!("{}-{} {}", t.name, p.partition_index, said(p.error_code, &p.error_message)))
+            t.partitions.iter().map(move |p| (t, p)).map(|(t, p)| {
+                format!("{}-{} {}", t.name, p.partition_index, format_error(p.error_code, &p.error_message))
+            })
         });
-        let top = said(response.error_code, &response.error_message);
+        let top = format_error(response.error_code, &response.error_message);
         Ok(lines(format!("{top}, factor may change: {}", response.allow_replication_factor_change), parts))
     }
 
-    fn list_reassignments(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn list_reassignments(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let topics = match words.0[1] {
             "all" => None,
             "none" => Some(Vec::new()),
@@ -167,17 +165,17 @@ impl Asker {
             ),
         };
         let request = ListPartitionReassignmentsRequest { timeout_ms: words.number("timeout", 5000), topics };
-        let response = self.ask(0, &request)?;
+        let response = self.request(0, &request)?;
         let parts = response.topics.iter().flat_map(|t| {
             t.partitions.iter().map(move |p| (t, p)).map(|(t, p)| {
                 let (index, adding, removing) = (p.partition_index, &p.adding_replicas, &p.removing_replicas);
                 format!("{}-{index} on {:?} adding {adding:?} removing {removing:?}", t.name, p.replicas)
             })
         });
-        Ok(lines(said(response.error_code, &response.error_message), parts))
+        Ok(lines(format_error(response.error_code, &response.error_message), parts))
     }
 
-    fn feature(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn feature(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let version = words.number("version", 1);
         let upgrade_type = if version == 0 { 1 } else { words.number("type", 1) };
         let update = |(feature, level): (String, String)| FeatureUpdateKey {
@@ -191,19 +189,20 @@ impl Asker {
             feature_updates: words.others(OPTIONS).into_iter().map(update).collect(),
             validate_only: words.flag("validate"),
         };
-        let response = self.ask(version, &request)?;
-        let parts = response.results.iter().map(|r| format!("{} {}", r.feature, said(r.error_code, &r.error_message)));
+        let response = self.request(version, &request)?;
+        let parts =
+            response.results.iter().map(|r| format!("{} {}", r.feature, format_error(r.error_code, &r.error_message)));
         // The message names the controller, whose ID differs between the lab and Kafka.
-        let top = said(response.error_code, &response.error_message).replace("controller 101", "controller 1");
+        let top = format_error(response.error_code, &response.error_message).replace("controller 101", "controller 1");
         Ok(lines(top, parts))
     }
 
-    fn unregister(&mut self, words: &Words<'_>) -> Result<String, String> {
-        let response = self.ask(0, &UnregisterBrokerRequest { broker_id: words.0[1].parse().expect("an id") })?;
-        Ok(said(response.error_code, &response.error_message))
+    fn unregister(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
+        let response = self.request(0, &UnregisterBrokerRequest { broker_id: words.0[1].parse().expect("an id") })?;
+        Ok(format_error(response.error_code, &response.error_message))
     }
 
-    fn add_voter(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn add_voter(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let listener = Listener { name: "CONTROLLER".into(), host: "127.0.0.1".into(), port: 9 };
         let request = AddRaftVoterRequest {
             cluster_id: words.get("cluster").map(Into::into),
@@ -213,21 +212,21 @@ impl Asker {
             listeners: if words.flag("no-listener") { Vec::new() } else { vec![listener] },
             ack_when_committed: true,
         };
-        let response = self.ask(words.number("version", 1), &request)?;
-        Ok(said(response.error_code, &response.error_message))
+        let response = self.request(words.number("version", 1), &request)?;
+        Ok(format_error(response.error_code, &response.error_message))
     }
 
-    fn remove_voter(&mut self, words: &Words<'_>) -> Result<String, String> {
+    fn remove_voter(&mut self, words: &CommandArgs<'_>) -> Result<String, String> {
         let request = RemoveRaftVoterRequest {
             cluster_id: words.get("cluster").map(Into::into),
             voter_id: words.0[1].parse().expect("an id"),
             voter_directory_id: directory(words),
         };
-        let response = self.ask(0, &request)?;
-        Ok(said(response.error_code, &response.error_message))
+        let response = self.request(0, &request)?;
+        Ok(format_error(response.error_code, &response.error_message))
     }
 }
 
-fn directory(words: &Words<'_>) -> Uuid {
+fn directory(words: &CommandArgs<'_>) -> Uuid {
     if words.flag("no-directory") { Uuid::ZERO } else { Uuid([7; 16]) }
 }

@@ -6,15 +6,15 @@ use lab_core::wire::{
     schema::{Field, Kind, Schema},
 };
 
-use super::{Asker, fields::Tree};
+use super::{TestClient, fields::Tree};
 
-pub struct Out<'a> {
+pub struct RequestEncoder<'a> {
     pub version: i16,
     pub frame: Writer,
-    pub asker: &'a Asker,
+    pub asker: &'a TestClient,
 }
 
-impl Out<'_> {
+impl RequestEncoder<'_> {
     pub fn fields(&mut self, schema: &Schema, flexible: bool, tree: &Tree) {
         let Tree::Fields(given) = tree else { panic!("fields of {}, not {tree:?}", schema.name) };
         for (name, _) in given {
@@ -29,7 +29,7 @@ impl Out<'_> {
             let value = find(field.name.trim_end_matches('_'));
             if field.tagged.contains(self.version) {
                 if let Some(value) = value {
-                    let mut out = Out { version: self.version, frame: Writer::new(), asker: self.asker };
+                    let mut out = RequestEncoder { version: self.version, frame: Writer::new(), asker: self.asker };
                     out.field(field, flexible, Some(value));
                     tagged.push((field.tag.expect("tagged"), out.frame.into_bytes()));
                 }

@@ -10,7 +10,7 @@ use lab_core::{
     },
 };
 
-use super::{Asker, name_of, request::parse_default};
+use super::{TestClient, name_of, request::parse_default};
 
 /// Fields that differ between clusters and are not under test.
 const HIDDEN: &[&str] = &[
@@ -24,9 +24,9 @@ const HIDDEN: &[&str] = &[
     "transaction_start_time_ms",
 ];
 
-const GOOD: &str = "an answer that can be read";
+const DECODABLE: &str = "an answer that can be read";
 
-pub struct Shown<'a> {
+pub struct ResponsePrinter<'a> {
     pub version: i16,
     pub left: Reader<'a>,
     pub sorted: bool,
@@ -34,10 +34,10 @@ pub struct Shown<'a> {
     pub messages: bool,
     /// Whether the response is from the controller, whose ID in the lab differs from that of Kafka's combined node.
     pub controller: bool,
-    pub asker: &'a mut Asker,
+    pub asker: &'a mut TestClient,
 }
 
-impl Shown<'_> {
+impl ResponsePrinter<'_> {
     pub fn fields(&mut self, schema: &Schema, flexible: bool) -> String {
         let mut shown = Vec::new();
         let version = self.version;
@@ -46,12 +46,12 @@ impl Shown<'_> {
             self.field(field, flexible, &mut shown);
         }
         if flexible {
-            for _ in 0..self.left.uvarint().expect(GOOD) {
-                let (tag, length) = (self.left.uvarint().expect(GOOD), self.left.uvarint().expect(GOOD));
+            for _ in 0..self.left.uvarint().expect(DECODABLE) {
+                let (tag, length) = (self.left.uvarint().expect(DECODABLE), self.left.uvarint().expect(DECODABLE));
                 let known = present.clone().find(|field| field.tag == Some(tag));
                 match known {
                     Some(field) => self.field(field, flexible, &mut shown),
-                    None => _ = self.left.take(length as usize).expect(GOOD),
+                    None => _ = self.left.take(length as usize).expect(DECODABLE),
                 }
             }
         }
@@ -82,49 +82,51 @@ impl Shown<'_> {
     fn value(&mut self, field: &Field, kind: &Kind, flexible: bool, nullable: bool) -> String {
         let format = Format { version: self.version, flexible };
         match kind {
-            Kind::Bool | Kind::Int8 => self.left.i8().expect(GOOD).to_string(),
-            Kind::Int16 => match self.left.i16().expect(GOOD) {
+            Kind::Bool | Kind::Int8 => self.left.i8().expect(DECODABLE).to_string(),
+            Kind::Int16 => match self.left.i16().expect(DECODABLE) {
                 code if field.name.contains("error_code") && code != 0 => name_of(code),
                 number => number.to_string(),
             },
-            Kind::Uint16 => (self.left.i16().expect(GOOD) as u16).to_string(),
-            Kind::Int32 => match self.left.i32().expect(GOOD) {
-                id if field.name == "session_id" && id != 0 => self.asker.name_drawn('s', id.to_string()),
+            Kind::Uint16 => (self.left.i16().expect(DECODABLE) as u16).to_string(),
+            Kind::Int32 => match self.left.i32().expect(DECODABLE) {
+                id if field.name == "session_id" && id != 0 => self.asker.placeholder_for('s', id.to_string()),
                 number => number.to_string(),
             },
-            Kind::Uint32 => (self.left.i32().expect(GOOD) as u32).to_string(),
-            Kind::Int64 => match self.left.i64().expect(GOOD) {
+            Kind::Uint32 => (self.left.i32().expect(DECODABLE) as u32).to_string(),
+            Kind::Int64 => match self.left.i64().expect(DECODABLE) {
                 id if field.name == "producer_id" && id >= 0 => {
                     let known = self.asker.producers.iter().find(|(_, (pid, _))| *pid == id);
-                    known.map(|(name, _)| name.clone()).unwrap_or_else(|| self.asker.name_drawn('p', id.to_string()))
+                    known
+                        .map(|(name, _)| name.clone())
+                        .unwrap_or_else(|| self.asker.placeholder_for('p', id.to_string()))
                 }
                 number => number.to_string(),
             },
-            Kind::Float64 => f64::read(&mut self.left, format).expect(GOOD).to_string(),
-            Kind::Uuid => match Uuid::read(&mut self.left, format).expect(GOOD) {
+            Kind::Float64 => f64::read(&mut self.left, format).expect(DECODABLE).to_string(),
+            Kind::Uuid => match Uuid::read(&mut self.left, format).expect(DECODABLE) {
                 Uuid::ZERO => "@0".into(),
                 id => self.asker.topic_named(id),
             },
             Kind::String => {
-                let text = String::read_nullable(&mut self.left, format).expect(GOOD);
+                let text = String::read_nullable(&mut self.left, format).expect(DECODABLE);
                 let Some(text) = text else { return "null".into() };
                 let drawn = |name: &str| ["member_id", "leader"].contains(&name) && text.contains('-');
                 match field.name {
                     "error_message" | "batch_index_error_message" if !text.is_empty() && !self.messages => {
                         "said".into()
                     }
-                    "log_dir" => self.asker.name_drawn('d', text),
-                    name if drawn(name) => self.asker.name_drawn('m', text),
+                    "log_dir" => self.asker.placeholder_for('d', text),
+                    name if drawn(name) => self.asker.placeholder_for('m', text),
                     _ => format!("{text:?}"),
                 }
             }
             Kind::Bytes | Kind::Records => {
-                let bytes = Bytes::read_nullable(&mut self.left, format).expect(GOOD);
+                let bytes = Bytes::read_nullable(&mut self.left, format).expect(DECODABLE);
                 let Some(bytes) = bytes else { return "null".into() };
                 if matches!(kind, Kind::Records) { batches(&bytes) } else { format!("{:?}", bytes).split_off(1) }
             }
             Kind::Array(of) => {
-                let Some(count) = self.left.length(format).expect(GOOD) else { return "null".into() };
+                let Some(count) = self.left.length(format).expect(DECODABLE) else { return "null".into() };
                 let mut all: Vec<String> = (0..count).map(|_| self.value(field, of, flexible, false)).collect();
                 if self.sorted {
                     all.sort();
@@ -132,7 +134,7 @@ impl Shown<'_> {
                 format!("[{}]", all.join(", "))
             }
             Kind::Struct(schema) => {
-                if nullable && self.left.i8().expect(GOOD) < 0 {
+                if nullable && self.left.i8().expect(DECODABLE) < 0 {
                     return "null".into();
                 }
                 self.fields(schema, flexible)

@@ -8,19 +8,19 @@ use lab_core::{
     },
 };
 
-use super::Asker;
+use super::TestClient;
 
-impl Asker {
+impl TestClient {
     pub fn transactional(&mut self, id: &str) -> Result<String, String> {
         for _ in 0..200 {
             let request =
                 FindCoordinatorRequest { key_type: 1, coordinator_keys: vec![id.into()], ..Default::default() };
-            let found = self.ask(4, &request)?.coordinators.remove(0);
+            let found = self.request(4, &request)?.coordinators.remove(0);
             if found.error_code == 0 {
                 self.asked = NodeId(found.node_id);
             }
             let request = DescribeTransactionsRequest { transactional_ids: vec![id.into()] };
-            let served = ErrorCode::from_code(self.ask(0, &request)?.transaction_states[0].error_code);
+            let served = ErrorCode::from_code(self.request(0, &request)?.transaction_states[0].error_code);
             if found.error_code == 0 && matches!(served, ErrorCode::None | ErrorCode::TransactionalIdNotFound) {
                 return Ok("NONE".into());
             }

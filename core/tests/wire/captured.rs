@@ -9,7 +9,7 @@ use std::{
 
 use bytes::Bytes;
 use lab_core::wire::{
-    annotate::{What, annotate},
+    annotate::{FrameKind, annotate},
     api::ApiKey,
     header::{RequestHeader, ResponseHeader},
     message::Message,
@@ -38,12 +38,12 @@ fn frames_of_apache_kafka_are_read_and_written_as_they_were() {
 
 /// Parses `request` or `response API VERSION`, followed by lines of hexadecimal digits. Lines that start with `#` are
 /// comments.
-fn parse(command: &str) -> (What, Bytes) {
+fn parse(command: &str) -> (FrameKind, Bytes) {
     let mut lines = command.lines().filter(|line| !line.starts_with('#'));
     let words: Vec<&str> = lines.next().expect("a command").split(' ').collect();
     let what = match words[..] {
-        ["request"] => What::Request,
-        ["response", name, version] => What::Response {
+        ["request"] => FrameKind::Request,
+        ["response", name, version] => FrameKind::Response {
             api_key: *ApiKey::ALL.iter().find(|key| key.name() == name).expect("an API"),
             api_version: version.parse().expect("a version"),
         },
@@ -55,19 +55,19 @@ fn parse(command: &str) -> (What, Bytes) {
 }
 
 /// Checks that decoding and re-encoding the frame yields the same bytes.
-fn check(what: What, frame: &Bytes) -> Result<(), String> {
+fn check(what: FrameKind, frame: &Bytes) -> Result<(), String> {
     let mut reader = Reader::new(frame);
     let mut writer = Writer::new();
     let (key, version, schema) = match what {
-        What::Request => {
+        FrameKind::Request => {
             let mut ahead = reader.clone();
             let key = ApiKey::from_code(ahead.i16().unwrap()).ok_or("no such API")?;
             let version = ahead.i16().unwrap();
-            again::<RequestHeader>(key.request_header_version(version), &mut reader, &mut writer)?;
+            reencode::<RequestHeader>(key.request_header_version(version), &mut reader, &mut writer)?;
             (key, version, key.request_schema())
         }
-        What::Response { api_key: key, api_version: version } => {
-            again::<ResponseHeader>(key.response_header_version(version), &mut reader, &mut writer)?;
+        FrameKind::Response { api_key: key, api_version: version } => {
+            reencode::<ResponseHeader>(key.response_header_version(version), &mut reader, &mut writer)?;
             (key, version, key.response_schema())
         }
     };
@@ -75,7 +75,7 @@ fn check(what: What, frame: &Bytes) -> Result<(), String> {
     macro_rules! visit {
         ($ours:ty $(, $theirs:ty)?) => {
             if <$ours>::SCHEMA.name == schema.name {
-                again::<$ours>(version, &mut reader, &mut writer)?;
+                reencode::<$ours>(version, &mut reader, &mut writer)?;
             }
         };
     }
@@ -84,13 +84,13 @@ fn check(what: What, frame: &Bytes) -> Result<(), String> {
     if writer.into_bytes() == frame { Ok(()) } else { Err("written back, it is not the same".to_owned()) }
 }
 
-fn again<M: Message>(version: i16, reader: &mut Reader<'_>, writer: &mut Writer) -> Result<(), String> {
+fn reencode<M: Message>(version: i16, reader: &mut Reader<'_>, writer: &mut Writer) -> Result<(), String> {
     let failed = |error: DecodeError| format!("{} v{version}: {error}", M::SCHEMA.name);
     let message = M::decode(version, reader).map_err(failed)?;
     message.encode(version, writer).map_err(|error| format!("{} v{version}: {error}", M::SCHEMA.name))
 }
 
-fn annotation(what: What, frame: &Bytes) -> String {
+fn annotation(what: FrameKind, frame: &Bytes) -> String {
     let mut out = String::new();
     for note in annotate(frame, what) {
         let (from, to) = (note.range.start, note.range.end);

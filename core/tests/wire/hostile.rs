@@ -8,12 +8,16 @@ use crate::{memory::peak, messages::for_each_message, mutate::mutate, random};
 
 /// The maximum ratio of an array element's size in memory to its size on the wire, including vector growth. The value
 /// was measured; Kafka's Java objects are no smaller.
-const MOST_PER_BYTE: usize = 64;
+const MAX_MEMORY_PER_WIRE_BYTE: usize = 64;
 
 fn decode_within_bounds<M: Message>(version: i16, bytes: &Bytes) {
     let taken = peak(|| drop(M::from_bytes(version, bytes)));
     let name = M::SCHEMA.name;
-    assert!(taken <= 256 + MOST_PER_BYTE * bytes.len(), "{name} v{version}: {taken} bytes for {}", bytes.len());
+    assert!(
+        taken <= 256 + MAX_MEMORY_PER_WIRE_BYTE * bytes.len(),
+        "{name} v{version}: {taken} bytes for {}",
+        bytes.len()
+    );
 }
 
 #[test]
@@ -107,8 +111,8 @@ fn hostile_frames_are_refused_or_annotated_as_far_as_they_can_be_read() {
         let taken = peak(|| drop(frame::parse_request(&bytes)));
         assert!(taken <= 256 + bytes.len(), "{taken} for a header in {} bytes", bytes.len());
         let what = match rng.bool() {
-            true => annotate::What::Request,
-            false => annotate::What::Response { api_key: key, api_version: rng.i16(0..14) },
+            true => annotate::FrameKind::Request,
+            false => annotate::FrameKind::Response { api_key: key, api_version: rng.i16(0..14) },
         };
         covers(&bytes, annotate::annotate(&bytes, what));
     }

@@ -36,7 +36,7 @@ impl<'a> Moments<'a> {
     }
 
     /// Starts a new path.
-    pub fn path(&mut self, name: impl Into<String>) {
+    pub fn start_path(&mut self, name: impl Into<String>) {
         self.kept.append(&mut self.drawn);
         self.path = name.into();
         self.done = self.steps_done(&self.begin.evidence);
@@ -45,7 +45,7 @@ impl<'a> Moments<'a> {
 
     /// Observes the next state of the path. Keeps it if a step has just completed, and otherwise applies reservoir
     /// sampling.
-    pub fn see(&mut self, world: &World, evidence: &Evidence) {
+    pub fn observe(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;
         }

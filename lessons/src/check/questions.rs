@@ -13,7 +13,7 @@ use super::{
 use crate::{
     Kind, Progress, Template, Variables,
     model::AnsweredBy,
-    quiz::{self, Question, Unasked},
+    quiz::{self, Question, QuestionError},
 };
 
 impl Check<'_> {
@@ -21,8 +21,8 @@ impl Check<'_> {
     pub(super) fn questions(&mut self, begin: &Moment, end: Option<&Moment>, moments: &[Moment], seed: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             let Some(home) = (if template.at_end { end } else { Some(begin) }) else { continue };
-            self.at_home(i, template, home, &format!("seed {seed}"), seed);
-            for moment in some(moments, self.moments.saturating_sub(1), seed + i as u64) {
+            self.check_available_in_interview(i, template, home, &format!("seed {seed}"), seed);
+            for moment in sample(moments, self.moments.saturating_sub(1), seed + i as u64) {
                 let _ = self.question(i, template, moment, &format!("seed {seed}"), seed);
             }
         }
@@ -41,14 +41,14 @@ impl Check<'_> {
             world.run_until(lesson.begins_at);
             let progress = Progress::begin(lesson, &world.view());
             let mut moments = Moments::new(lesson, &progress, seed, self.moments / 4);
-            moments.path("idle run");
-            idle(&world, &progress, |world, evidence| moments.see(world, evidence));
+            moments.start_path("idle run");
+            idle(&world, &progress, |world, evidence| moments.observe(world, evidence));
             let moments = moments.into_kept();
             let begin = Moment { when: "at the beginning".into(), world, progress };
             let cluster = format!("seed {seed} with {option}");
             for (i, template) in lesson.quizzes.iter().enumerate().filter(|(_, t)| t.follow.as_ref() == Some(option)) {
-                self.at_home(i, template, &begin, &cluster, seed);
-                if self.asks_anew(template, first, &begin, seed) {
+                self.check_available_in_interview(i, template, &begin, &cluster, seed);
+                if self.follow_up_differs(template, first, &begin, seed) {
                     self.anew.insert(template.name.clone());
                 }
                 for moment in &moments {
@@ -59,7 +59,7 @@ impl Check<'_> {
     }
 
     /// Whether a follow-up differs from the original question in its text, its options or its correct answer.
-    fn asks_anew(&self, template: &Template, first: &Moment, second: &Moment, seed: u64) -> bool {
+    fn follow_up_differs(&self, template: &Template, first: &Moment, second: &Moment, seed: u64) -> bool {
         let [first, second] = [first, second].map(|Moment { world, progress, .. }| {
             let facts = progress.variables(self.lesson);
             let question = quiz::ask(self.lesson, template, &facts, &progress.evidence, world, seed).ok()?;
@@ -71,7 +71,7 @@ impl Check<'_> {
     }
 
     /// Reports follow-ups that were identical to their question on every seed.
-    pub(super) fn all_follow_ups_ask_anew(&mut self) {
+    pub(super) fn report_identical_follow_ups(&mut self) {
         let lesson = self.lesson;
         let again = |t: &&Template| t.follow.is_some() && !self.anew.contains(&t.name);
         for template in lesson.quizzes.iter().filter(again).collect::<Vec<_>>() {
@@ -86,7 +86,7 @@ impl Check<'_> {
     }
 
     /// Asks only the questions whose pinned case has not occurred yet.
-    pub(super) fn pinned_on(&mut self, scenario: Scenario, seed: u64) {
+    pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
         world.set_checking(false);
@@ -103,7 +103,7 @@ impl Check<'_> {
     }
 
     /// Checks that a question is available at the point where an interview asks it.
-    fn at_home(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
+    fn check_available_in_interview(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
             let when = format!("{cluster}, {}", home.when);
@@ -123,13 +123,13 @@ impl Check<'_> {
         let Moment { when, world, progress } = moment;
         let facts = progress.variables(self.lesson);
         let when = format!("{cluster}, {when}");
-        match quiz::asked(self.lesson, template, &facts, &progress.evidence, world, seed) {
+        match quiz::ask_with_variables(self.lesson, template, &facts, &progress.evidence, world, seed) {
             Ok((question, variables)) => {
-                self.judged(template, &question, &when);
+                self.check_grading(template, &question, &when);
                 self.pinned_case(i, template, progress, &question, &variables, &when);
             }
-            Err(Unasked::NotNow(why)) => return Err(why),
-            Err(Unasked::Unclear(why)) => {
+            Err(QuestionError::NotNow(why)) => return Err(why),
+            Err(QuestionError::Unclear(why)) => {
                 self.report(
                     &format!("quiz.{}", template.name),
                     &when,
@@ -143,7 +143,7 @@ impl Check<'_> {
     }
 
     /// Checks that grading accepts the correct answer and rejects every near miss.
-    fn judged(&mut self, template: &Template, question: &Question, when: &str) {
+    fn check_grading(&mut self, template: &Template, question: &Question, when: &str) {
         let key = format!("quiz.{}", template.name);
         if !question.is_right(&question.right()) {
             self.report(
@@ -195,12 +195,12 @@ impl Check<'_> {
     }
 
     /// Whether every case pinned to Kafka's answer has occurred.
-    pub(super) fn pinned_is_met(&self) -> bool {
+    pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))
     }
 
-    pub(super) fn pinned_were_met(&mut self, seeds: u64) {
+    pub(super) fn report_missing_pinned_cases(&mut self, seeds: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             if self.pinned[i] == 0 && matches!(template.answered_by, AnsweredBy::Kafka(_)) {
                 let problem = format!("the pinned case did not occur on any of {seeds} seeds");
@@ -212,7 +212,7 @@ impl Check<'_> {
 }
 
 /// Returns up to `most` moments, sampled randomly by `seed`.
-fn some(moments: &[Moment], most: usize, seed: u64) -> impl Iterator<Item = &Moment> {
+fn sample(moments: &[Moment], most: usize, seed: u64) -> impl Iterator<Item = &Moment> {
     let mut order: Vec<usize> = (0..moments.len()).collect();
     random::shuffle(&mut fastrand::Rng::with_seed(seed), &mut order);
     order.into_iter().take(most).map(|i| &moments[i])

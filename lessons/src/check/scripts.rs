@@ -42,11 +42,11 @@ impl Check<'_> {
             self.report("goal", &on, problem, "add a goal that requires an action");
         }
         let mut moments = Moments::new(lesson, &progress, seed, self.moments);
-        moments.path("idle run");
-        idle(&world, &progress, |world, evidence| moments.see(world, evidence));
+        moments.start_path("idle run");
+        idle(&world, &progress, |world, evidence| moments.observe(world, evidence));
         let mut end = None;
         for script in &lesson.scripts {
-            moments.path(format!("script {:?}", script.name));
+            moments.start_path(format!("script {:?}", script.name));
             let reached = self.script(script, &world, &progress, seed, &mut moments);
             if script.fails.is_none() && end.is_none() {
                 end = reached;
@@ -73,9 +73,9 @@ impl Check<'_> {
         let (mut world, mut progress) = (world.clone(), progress.clone());
         let unsaid = &mut self.unsaid;
         let look = |world: &World, evidence: &Evidence, facts: &Variables| {
-            moments.see(world, evidence);
+            moments.observe(world, evidence);
             if script.fails.is_none() {
-                unsaid.see(lesson, evidence, facts);
+                unsaid.observe(lesson, evidence, facts);
             }
         };
         if let Err(why) = perform(lesson, &script.lines, &mut world, &mut progress, seed, look) {

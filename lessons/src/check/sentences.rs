@@ -7,9 +7,9 @@ use crate::{Lesson, Variables, fill::sentences};
 
 /// The sentences not shown so far, each with its section key.
 #[derive(Default)]
-pub(super) struct Unsaid(Vec<(String, String)>);
+pub(super) struct UnshownSentences(Vec<(String, String)>);
 
-impl Unsaid {
+impl UnshownSentences {
     pub fn of(lesson: &Lesson) -> Self {
         let words = &lesson.words;
         let texts = words.keys().filter(|key| !key.starts_with("quiz.")).flat_map(|key| {
@@ -20,22 +20,22 @@ impl Unsaid {
     }
 
     /// Removes the sentences that can be shown now.
-    pub fn see(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
+    pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
             let _ = variables.define(&lesson.live, evidence);
-            self.0.retain(|(_, sentence)| variables.tell(sentence).is_empty());
+            self.0.retain(|(_, sentence)| variables.fill_known_sentences(sentence).is_empty());
         }
     }
 
     /// Keeps only the sentences that `other` has not shown either.
-    pub fn and(&mut self, other: &Self) {
+    pub fn intersect(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }
 }
 
 impl Check<'_> {
-    pub(super) fn all_was_said(&mut self) {
+    pub(super) fn report_unshown_sentences(&mut self) {
         for (key, sentence) in std::mem::take(&mut self.unsaid).0 {
             let problem = format!(
                 "this sentence is never shown, because no right script sets all its values at once: {sentence}"

@@ -5,7 +5,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use fastrand::Rng;
 use lab_core::random;
 
-use super::{Round, Turn, Wish};
+use super::{InterviewOptions, Round, Turn};
 use crate::{Lesson, Template, answers::Answer};
 
 /// A question that could be selected.
@@ -79,7 +79,7 @@ pub fn question_count(minutes: usize) -> usize {
 
 /// Selects distinct questions of the requested level and modules, alternating between open and computed ones where it can.
 /// Questions that are due for review come first, and fill at most half of the interview.
-pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &Wish) -> Vec<Turn> {
+pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -> Vec<Turn> {
     let (mut rng, count) = (Rng::with_seed(wish.seed), question_count(wish.minutes));
     let mut pool = pool(lessons, answers, wish, &mut rng);
     let mut quotas = quotas(&pool, answers, count, &mut rng);
@@ -100,7 +100,12 @@ pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &Wish) -> Vec<Turn> 
 }
 
 /// The eligible questions in a random order that favours central ones.
-fn pool<'a>(lessons: &'a [Lesson], answers: &'a [Answer], wish: &Wish, rng: &mut Rng) -> Vec<Candidate<'a>> {
+fn pool<'a>(
+    lessons: &'a [Lesson],
+    answers: &'a [Answer],
+    wish: &InterviewOptions,
+    rng: &mut Rng,
+) -> Vec<Candidate<'a>> {
     let computed =
         lessons.iter().flat_map(|lesson| lesson.quizzes.iter().map(move |quiz| Candidate::Computed(lesson, quiz)));
     let mut pool: Vec<_> = answers.iter().map(Candidate::Open).chain(computed).collect();
@@ -136,9 +141,9 @@ mod tests {
         }
     }
 
-    fn wish(seed: u64) -> Wish {
+    fn wish(seed: u64) -> InterviewOptions {
         let modules = modules().into_iter().map(String::from).collect();
-        Wish { level: "I".into(), modules, minutes: 12, seed, ..Wish::default() }
+        InterviewOptions { level: "I".into(), modules, minutes: 12, seed, ..InterviewOptions::default() }
     }
 
     #[test]
@@ -162,7 +167,7 @@ mod tests {
     #[test]
     fn a_missed_open_question_is_asked_first() {
         let due = BTreeMap::from([("Q047".to_owned(), 200)]);
-        let turns = select(&lessons(), answers::all(), &Wish { due, ..wish(1) });
+        let turns = select(&lessons(), answers::all(), &InterviewOptions { due, ..wish(1) });
         assert_eq!(turns[0], Turn::Open { open: "Q047".into() });
     }
 }

@@ -9,11 +9,11 @@ use toml::Spanned;
 use super::{Goal, Lesson, REGIONS, Script, Step, StepKind, scenes};
 use crate::{
     Words, course,
-    fill::holes,
+    diagnostic::{Diagnostic, Source},
+    fill::placeholders,
     line::{self, Line, duration_ms},
     raw::{RawLesson, RawQuizzes, Text},
-    trouble::{Source, Trouble},
-    words::loose_numbers,
+    words::hard_coded_numbers,
 };
 
 pub(super) struct Reader<'a> {
@@ -21,7 +21,7 @@ pub(super) struct Reader<'a> {
     pub(super) quiz: Source<'a>,
     pub(super) english: Source<'a>,
     pub(super) words: Words,
-    pub(super) troubles: Vec<Trouble>,
+    pub(super) troubles: Vec<Diagnostic>,
 }
 
 impl<'a> Reader<'a> {
@@ -30,7 +30,7 @@ impl<'a> Reader<'a> {
         let source = self.lesson;
         let mut places = BTreeMap::new();
         let mut place = |key: String, source: &Source<'_>, text: &Text| {
-            let at = source.trouble(text.span().start, "", "");
+            let at = source.diagnostic(text.span().start, "", "");
             places.insert(key, (at.file, at.line));
         };
         let (mut scenario, mut begins_at) = (String::new(), Time::ZERO);
@@ -93,7 +93,7 @@ impl<'a> Reader<'a> {
                 _ => {}
             }
             if let Some(about) = &step.about {
-                self.holes_are_known(source, about, &names);
+                self.check_placeholders(source, about, &names);
             }
             let done = step.done.as_ref().and_then(|done| self.expr(source, done, &fact_names));
             let show = self.regions(&step.show);
@@ -170,9 +170,9 @@ impl<'a> Reader<'a> {
         let mut sections = vec![if has_scenes { "takeaway" } else { "done" }];
         sections.extend(raw.turn.is_some().then_some("turn"));
         sections.extend(raw.what_if.is_some().then_some("what-if"));
-        self.words_are_used(&steps, &goals, &templates, &sections, raw.boss);
-        self.troubles.extend(loose_numbers(&self.english));
-        self.enough(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
+        self.check_sections(&steps, &goals, &templates, &sections, raw.boss);
+        self.troubles.extend(hard_coded_numbers(&self.english));
+        self.check_minimum_content(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
         scripts.extend((has_scenes && !raw.boss).then(|| scenes::walk(&steps)));
         let former = self.former(raw.former.as_ref(), &steps);
         let (number, module) = course::place(name).unwrap_or_else(|| {
@@ -214,7 +214,7 @@ impl<'a> Reader<'a> {
         problem: impl Into<String>,
         cure: impl Into<String>,
     ) {
-        self.troubles.push(source.trouble(at.span().start, problem, cure));
+        self.troubles.push(source.diagnostic(at.span().start, problem, cure));
     }
 
     pub(super) fn expr(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> Option<Expr> {
@@ -260,10 +260,10 @@ impl<'a> Reader<'a> {
     pub(super) fn line(&mut self, source: Source<'_>, text: &Text, names: &[String], quizzes: &BTreeSet<String>) {
         // `until` takes an expression, whose braces are event patterns and not placeholders.
         let is_until = text.get_ref().trim_start().starts_with("until ");
-        if !is_until && !self.holes_are_known(source, text, names) {
+        if !is_until && !self.check_placeholders(source, text, names) {
             return;
         }
-        let shown = if is_until { text.get_ref().clone() } else { blank_holes(text.get_ref()) };
+        let shown = if is_until { text.get_ref().clone() } else { stub_placeholders(text.get_ref()) };
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         for piece in if is_until { vec![shown.as_str()] } else { shown.split("; ").collect() } {
             match line::read(piece, &names) {
@@ -282,8 +282,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(super) fn holes_are_known(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> bool {
-        let unknown = holes(text.get_ref()).into_iter().find(|hole| !names.iter().any(|name| name == hole));
+    pub(super) fn check_placeholders(&mut self, source: Source<'_>, text: &Text, names: &[String]) -> bool {
+        let unknown = placeholders(text.get_ref()).into_iter().find(|hole| !names.iter().any(|name| name == hole));
         if let Some(hole) = unknown {
             let problem = format!("{hole:?} is not defined");
             self.report(source, text, problem, format!("define it, or use one of {}", names.join(", ")));
@@ -303,9 +303,9 @@ impl<'a> Reader<'a> {
 }
 
 /// Replaces each placeholder with a dummy value, so that the rest of the line can be parsed.
-fn blank_holes(text: &str) -> String {
+fn stub_placeholders(text: &str) -> String {
     let mut shown = text.to_string();
-    for hole in holes(text) {
+    for hole in placeholders(text) {
         shown = shown.replace(&format!("{{{hole}}}"), "1");
     }
     shown

@@ -103,7 +103,7 @@ impl Reader<'_> {
     fn scene_step(&mut self, step: &RawStep, scene: Scene, names: &[String], is_incident: bool) -> SceneStep {
         let (source, kind) = (self.lesson, step.kind.get_ref().as_str());
         for part in &step.highlight {
-            self.holes_are_known(source, part, names);
+            self.check_placeholders(source, part, names);
             if let Some((problem, cure)) = unknown_part(scene, part.get_ref()) {
                 self.report(source, part, problem, cure);
             }
@@ -114,7 +114,7 @@ impl Reader<'_> {
             if text.get_ref().contains("; ") || ["step", "mark"].contains(&verb) {
                 self.report(source, text, "a step cannot run this line", "write one action, wait or until per line");
             } else if kind == "act"
-                && line::is_act(text.get_ref())
+                && line::is_action(text.get_ref())
                 && !SCENE_VERBS.contains(&verb)
                 && step.offer.is_empty()
             {

@@ -70,7 +70,7 @@ impl Reader<'_> {
             read.map_err(|cure| self.report(source, line, "`output` does not support this command", cure)).ok()
         });
         for option in raw.options {
-            self.one_of_three(&option, kind, raw.answer.is_some());
+            self.check_option_keys(&option, kind, raw.answer.is_some());
             let at = option.at.as_ref().and_then(|e| self.expr(source, e, &names));
             let value = option.value.as_ref().and_then(|e| self.expr(source, e, &names));
             let holds = option.holds.as_ref().and_then(|e| self.expr(source, e, &names));
@@ -183,7 +183,7 @@ impl Reader<'_> {
     }
 
     /// Checks that an option has exactly one of `value`, `holds` and `at`, as the question's kind requires.
-    fn one_of_three(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
+    fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
             Kind::Order => (given == [false, false, true], "give it only a time: at = 'first(...).at_us'"),

@@ -122,7 +122,7 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
                     view.high_watermark = data.high_watermark;
                     view.last_stable_offset = data.last_stable_offset;
                     view.log_start_offset = data.log_start_offset;
-                    take(view, &data);
+                    append_records(view, &data);
                 }
                 // The log start offset has advanced. The next poll's response will report it.
                 ErrorCode::OffsetOutOfRange => {
@@ -137,12 +137,12 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
 }
 
 /// Appends the fetched records to the cached tail, and recomputes its leader epochs.
-fn take(view: &mut ReplicaView, data: &PartitionData) {
+fn append_records(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {
         view.tail.extend(RecordView::of(&batch).filter(|record| record.offset >= next));
     }
-    RecordView::settle(&mut view.tail);
+    RecordView::resolve_transactions(&mut view.tail);
     let surplus = view.tail.len().saturating_sub(TAIL as usize);
     view.tail.drain(..surplus);
     view.epochs.clear();
@@ -165,7 +165,7 @@ mod tests {
         for (log_start_offset, start) in [(0, -1), (40, 40)] {
             let tail = [(40, 2), (41, 3)].map(record).into();
             let mut view = ReplicaView { log_start_offset, tail, ..ReplicaView::default() };
-            take(&mut view, &PartitionData::default());
+            append_records(&mut view, &PartitionData::default());
             assert_eq!(view.epochs, [(2, start), (3, 41)]);
         }
     }

@@ -2,14 +2,14 @@
 //! second while a viewer is connected, and modifies the cluster only at a viewer's request.
 
 mod broker;
+mod events;
 mod groups;
-mod news;
 mod observer;
 
 use std::{sync::Arc, time::Duration};
 
 use lab_core::{
-    live::Cannot,
+    live::UnsupportedFeature,
     view::{Action, ClusterView},
 };
 use tokio::{
@@ -24,11 +24,11 @@ use crate::{
     failure::{Failure, Outcome, While},
     supervisor::{Handle, Message},
 };
-use news::News;
+use events::EventInferrer;
 use observer::Observer;
 
 /// The interval between polls of the cluster.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// An externally managed cluster and the channels to its viewers.
 pub struct Attached {
@@ -43,7 +43,7 @@ impl Attached {
     /// Polls the cluster once, so that an unreachable cluster fails immediately.
     pub fn new(bootstrap: &str) -> Outcome<(Self, Handle)> {
         let mut observer = Observer::new(bootstrap, Clock::start());
-        let first = observer.look()?;
+        let first = observer.poll()?;
         let (messages, inbox) = mpsc::unbounded_channel();
         let (view, seen) = watch::channel(Arc::new(first));
         let (events, _) = broadcast::channel(64);
@@ -53,7 +53,7 @@ impl Attached {
             events: events.clone(),
             cluster_id: observer.cluster_id().to_owned(),
             bootstrap: bootstrap.to_owned(),
-            cannot: cannot().into(),
+            cannot: unsupported_features().into(),
             ready: watch::channel(true).1,
         };
         Ok((Self { bootstrap: bootstrap.into(), observer, inbox, view, events }, handle))
@@ -63,7 +63,7 @@ impl Attached {
     pub async fn run(self) -> Outcome {
         let Self { bootstrap, observer, mut inbox, view, events } = self;
         let (watchers, watched) = watch::channel(0);
-        let looking = tokio::spawn(look_on(observer, watched, view, events));
+        let looking = tokio::spawn(poll_cluster(observer, watched, view, events));
         while let Some(message) = inbox.recv().await {
             match message {
                 Message::Watchers(more) => watchers.send_modify(|watchers| *watchers += more),
@@ -84,21 +84,21 @@ impl Attached {
 }
 
 /// Polls the cluster while at least one viewer is connected.
-async fn look_on(
+async fn poll_cluster(
     mut observer: Observer,
     mut watched: watch::Receiver<i32>,
     view: watch::Sender<Arc<ClusterView>>,
     events: broadcast::Sender<Arc<Vec<lab_core::trace::Event>>>,
 ) {
-    let mut every = interval(LOOK_EVERY);
+    let mut every = interval(POLL_INTERVAL);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut news = News::default();
+    let mut news = EventInferrer::default();
     let mut trouble = String::new();
     while watched.wait_for(|watchers| *watchers > 0).await.is_ok() {
         every.tick().await;
         // Polling blocks, and must not stall the HTTP server.
         let asked = tokio::task::spawn_blocking(move || {
-            let seen = observer.look();
+            let seen = observer.poll();
             (observer, seen)
         });
         let Ok((back, seen)) = asked.await else { return };
@@ -116,7 +116,7 @@ async fn look_on(
                 failure.cause().clone_into(&mut trouble);
                 warn!("{}", failure.escaped());
                 view.send_modify(|view| Arc::make_mut(view).at = observer.now());
-                view.send_modify(|view| observer::nobody_answers(Arc::make_mut(view)));
+                view.send_modify(|view| observer::mark_all_down(Arc::make_mut(view)));
             }
             Err(_) => {}
         }
@@ -135,8 +135,8 @@ const FAULTS: &str = "kafka-lab attach does not manage this cluster's processes;
     on the hosts where they run";
 
 /// The page's features that are unavailable on an attached cluster, with the reasons.
-fn cannot() -> Vec<Cannot> {
-    let cannot = |what: &str, why: &str| Cannot { what: what.into(), why: why.into() };
+fn unsupported_features() -> Vec<UnsupportedFeature> {
+    let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
     vec![
         cannot("rewind", "a real cluster runs in real time and cannot be rewound"),
         cannot("fork", "a real cluster cannot be copied while it runs"),

@@ -23,20 +23,20 @@ use lab_core::{
 
 use super::{broker, groups};
 use crate::{
-    admin::{Client, endpoints, refused},
+    admin::{Client, endpoints, kafka_error},
     clock::Clock,
     failure::{Failure, Outcome},
 };
 
 /// The backoff before an unresponsive broker is retried.
-const AGAIN_AFTER: Duration = Duration::from_secs(5);
+const RETRY_BACKOFF: Duration = Duration::from_secs(5);
 /// A broker that takes longer than this to respond is considered unresponsive.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A voter that has not fetched from the leader for this long is shown as down. The quorum's own limit is
 /// `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
 /// The refresh interval for topic configs, which seldom change.
-const CONFIGS_AFTER: Duration = Duration::from_secs(30);
+const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 const TOPIC: i8 = 2;
 
 pub(super) struct Observer {
@@ -53,7 +53,7 @@ pub(super) struct Observer {
 }
 
 /// One broker's description of the whole cluster.
-struct Answers {
+struct ClusterDescription {
     cluster: DescribeClusterResponse,
     metadata: MetadataResponse,
     /// `None` if the cluster predates KRaft or DescribeQuorum fails.
@@ -85,8 +85,8 @@ impl Observer {
     }
 
     /// Polls the cluster's current state. Fails if no broker responds.
-    pub(super) fn look(&mut self) -> Outcome<ClusterView> {
-        let answers = self.ask_anybody()?;
+    pub(super) fn poll(&mut self) -> Outcome<ClusterView> {
+        let answers = self.describe_via_any_broker()?;
         self.cluster_id.clone_from(&answers.cluster.cluster_id);
         let partitions = self.partitions(&answers.metadata);
         let mut nodes: BTreeMap<NodeId, NodeView> = BTreeMap::new();
@@ -117,11 +117,11 @@ impl Observer {
         Ok(ClusterView { at: self.now(), nodes: nodes.into_values().collect(), ..ClusterView::default() })
     }
 
-    fn ask_anybody(&mut self) -> Outcome<Answers> {
+    fn describe_via_any_broker(&mut self) -> Outcome<ClusterDescription> {
         let known: Vec<NodeId> = self.clients.keys().copied().collect();
         for id in known {
             if let Some(client) = self.clients.get_mut(&id)
-                && let Ok(answers) = ask_cluster(client)
+                && let Ok(answers) = describe_cluster(client)
             {
                 return Ok(answers);
             }
@@ -129,7 +129,9 @@ impl Observer {
         }
         let mut last = Failure::new(format!("--bootstrap {} lists no broker", self.bootstrap));
         for endpoint in endpoints(&self.bootstrap)? {
-            match Client::connect_to(&endpoint).and_then(|client| ask_cluster(&mut client.patient(ANSWER_WITHIN)?)) {
+            match Client::connect_to(&endpoint)
+                .and_then(|client| describe_cluster(&mut client.with_timeout(REQUEST_TIMEOUT)?))
+            {
                 Ok(answers) => return Ok(answers),
                 Err(failure) => last = failure,
             }
@@ -165,7 +167,7 @@ impl Observer {
     }
 
     fn look_up_configs(&mut self, topics: &[&str]) {
-        let fresh = self.configs_at.is_some_and(|at| at.elapsed() < CONFIGS_AFTER);
+        let fresh = self.configs_at.is_some_and(|at| at.elapsed() < CONFIG_REFRESH_INTERVAL);
         let known = topics.iter().all(|&topic| self.min_insync_replicas.contains_key(topic));
         let Some(client) = self.clients.values_mut().next() else { return };
         if (fresh && known) || topics.is_empty() {
@@ -184,7 +186,12 @@ impl Observer {
         self.configs_at = Some(Instant::now());
     }
 
-    fn broker(&mut self, told: &DescribeClusterBroker, answers: &Answers, partitions: &[PartitionView]) -> NodeView {
+    fn broker(
+        &mut self,
+        told: &DescribeClusterBroker,
+        answers: &ClusterDescription,
+        partitions: &[PartitionView],
+    ) -> NodeView {
         let id = NodeId(told.broker_id);
         let address = Endpoint { host: told.host.clone(), port: told.port as u16 };
         let hosted: Vec<&PartitionView> = partitions.iter().filter(|p| p.replicas.contains(&id)).collect();
@@ -214,7 +221,7 @@ impl Observer {
                 self.clients.remove(&id);
                 // A poll that skipped the broker must not extend its backoff, or it would never be retried.
                 if !self.is_backing_off(id) {
-                    self.silent.insert(id, Instant::now() + AGAIN_AFTER);
+                    self.silent.insert(id, Instant::now() + RETRY_BACKOFF);
                 }
             }
         }
@@ -241,7 +248,7 @@ impl Observer {
         }
         let client = match self.clients.entry(id) {
             Entry::Occupied(client) => client.into_mut(),
-            Entry::Vacant(place) => place.insert(Client::connect_to(address)?.patient(ANSWER_WITHIN)?),
+            Entry::Vacant(place) => place.insert(Client::connect_to(address)?.with_timeout(REQUEST_TIMEOUT)?),
         };
         self.silent.remove(&id);
         Ok(client)
@@ -255,20 +262,20 @@ impl Observer {
 }
 
 /// Marks every node as down, for a cluster that no longer responds.
-pub(super) fn nobody_answers(view: &mut ClusterView) {
+pub(super) fn mark_all_down(view: &mut ClusterView) {
     for node in &mut view.nodes {
         node.process = ProcessState::Down;
     }
 }
 
-fn ask_cluster(client: &mut Client) -> Outcome<Answers> {
+fn describe_cluster(client: &mut Client) -> Outcome<ClusterDescription> {
     let cluster = client.call_with(|version| DescribeClusterRequest {
         // Kafka 4.0 and later (KIP-1073).
         include_fenced_brokers: version >= 2,
         ..Default::default()
     })?;
     if cluster.error_code != 0 {
-        return Err(refused("cannot describe the cluster", cluster.error_code, cluster.error_message.as_deref()));
+        return Err(kafka_error("cannot describe the cluster", cluster.error_code, cluster.error_message.as_deref()));
     }
     let metadata = client.metadata(None)?;
     let of_quorum =
@@ -276,7 +283,7 @@ fn ask_cluster(client: &mut Client) -> Outcome<Answers> {
     let quorum = client.call(&DescribeQuorumRequest { topics: vec![of_quorum] }).ok();
     let quorum = quorum.and_then(|mut answer| answer.topics.pop()?.partitions.pop()).filter(|q| q.error_code == 0);
     let zookeeper_controller = (!client.has_quorum()).then_some(NodeId(metadata.controller_id));
-    Ok(Answers { cluster, metadata, quorum, zookeeper_controller })
+    Ok(ClusterDescription { cluster, metadata, quorum, zookeeper_controller })
 }
 
 fn sole_controller(active: ActiveView) -> ControllerView {

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    admin::{Client, refused},
+    admin::{Client, kafka_error},
     failure::{Failure, Outcome},
 };
 
@@ -108,7 +108,11 @@ fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> O
     let result =
         answer.results.into_iter().next().ok_or_else(|| Failure::new("the broker's response has no result"))?;
     if result.error_code != 0 {
-        return Err(refused("cannot describe the configuration", result.error_code, result.error_message.as_deref()));
+        return Err(kafka_error(
+            "cannot describe the configuration",
+            result.error_code,
+            result.error_message.as_deref(),
+        ));
     }
     let shown = result.configs.into_iter().filter(|config| all || config.config_source != 5);
     let shown: Vec<_> = shown.collect();
@@ -169,7 +173,7 @@ fn alter(bootstrap: &str, resource: &Resource, changes: Vec<(String, Option<Stri
             Ok(())
         }
         Some(result) => {
-            Err(refused("cannot change the configuration", result.error_code, result.error_message.as_deref()))
+            Err(kafka_error("cannot change the configuration", result.error_code, result.error_message.as_deref()))
         }
         None => Err(Failure::new("the broker's response has no result")),
     }

@@ -30,13 +30,13 @@ use super::{
     signals::Signals,
 };
 use crate::{
-    admin::{Client, refused},
+    admin::{Client, kafka_error},
     clients::{self, RunningConsumer},
     failure::{Failure, Outcome},
 };
 
 /// The command fails when an error lasts this long and no record arrives.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a write in progress may take after a signal.
 const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
@@ -84,7 +84,7 @@ pub(super) fn require(bootstrap: &str, topic: &str, partitions: &[i32]) -> Outco
     let metadata = Client::connect(bootstrap)?.metadata(Some(std::slice::from_ref(&name)))?;
     for found in &metadata.topics {
         if found.error_code != 0 {
-            return Err(refused(&format!("cannot read topic {topic}"), found.error_code, None)
+            return Err(kafka_error(&format!("cannot read topic {topic}"), found.error_code, None)
                 .next("Run `kafka-lab topics list` to see the available topics."));
         }
         let missing = partitions.iter().find(|p| !found.partitions.iter().any(|q| q.partition_index == **p));
@@ -212,8 +212,11 @@ async fn next_records(consumer: &RunningConsumer, args: &ConsumeArgs) -> Outcome
             return Ok(records);
         }
         match consumer.retry_cause() {
-            Some(cause) if healthy_at.elapsed() > PATIENCE => {
-                return Err(Failure::new(format!("cannot consume after {} s of retries: {cause}", PATIENCE.as_secs())));
+            Some(cause) if healthy_at.elapsed() > RETRY_TIMEOUT => {
+                return Err(Failure::new(format!(
+                    "cannot consume after {} s of retries: {cause}",
+                    RETRY_TIMEOUT.as_secs()
+                )));
             }
             Some(_) => {}
             None => healthy_at = Instant::now(),

@@ -64,7 +64,7 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
         if let Ok(status) = timeout(Duration::ZERO, signals.next()).await {
             return Err(Failure::exit(status));
         }
-        up::say(&format!("ready bootstrap={}", cluster.bootstrap_servers()));
+        up::print_flushed(&format!("ready bootstrap={}", cluster.bootstrap_servers()));
         let Some((program, arguments)) = args.command.split_first() else {
             signals.next().await;
             return Ok(());

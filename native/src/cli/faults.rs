@@ -28,7 +28,7 @@ pub(super) fn links(on: &Running, action: Action) -> Outcome {
 fn act(on: &Running, action: Action, led_to: impl FnOnce(&Status) -> serde_json::Value) -> Outcome {
     let dir = on.dir.path();
     let asked = json!(action);
-    if let Some(error) = control::ask(&dir, &Request::Act { act: action })?.error {
+    if let Some(error) = control::request(&dir, &Request::Act { act: action })?.error {
         return Err(Failure::new(error));
     }
     if on.json {
@@ -38,7 +38,7 @@ fn act(on: &Running, action: Action, led_to: impl FnOnce(&Status) -> serde_json:
 }
 
 pub(super) fn status_of(dir: &Path) -> Outcome<Status> {
-    let status = control::ask(dir, &Request::Status)?.status;
+    let status = control::request(dir, &Request::Status)?.status;
     status.ok_or_else(|| Failure::new("the cluster is being stopped"))
 }
 

@@ -23,7 +23,7 @@ use super::print;
 use crate::failure::{Failure, Outcome};
 
 /// The time limit for shrinking a failing run.
-const SHRINKING: Duration = Duration::from_secs(60);
+const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The number of seeds expected to cover everything reachable. With fewer, missing coverage is not an error.
 const ENOUGH_SEEDS: u64 = 1000;
@@ -50,7 +50,7 @@ pub(super) struct FuzzArgs {
 
 pub(super) fn fuzz(args: &FuzzArgs) -> Outcome {
     fuzz::scenario(args.start, &args.scenario).map_err(Failure::usage)?;
-    name_seed_of_panics(&args.scenario);
+    install_panic_hook(&args.scenario);
     if args.reach { reach(args) } else { check(args) }
 }
 
@@ -60,7 +60,7 @@ fn check(args: &FuzzArgs) -> Outcome {
     let (mut outcomes, panics) = each_seed(args, |seed, bar| {
         let outcome = fuzz::run(seed, &args.scenario).expect("the scenario name was validated");
         if !outcome.violations.is_empty() {
-            bar.suspend(|| complain(&outcome, args.json));
+            bar.suspend(|| print_violations(&outcome, args.json));
         }
         outcome
     });
@@ -122,7 +122,7 @@ thread_local! {
 }
 
 /// Installs a panic hook that prints the seed and the command to reproduce the panic.
-fn name_seed_of_panics(scenario: &str) {
+fn install_panic_hook(scenario: &str) {
     let scenario = scenario.to_owned();
     std::panic::set_hook(Box::new(move |panic| {
         let seed = SEED.get();
@@ -135,7 +135,7 @@ fn name_seed_of_panics(scenario: &str) {
     }));
 }
 
-fn complain(outcome: &fuzz::Outcome, as_json: bool) {
+fn print_violations(outcome: &fuzz::Outcome, as_json: bool) {
     let (seed, link, hash) = (outcome.seed, &outcome.link, format!("{:016x}", outcome.hash));
     if as_json {
         print::json(
@@ -154,7 +154,7 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
     bar.set_message(format!("shrinking the failing run of seed {}", outcome.seed));
     let began = Instant::now();
     let Some(mut least) = Shrink::new(outcome) else { return };
-    while began.elapsed() < SHRINKING && least.step() {
+    while began.elapsed() < SHRINK_TIMEOUT && least.step() {
         bar.tick();
     }
     bar.finish_and_clear();

@@ -22,7 +22,7 @@ use serde_json::json;
 
 use super::{Bootstrap, consume::offset, print};
 use crate::{
-    admin::{Client, OFFSETS_BY_NAME, refused},
+    admin::{Client, OFFSETS_BY_NAME, kafka_error},
     clock::Clock,
     failure::{Failure, Outcome},
 };
@@ -94,7 +94,7 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
     for broker in brokers {
         let response = Client::connect_to_broker(&broker)?.call(&ListGroupsRequest::default())?;
         if response.error_code != 0 {
-            return Err(refused(
+            return Err(kafka_error(
                 &format!("cannot list the groups of broker {}", broker.node_id),
                 response.error_code,
                 None,
@@ -122,7 +122,8 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
 
 fn describe(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
     let (mut coordinator, node_id) = coordinator(bootstrap, group_id)?;
-    let not_found = || refused(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
+    let not_found =
+        || kafka_error(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
     let group = described(&mut coordinator, group_id)?.ok_or_else(not_found)?;
     let committed = committed(&mut coordinator, group_id)?;
     let mut owners: BTreeMap<TopicPartition, (String, String, String)> = BTreeMap::new();
@@ -180,7 +181,7 @@ fn delete(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
     match response.results.first().map(|r| r.error_code) {
         Some(0) if as_json => print::json(&json!({ "deleted": group_id })),
         Some(0) => print::line(&format!("deleted group {group_id}")),
-        Some(code) => return Err(refused(&format!("cannot delete group {group_id}"), code, None)),
+        Some(code) => return Err(kafka_error(&format!("cannot delete group {group_id}"), code, None)),
         None => return Err(Failure::new("the broker's response has no result for the group")),
     }
     Ok(())
@@ -277,7 +278,7 @@ fn commit(coordinator: &mut Client, group_id: &str, offsets: &BTreeMap<TopicPart
     for topic in &response.topics {
         if let Some(part) = topic.partitions.iter().find(|p| p.error_code != 0) {
             let what = format!("cannot commit the offset of {}-{}", topic.name, part.partition_index);
-            return Err(refused(&what, part.error_code, None));
+            return Err(kafka_error(&what, part.error_code, None));
         }
     }
     Ok(())
@@ -304,7 +305,7 @@ fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
         }
         std::thread::sleep(std::time::Duration::from_millis(200));
     }
-    Err(refused(&format!("cannot find the coordinator of group {group_id}"), last, None))
+    Err(kafka_error(&format!("cannot find the coordinator of group {group_id}"), last, None))
 }
 
 fn describe_classic(coordinator: &mut Client, group_id: &str) -> Outcome<DescribedGroup> {
@@ -322,7 +323,7 @@ fn described(coordinator: &mut Client, group_id: &str) -> Outcome<Option<Describ
         ErrorCode::None | ErrorCode::GroupIdNotFound => {}
         _ => {
             let text = group.error_message.as_deref();
-            return Err(refused(&format!("cannot describe group {group_id}"), group.error_code, text));
+            return Err(kafka_error(&format!("cannot describe group {group_id}"), group.error_code, text));
         }
     }
     // DescribeGroups does not find groups of newer protocols (KIP-848), but ListGroups has their state.
@@ -337,7 +338,7 @@ fn committed(coordinator: &mut Client, group_id: &str) -> Outcome<BTreeMap<Topic
     let mut offsets = BTreeMap::new();
     for group in coordinator.committed_offsets(&[group_id.to_owned()])? {
         if group.error_code != 0 {
-            return Err(refused(&format!("cannot read the offsets of group {group_id}"), group.error_code, None));
+            return Err(kafka_error(&format!("cannot read the offsets of group {group_id}"), group.error_code, None));
         }
         for topic in group.topics {
             let of = |p: i32| TopicPartition::new(topic.name.as_str(), p);
@@ -353,7 +354,7 @@ fn partitions_of(bootstrap: &str, topic: &str) -> Outcome<BTreeSet<TopicPartitio
     let found =
         metadata.topics.first().ok_or_else(|| Failure::new("the broker's response has no result for the topic"))?;
     if found.error_code != 0 {
-        return Err(refused(&format!("cannot read topic {topic}"), found.error_code, None));
+        return Err(kafka_error(&format!("cannot read topic {topic}"), found.error_code, None));
     }
     Ok(found.partitions.iter().map(|p| TopicPartition::new(topic, p.partition_index)).collect())
 }

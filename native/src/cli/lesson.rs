@@ -5,7 +5,7 @@ use std::{io::ErrorKind, path::Path, time::Instant};
 use clap::{Args, Subcommand};
 use lab_core::goal::{Words, vocabulary};
 use lab_lessons::{
-    FOLDERS, Folder, Lesson, check, course, coverage,
+    FOLDERS, Lesson, LessonFiles, check, course, coverage,
     exercise::{self, Exercise},
 };
 use serde::Serialize;
@@ -213,7 +213,7 @@ fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
 
 /// Returns the selected lessons: all built-in ones, one of them by name, or a directory on disk, whose course is loaded
 /// too.
-fn chosen(name: Option<&str>) -> Result<Vec<Folder>, Failure> {
+fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
     let Some(name) = name else { return Ok(FOLDERS.to_vec()) };
     if let Some(folder) = FOLDERS.iter().find(|folder| folder.name == name) {
         return Ok(vec![*folder]);
@@ -226,7 +226,7 @@ fn chosen(name: Option<&str>) -> Result<Vec<Folder>, Failure> {
             None => Ok(()),
         };
         return read
-            .and_then(|()| Folder::open(path))
+            .and_then(|()| LessonFiles::open(path))
             .map(|folder| vec![folder])
             .map_err(|error| Failure::new(format!("cannot read {name}: {error}")));
     }

@@ -24,9 +24,9 @@ use crate::{
 /// The interval between progress lines.
 const PROGRESS: Duration = Duration::from_secs(1);
 /// The number of records sent before yielding to the socket tasks.
-const TURN: u64 = 256;
+const RECORDS_PER_YIELD: u64 = 256;
 /// The command fails if no record arrives for this long.
-const PATIENCE: Duration = Duration::from_secs(30);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum PerfCommand {
@@ -155,7 +155,7 @@ impl Meter {
         }
     }
 
-    fn took(&mut self, latency: Duration) {
+    fn record_latency(&mut self, latency: Duration) {
         let micros = latency.as_micros() as u64;
         self.latency.saturating_record(micros);
         self.recent.saturating_record(micros);
@@ -253,7 +253,7 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
         let now = Instant::now();
         for handle in deliveries.iter().flat_map(|delivery| &delivery.handles) {
             if let Some(at) = sent_at.get_mut((handle - first) as usize).and_then(Option::take) {
-                meter.took(now - at);
+                meter.record_latency(now - at);
                 meter.records += 1;
                 meter.bytes += args.size as u64;
             }
@@ -271,18 +271,19 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
             let due = meter.began + Duration::from_nanos(n.saturating_mul(1_000_000_000) / u64::from(rate.max(1)));
             if due > Instant::now() {
                 // Process acknowledgements while waiting.
-                while timeout(due.saturating_duration_since(Instant::now()), producer.stirred()).await.is_ok() {
+                while timeout(due.saturating_duration_since(Instant::now()), producer.wait_for_activity()).await.is_ok()
+                {
                     take(&mut meter, &mut sent_at, producer.deliveries())?;
                 }
             }
         }
-        let (now, most) = (Instant::now(), if args.rate.is_some() { 1 } else { TURN });
+        let (now, most) = (Instant::now(), if args.rate.is_some() { 1 } else { RECORDS_PER_YIELD });
         let taken = producer.send_many((n..args.load.records.min(n + most)).map(&record))?;
         sent_at.extend((0..taken).map(|_| Some(now)));
         n += taken;
         if taken == 0 {
-            producer.stirred().await;
-        } else if most == TURN || n % TURN == 0 {
+            producer.wait_for_activity().await;
+        } else if most == RECORDS_PER_YIELD || n % RECORDS_PER_YIELD == 0 {
             tokio::task::yield_now().await;
         }
         take(&mut meter, &mut sent_at, producer.deliveries())?;
@@ -290,7 +291,7 @@ async fn produce(bootstrap: &str, args: &ProduceArgs) -> Outcome {
     }
     producer.begin_flush();
     while producer.waiting() > 0 {
-        producer.stirred().await;
+        producer.wait_for_activity().await;
         take(&mut meter, &mut sent_at, producer.deliveries())?;
         meter.progress();
     }
@@ -319,7 +320,7 @@ async fn consume(bootstrap: &str, args: &ConsumeArgs) -> Outcome {
             return Err(Failure::new(error));
         }
         let records = consumer.poll().await;
-        if records.is_empty() && good.elapsed() > PATIENCE {
+        if records.is_empty() && good.elapsed() > IDLE_TIMEOUT {
             let why = consumer.retry_cause().unwrap_or_else(|| "no more records are available".into());
             return Err(Failure::new(format!(
                 "received only {} of {} records: {why}",
@@ -348,8 +349,8 @@ async fn end_to_end(bootstrap: &str, args: &E2eArgs) -> Outcome {
     // The consumer must resolve the end offset before the first record is produced.
     let ready = Instant::now();
     while !consumer.at_end() {
-        consumer.stirred().await;
-        if ready.elapsed() > PATIENCE {
+        consumer.wait_for_activity().await;
+        if ready.elapsed() > IDLE_TIMEOUT {
             let why = consumer.last_error().unwrap_or_else(|| "no leader responded".into());
             return Err(Failure::new(format!("cannot find the end offsets of {}: {why}", args.load.topic)));
         }
@@ -368,11 +369,11 @@ async fn end_to_end(bootstrap: &str, args: &E2eArgs) -> Outcome {
             }
             Ok(())
         };
-        match timeout(PATIENCE, read).await {
+        match timeout(IDLE_TIMEOUT, read).await {
             Ok(read) => read?,
-            Err(_) => return Err(Failure::new(format!("record {n} was not read within {} s", PATIENCE.as_secs()))),
+            Err(_) => return Err(Failure::new(format!("record {n} was not read within {} s", IDLE_TIMEOUT.as_secs()))),
         }
-        meter.took(at.elapsed());
+        meter.record_latency(at.elapsed());
         meter.records += 1;
         meter.bytes += value.len() as u64;
         meter.progress();

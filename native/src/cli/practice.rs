@@ -23,10 +23,10 @@ use crate::{
 const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
 /// Commands that are Kafka clients.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
-const UNTIL_WITHIN: Duration = Duration::from_secs(90);
+const UNTIL_TIMEOUT: Duration = Duration::from_secs(90);
 /// The timeout of one attempt. A client that picked a dead broker can block for a minute, whereas a new client finds
 /// the successor.
-const ATTEMPT_WITHIN: Duration = Duration::from_secs(5);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 const REPEAT_AFTER: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
@@ -161,9 +161,9 @@ fn repeat(line: impl Fn() -> Outcome<Vec<OsString>>, pattern: &str) -> Outcome {
             println!("{}\n(after {:.1} s)", text.trim_end(), began.elapsed().as_secs_f64());
             return Ok(());
         }
-        if began.elapsed() > UNTIL_WITHIN {
+        if began.elapsed() > UNTIL_TIMEOUT {
             println!("{}", text.trim_end());
-            return Err(Failure::new(format!("{pattern:?} did not appear within {} s", UNTIL_WITHIN.as_secs()))
+            return Err(Failure::new(format!("{pattern:?} did not appear within {} s", UNTIL_TIMEOUT.as_secs()))
                 .next("If you skipped a step, start again with `kafka-lab practice up`."));
         }
         std::thread::sleep(REPEAT_AFTER);
@@ -174,7 +174,7 @@ fn repeat(line: impl Fn() -> Outcome<Vec<OsString>>, pattern: &str) -> Outcome {
 async fn attempt(program: &Path, line: Vec<OsString>) -> Outcome<String> {
     let mut command = tokio::process::Command::new(program);
     let output = command.args(line).stdin(Stdio::null()).kill_on_drop(true).output();
-    let Ok(output) = tokio::time::timeout(ATTEMPT_WITHIN, output).await else { return Ok(String::new()) };
+    let Ok(output) = tokio::time::timeout(ATTEMPT_TIMEOUT, output).await else { return Ok(String::new()) };
     let output = output.doing(|| "cannot run the command".into())?;
     Ok(String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
 }

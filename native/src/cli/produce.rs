@@ -165,7 +165,7 @@ impl<'a> Session<'a> {
             }
             let chunk = select! {
                 chunk = chunks.recv(), if self.producer.waiting() < MAX_UNACKNOWLEDGED => chunk,
-                () = self.producer.stirred() => continue,
+                () = self.producer.wait_for_activity() => continue,
             };
             let Some(chunk) = chunk else { break };
             let mut chunk = chunk.doing(|| "cannot read standard input".into())?;
@@ -234,7 +234,7 @@ impl<'a> Session<'a> {
             if let Some(error) = self.producer.fatal_error() {
                 return Err(Failure::new(error));
             }
-            self.producer.stirred().await;
+            self.producer.wait_for_activity().await;
         }
     }
 

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{Bootstrap, print};
 use crate::{
-    admin::{Client, refused},
+    admin::{Client, kafka_error},
     failure::{Failure, Outcome},
 };
 
@@ -33,12 +33,12 @@ pub(super) fn run(command: QuorumCommand) -> Outcome {
     }
     let answer = client.call(&DescribeQuorumRequest { topics: vec![topic] })?;
     if answer.error_code != 0 {
-        return Err(refused(what, answer.error_code, answer.error_message.as_deref()));
+        return Err(kafka_error(what, answer.error_code, answer.error_message.as_deref()));
     }
     let quorum = answer.topics.into_iter().next().and_then(|topic| topic.partitions.into_iter().next());
     let quorum = quorum.ok_or_else(|| Failure::new("the broker's response has no result"))?;
     if quorum.error_code != 0 {
-        return Err(refused(what, quorum.error_code, quorum.error_message.as_deref()));
+        return Err(kafka_error(what, quorum.error_code, quorum.error_message.as_deref()));
     }
     let newest = quorum.current_voters.iter().chain(&quorum.observers).map(|replica| replica.log_end_offset).max();
     let newest = newest.unwrap_or_default();

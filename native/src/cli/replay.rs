@@ -115,6 +115,6 @@ fn session(bytes: &[u8], as_json: bool) -> Outcome<String> {
     let began = Instant::now();
     let world = World::from_session(&session).map_err(Failure::new)?;
     simulate::report(&world, &session.scenario, began.elapsed().as_millis() as u64, as_json);
-    simulate::broken(&world)?;
+    simulate::check_violations(&world)?;
     Ok(format!("{:016x}", world.hash()))
 }

@@ -72,7 +72,7 @@ pub(super) fn sim(args: &SimArgs) -> Outcome {
         return Err(Failure::new(halt.to_string()));
     }
     report(&world, &args.scenario, wall_ms, args.json);
-    broken(&world)
+    check_violations(&world)
 }
 
 /// Writes `node-1.recording`, then `node-1.recording.2` and so on for later incarnations.
@@ -108,7 +108,7 @@ pub(super) fn report(world: &World, scenario: &str, wall_ms: u64, as_json: bool)
     }
 }
 
-pub(super) fn broken(world: &World) -> Outcome {
+pub(super) fn check_violations(world: &World) -> Outcome {
     match world.violations() {
         [] => Ok(()),
         broken => Err(Failure::new(format!("invariants were violated:\n  {}", broken.join("\n  ")))),

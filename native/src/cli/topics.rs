@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    admin::{self, Client, refused},
+    admin::{self, Client, kafka_error},
     failure::{Failure, Outcome},
 };
 
@@ -94,7 +94,7 @@ fn describe(bootstrap: &str, topics: &[String], as_json: bool) -> Outcome {
     for mut topic in topics {
         let name = topic.name.unwrap_or_default();
         if topic.error_code != 0 {
-            return Err(refused(&format!("cannot describe topic {name}"), topic.error_code, None));
+            return Err(kafka_error(&format!("cannot describe topic {name}"), topic.error_code, None));
         }
         topic.partitions.sort_by_key(|partition| partition.partition_index);
         for partition in topic.partitions {
@@ -135,7 +135,7 @@ fn delete(bootstrap: &str, topic: &str, as_json: bool) -> Outcome {
     let result =
         answer.responses.first().ok_or_else(|| Failure::new("the broker's response has no result for the topic"))?;
     if result.error_code != 0 {
-        return Err(refused(
+        return Err(kafka_error(
             &format!("cannot delete topic {topic}"),
             result.error_code,
             result.error_message.as_deref(),

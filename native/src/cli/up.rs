@@ -23,7 +23,7 @@ use crate::{
     supervisor::{
         Supervisor, control,
         fresh::OldCluster,
-        layout::{self, Layout, Wish},
+        layout::{self, ClusterSpec, Layout},
         metrics_port,
     },
 };
@@ -88,9 +88,9 @@ fn host(text: &str) -> Result<String, String> {
 
 impl UpArgs {
     /// The requested cluster. Flags that are left out keep the values of the cluster in `dir`.
-    fn wish(&self, dir: &Path) -> Outcome<Wish> {
-        let stored = if self.fresh { None } else { layout::read(dir)?.as_ref().map(Wish::stored) };
-        let new = || Wish {
+    fn cluster_spec(&self, dir: &Path) -> Outcome<ClusterSpec> {
+        let stored = if self.fresh { None } else { layout::read(dir)?.as_ref().map(ClusterSpec::stored) };
+        let new = || ClusterSpec {
             brokers: 3,
             controllers: 3,
             combined: false,
@@ -100,7 +100,7 @@ impl UpArgs {
             bind: None,
         };
         let base = stored.unwrap_or_else(new);
-        Ok(Wish {
+        Ok(ClusterSpec {
             brokers: self.brokers.unwrap_or(base.brokers),
             controllers: self.controllers.unwrap_or(base.controllers),
             combined: self.combined || base.combined,
@@ -114,9 +114,9 @@ impl UpArgs {
     /// Opens or creates the cluster. Invalid options and ports in use neither create nor remove any data.
     fn open(&self) -> Outcome<Layout> {
         let dir = self.dir.path();
-        let (wish, old) = (self.wish(&dir)?, OldCluster::find(&dir));
+        let (wish, old) = (self.cluster_spec(&dir)?, OldCluster::find(&dir));
         if self.fresh || old.is_none() {
-            let configs = Layout::check_wish(&dir, &wish)?;
+            let configs = Layout::check_spec(&dir, &wish)?;
             if let Some(old) = &old {
                 confirm_removal(old, &dir, self.yes)?;
                 // A cluster that still runs is the better explanation for ports in use.
@@ -186,7 +186,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
             }
             eprintln!("stopping all nodes");
         };
-        let result = supervisor.run(stop, || say(&format!("ready bootstrap={bootstrap}"))).await;
+        let result = supervisor.run(stop, || print_flushed(&format!("ready bootstrap={bootstrap}"))).await;
         page.inspect(JoinHandle::abort);
         let _ = std::fs::remove_file(dir.join("control.sock"));
         result
@@ -196,7 +196,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
 }
 
 /// Prints a line and flushes it, because scripts wait for it.
-pub(super) fn say(line: &str) {
+pub(super) fn print_flushed(line: &str) {
     let mut out = std::io::stdout();
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());
 }

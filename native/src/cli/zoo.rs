@@ -6,7 +6,7 @@ use std::{io::Write, panic, process::exit, sync::mpsc, thread, time::Duration};
 use clap::Args;
 use lab_core::{
     sim::fuzz,
-    zoo::{BUGS, IS_OPEN},
+    zoo::{BUGS, IS_ENABLED},
 };
 
 use crate::failure::{Failure, Outcome};
@@ -18,7 +18,7 @@ const SCENARIOS: [&str; 3] =
 const HOW_TO_BUILD: &str = "In a checkout, `cargo xtask test binary` builds target/checked/kafka-lab, which can.";
 
 /// The timeout for one seed. A seed normally takes a second, so a run this long is considered hung.
-const LIMIT: Duration = Duration::from_secs(600);
+const SEED_TIMEOUT: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Args)]
 pub(super) struct ZooArgs {
@@ -35,17 +35,17 @@ pub(super) struct ZooArgs {
 pub(super) fn run(args: &ZooArgs) -> Outcome {
     let Some(seeds) = args.seeds else {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));
-        if !IS_OPEN {
+        if !IS_ENABLED {
             eprintln!("This build cannot switch mutations on. {HOW_TO_BUILD}");
         }
         return Ok(());
     };
-    if !IS_OPEN {
+    if !IS_ENABLED {
         return Err(Failure::usage("this build cannot switch mutations on").next(HOW_TO_BUILD));
     }
     for scenario in SCENARIOS {
         for seed in args.start..args.start.saturating_add(seeds) {
-            if let Some(wrong) = wrong(seed, scenario) {
+            if let Some(wrong) = first_violation(seed, scenario) {
                 println!("{seed}\t{scenario}\t{wrong}");
                 return Ok(());
             }
@@ -56,7 +56,7 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
 
 /// Returns the first invariant that the seed violates, with details. A panic in core is printed in the same format and
 /// ends the search.
-fn wrong(seed: u64, scenario: &'static str) -> Option<String> {
+fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
     panic::set_hook(Box::new(move |why| {
         let what = why.payload_as_str().unwrap_or_default().lines().next().unwrap_or_default();
         let file = why.location().map_or("", |at| at.file());
@@ -69,5 +69,5 @@ fn wrong(seed: u64, scenario: &'static str) -> Option<String> {
         let outcome = fuzz::run(seed, scenario).expect("the scenario is valid");
         let _ = tell.send(outcome.violations.first().map(|broken| broken.replacen(": ", "\t", 1)));
     });
-    told.recv_timeout(LIMIT).unwrap_or_else(|_| Some("every seed ends\tthis one does not".into()))
+    told.recv_timeout(SEED_TIMEOUT).unwrap_or_else(|_| Some("every seed ends\tthis one does not".into()))
 }

@@ -36,8 +36,8 @@ fn a_truncated_file_gives_no_old_slice() {
 #[test]
 fn without_descriptors_nothing_is_broken() {
     let error = |errno: rustix::io::Errno| disk_error(io::Error::from_raw_os_error(errno.raw_os_error()));
-    assert!(error(rustix::io::Errno::MFILE).may_pass() && error(rustix::io::Errno::NOSPC).may_pass());
-    assert!(!error(rustix::io::Errno::IO).may_pass());
+    assert!(error(rustix::io::Errno::MFILE).is_transient() && error(rustix::io::Errno::NOSPC).is_transient());
+    assert!(!error(rustix::io::Errno::IO).is_transient());
 }
 
 #[test]
@@ -89,10 +89,10 @@ fn without_a_descriptor_left_fewer_files_stay_open() {
         }
         Ok(())
     };
-    disk.with_room(open).unwrap();
+    disk.with_descriptor_retry(open).unwrap();
     assert_eq!(with_descriptor(&disk), 50);
     left.set(1000);
-    let hopeless = disk.with_room(open).unwrap_err();
+    let hopeless = disk.with_descriptor_retry(open).unwrap_err();
     assert_eq!(hopeless.raw_os_error(), Some(rustix::io::Errno::MFILE.raw_os_error()));
     assert_eq!(with_descriptor(&disk), 0);
 }

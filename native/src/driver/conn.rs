@@ -22,7 +22,7 @@ use tokio::{
 };
 
 use super::{
-    Passing,
+    TappedFrame,
     files::Files,
     links::{LinkState, Links},
 };
@@ -34,7 +34,7 @@ const CONGESTED: usize = 1 << 20;
 const QUEUE_MAX: usize = 256 << 20;
 /// The maximum number of files per frame sent with zero copy; further slices are copied. Each holds a descriptor until
 /// it is sent, and a fetch may cover more partitions than the process can have files open.
-const PINNED_MOST: usize = 4;
+const MAX_PINNED_FILES: usize = 4;
 /// The number of bytes after which a flush yields, so that one fast reader cannot starve other connections.
 const WRITE_TURN: usize = 4 << 20;
 /// The maximum number of buffers per vectored write.
@@ -121,8 +121,8 @@ impl Conn {
         len: usize,
         head: &'a [u8],
         bytes: &'a dyn Fn(usize) -> Bytes,
-    ) -> Passing<'a> {
-        Passing { conn: self.id, peer: self.peer.get(), remote: &self.remote, sent, at, len, head, bytes }
+    ) -> TappedFrame<'a> {
+        TappedFrame { conn: self.id, peer: self.peer.get(), remote: &self.remote, sent, at, len, head, bytes }
     }
 
     pub(super) fn push_frame(&self, disk: &impl Files, len: usize, parts: Vec<Part>) {
@@ -134,7 +134,7 @@ impl Conn {
         for part in parts {
             match part {
                 Part::Bytes(bytes) => self.push_bytes(bytes),
-                Part::File(slice) if pinned == PINNED_MOST => match disk.read_slice(&slice) {
+                Part::File(slice) if pinned == MAX_PINNED_FILES => match disk.read_slice(&slice) {
                     Ok(bytes) => self.push_bytes(bytes),
                     Err(error) => self.fail(error.to_string()),
                 },
@@ -203,7 +203,7 @@ impl Conn {
     }
 
     /// Waits until the state machine requests a close or the connection fails.
-    pub(super) async fn asked_to_close(&self) {
+    pub(super) async fn close_requested(&self) {
         while !self.closing.get() && self.failed.borrow().is_none() {
             self.changed.notified().await;
         }
@@ -219,7 +219,7 @@ impl Conn {
     }
 
     /// Returns true once after a congested queue has drained.
-    pub(super) fn take_relief(&self) -> bool {
+    pub(super) fn take_congestion_cleared(&self) -> bool {
         !self.has_output() && self.congested.replace(false)
     }
 

@@ -44,42 +44,42 @@ pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
 pub struct NoFiles;
 
 impl NoFiles {
-    fn refuse<T>() -> DiskResult<T> {
+    fn no_disk<T>() -> DiskResult<T> {
         Err(DiskError::Broken("a client has no disk".into()))
     }
 }
 
 impl Disk for NoFiles {
     fn open(&mut self, _: &str) -> DiskResult<FileId> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn close(&mut self, _: FileId) {}
     fn len(&self, _: FileId) -> DiskResult<u64> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn append(&mut self, _: FileId, _: &[&[u8]]) -> DiskResult<u64> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn read_at(&self, _: FileId, _: u64, _: usize) -> DiskResult<Bytes> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn truncate(&mut self, _: FileId, _: u64) -> DiskResult<()> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn generation(&self, _: FileId) -> u32 {
         0
     }
     fn read(&self, _: &str) -> DiskResult<Bytes> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn replace(&mut self, _: &str, _: &[u8], _: bool) -> DiskResult<()> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn rename(&mut self, _: &str, _: &str) -> DiskResult<()> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn remove(&mut self, _: &str) -> DiskResult<()> {
-        Self::refuse()
+        Self::no_disk()
     }
     fn list(&self, _: &str) -> DiskResult<Vec<String>> {
         Ok(Vec::new())
@@ -92,11 +92,11 @@ impl Files for NoFiles {
     }
 
     fn read_slice(&self, _: &FileSlice) -> DiskResult<Bytes> {
-        Self::refuse()
+        Self::no_disk()
     }
 
     fn durability(&self, _: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send> {
-        Box::new(Self::refuse)
+        Box::new(Self::no_disk)
     }
 }
 

@@ -48,7 +48,7 @@ impl FrameBuffer {
 
     /// Returns the buffer to read into, with capacity for the rest of the current frame, or for part of it if it is
     /// large.
-    pub fn room(&mut self) -> &mut BytesMut {
+    pub fn read_buffer(&mut self) -> &mut BytesMut {
         let have = self.bytes.len();
         let missing = match self.announced() {
             Ok(Some(len)) => (4 + len).saturating_sub(have),
@@ -60,7 +60,7 @@ impl FrameBuffer {
     }
 
     /// Releases a large empty buffer. Called when no more data is available.
-    pub fn rest(&mut self) {
+    pub fn shrink_if_empty(&mut self) {
         if self.bytes.is_empty() && self.bytes.capacity() > KEEP {
             self.bytes = BytesMut::new();
         }
@@ -95,7 +95,7 @@ mod tests {
             let mut buffer = FrameBuffer::new(100_000);
             let mut lens = Vec::new();
             for piece in stream.chunks(chunk) {
-                buffer.room().extend_from_slice(piece);
+                buffer.read_buffer().extend_from_slice(piece);
                 while let Some(frame) = buffer.next().unwrap() {
                     assert!(frame.iter().all(|&b| b == frame.len() as u8));
                     lens.push(frame.len());
@@ -112,12 +112,12 @@ mod tests {
             (i32::MAX, FrameError::TooLarge { len: i32::MAX as usize, max: 100 << 20 }),
         ] {
             let mut buffer = FrameBuffer::new(100 << 20);
-            buffer.room().extend_from_slice(&i32::to_be_bytes(len));
+            buffer.read_buffer().extend_from_slice(&i32::to_be_bytes(len));
             assert_eq!(buffer.next(), Err(error));
         }
         // For a valid size with no payload yet, only about a mebibyte is reserved.
         let mut buffer = FrameBuffer::new(100 << 20);
-        buffer.room().extend_from_slice(&i32::to_be_bytes(100 << 20));
-        assert!(buffer.room().capacity() <= 2 << 20);
+        buffer.read_buffer().extend_from_slice(&i32::to_be_bytes(100 << 20));
+        assert!(buffer.read_buffer().capacity() <= 2 << 20);
     }
 }

@@ -116,7 +116,7 @@ pub struct Traced {
 }
 
 /// A frame that passes through the driver, as seen by a tap.
-pub struct Passing<'a> {
+pub struct TappedFrame<'a> {
     pub conn: ConnId,
     /// The peer, if it is a known node.
     pub peer: Option<NodeId>,
@@ -133,7 +133,7 @@ pub struct Passing<'a> {
 }
 
 /// A callback that sees every frame while it is installed.
-pub type Tap = Box<dyn FnMut(Passing<'_>)>;
+pub type Tap = Box<dyn FnMut(TappedFrame<'_>)>;
 
 /// The function that runs jobs, which are opaque to the driver.
 pub type RunJob = fn(Job) -> JobResult;
@@ -229,7 +229,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             stirred: Notify::new(),
             tasks: RefCell::default(),
         }));
-        driver.spawn(driver.clone().keep_time());
+        driver.spawn(driver.clone().run_timer());
         driver.spawn(driver.clone().sweep());
         driver.perform(&mut driver.0.state.borrow_mut(), now);
         Ok(driver)
@@ -380,7 +380,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Waits until the state machine has handled an input since the last call, after which there may be results to
     /// take.
-    pub async fn stirred(&self) {
+    pub async fn wait_for_activity(&self) {
         self.0.stirred.notified().await;
     }
 
@@ -492,7 +492,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Wakes the state machine at its deadline.
-    async fn keep_time(self) {
+    async fn run_timer(self) {
         loop {
             let deadline = self.0.state.borrow().machine.deadline();
             self.0.armed.set(deadline);

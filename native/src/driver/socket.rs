@@ -80,7 +80,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             state.conns.insert(conn.id, conn.clone());
             conn
         };
-        self.talk(conn, stream, Some(kind)).await;
+        self.run_connection(conn, stream, Some(kind)).await;
     }
 
     /// Connects, and keeps waiting until the state machine closes the connection
@@ -96,11 +96,11 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             }
             select! {
                 stream = TcpStream::connect((to.host.as_str(), to.port)) => stream,
-                () = conn.asked_to_close() => Err(io::ErrorKind::ConnectionAborted.into()),
+                () = conn.close_requested() => Err(io::ErrorKind::ConnectionAborted.into()),
             }
         };
         match connect.await {
-            Ok(stream) => self.talk(conn, stream, None).await,
+            Ok(stream) => self.run_connection(conn, stream, None).await,
             Err(error) => {
                 if !conn.closing.get() {
                     self.0.state.borrow_mut().peers.connect_failed(&conn, &error);
@@ -111,7 +111,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     /// Runs an established connection until it closes.
-    async fn talk(&self, conn: Rc<Conn>, stream: TcpStream, acceptor: Option<Acceptor>) {
+    async fn run_connection(&self, conn: Rc<Conn>, stream: TcpStream, acceptor: Option<Acceptor>) {
         if let Err(error) = stream.set_nodelay(true) {
             debug!(remote = conn.remote, "cannot set TCP_NODELAY: {error}");
         }
@@ -123,7 +123,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             Some(Acceptor::Default(kind)) => Input::Opened { conn: conn.id, listener: Some(kind), peer, principal },
             None => Input::Opened { conn: conn.id, listener: None, peer, principal },
         });
-        if let Err(why) = self.move_bytes(&conn).await {
+        if let Err(why) = self.io_loop(&conn).await {
             // Log invalid input, but not an ordinary client disconnect.
             match why {
                 End::Refused(why) if conn.accepted => throttle::warn_rejected(&conn.remote, &why),
@@ -144,7 +144,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    async fn move_bytes(&self, conn: &Conn) -> Result<(), End> {
+    async fn io_loop(&self, conn: &Conn) -> Result<(), End> {
         let stream = conn.stream.get().expect("connected");
         let mut buffer = FrameBuffer::new(self.0.limits.frame_max);
         let mut linger: Option<Instant> = None;
@@ -155,7 +155,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             // First handle the frames that arrived while the connection was muted.
             let mut more = conn.may_read() && self.take_frames(conn, &mut buffer)?.is_break();
             let flushed = conn.flush(&self.0.state.borrow().disk).map_err(|error| End::Broken(error.to_string()))?;
-            if conn.take_relief() {
+            if conn.take_congestion_cleared() {
                 self.step(Input::Writable { conn: conn.id });
             }
             if conn.closing.get() {
@@ -205,7 +205,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     /// Reads available bytes and delivers complete frames. `Break` means that more may be available after yielding.
     fn receive(&self, conn: &Conn, buffer: &mut FrameBuffer) -> Result<ControlFlow<()>, End> {
         let stream = conn.stream.get().expect("connected");
-        match stream.try_read_buf(buffer.room()) {
+        match stream.try_read_buf(buffer.read_buffer()) {
             Ok(0) => Err(End::Broken("the peer closed it".into())),
             Ok(n) => {
                 conn.last_active.set(Instant::now());
@@ -214,7 +214,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 Ok(ControlFlow::Break(()))
             }
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                buffer.rest();
+                buffer.shrink_if_empty();
                 Ok(ControlFlow::Continue(()))
             }
             Err(error) if error.kind() == io::ErrorKind::Interrupted => Ok(ControlFlow::Break(())),

@@ -87,7 +87,7 @@ impl Machine for Echo {
 fn with_echo(
     limits: Limits,
     call: Option<Endpoint>,
-    client: impl FnOnce(SocketAddr, Links2) + Send + 'static,
+    client: impl FnOnce(SocketAddr, LinkControl) + Send + 'static,
 ) -> Counters {
     let port = take(([127, 0, 0, 1], 0).into()).unwrap();
     let address = port.local_addr().unwrap();
@@ -101,7 +101,7 @@ fn with_echo(
         driver.serve(port, Listener::Broker);
         assert!(TcpStream::connect(address).is_err(), "refused until the machine listens");
         driver.with(|_, ctx| ctx.out.push(Output::Listen));
-        let client = std::thread::spawn(move || client(address, Links2(orders)));
+        let client = std::thread::spawn(move || client(address, LinkControl(orders)));
         loop {
             select! {
                 table = inbox.recv() => match table {
@@ -119,7 +119,7 @@ fn with_echo(
 }
 
 /// The client's handle for setting link faults. The server stops when it is dropped.
-struct Links2(tokio::sync::mpsc::UnboundedSender<LinkTable>);
+struct LinkControl(tokio::sync::mpsc::UnboundedSender<LinkTable>);
 
 fn no_jobs(_: Job) -> JobResult {
     unreachable!("the toy has no jobs")

@@ -2,7 +2,7 @@
 
 use axum::{extract::State, http::StatusCode};
 
-use super::{Server, metrics::NodeFigures};
+use super::{Server, metrics::NodeMetrics};
 use crate::node::{self, channel::Report};
 
 type Health = (StatusCode, String);
@@ -16,16 +16,16 @@ pub(super) fn of_node(report: Option<&Report>) -> Health {
     }
 }
 
-pub(super) async fn answer(State(server): State<Server>) -> Health {
+pub(super) async fn handle(State(server): State<Server>) -> Health {
     match server.cluster {
-        Some(cluster) => of_cluster(&cluster.figures().await),
+        Some(cluster) => of_cluster(&cluster.metrics().await),
         None => of_cluster(&[]),
     }
 }
 
 /// Only storage errors of running nodes count: killing, pausing and isolating nodes is what the cluster is for.
-fn of_cluster(nodes: &[NodeFigures]) -> Health {
-    let line = |node: &NodeFigures| {
+fn of_cluster(nodes: &[NodeMetrics]) -> Health {
+    let line = |node: &NodeMetrics| {
         let error = storage_error(node.report.as_ref()?)?;
         Some(format!("node {} is unhealthy: {error}\n", node.node))
     };

@@ -12,9 +12,9 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use lab_core::{
-    live::{Ask, Changes, ClientMessage, ServerMessage},
+    live::{Changes, ClientMessage, LiveRequest, ServerMessage},
     sim::Scenario,
-    view::{Action, Typed},
+    view::{Action, TerminalCommand},
 };
 use serde::Deserialize;
 use tokio::{
@@ -27,7 +27,7 @@ use super::{Server, same_origin};
 use crate::{supervisor::Handle, terminal::Terminal};
 
 /// A page that accepts no data for this long is disconnected.
-const SEND_WITHIN: Duration = Duration::from_secs(10);
+const SEND_TIMEOUT: Duration = Duration::from_secs(10);
 /// The capacity of one page's queue of action results.
 const ACTIONS: usize = 32;
 
@@ -49,10 +49,10 @@ pub(super) async fn upgrade(
     if !same_origin(&headers) || key.token != server.token {
         return (StatusCode::FORBIDDEN, "missing or outdated session token: reload the page\n").into_response();
     }
-    socket.max_message_size(1 << 20).on_upgrade(move |socket| talk(socket, cluster))
+    socket.max_message_size(1 << 20).on_upgrade(move |socket| run_socket(socket, cluster))
 }
 
-async fn talk(mut socket: WebSocket, cluster: Handle) {
+async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     let _watching = cluster.watch();
     let mut views = cluster.view.clone();
     let mut events = cluster.events.subscribe();
@@ -93,7 +93,7 @@ async fn talk(mut socket: WebSocket, cluster: Handle) {
                 ServerMessage::Typed(newest)
             }
             incoming = socket.recv() => match incoming {
-                Some(Ok(Message::Text(text))) => match heard(&text, &cluster, &mut terminal, &tell, &done) {
+                Some(Ok(Message::Text(text))) => match handle_message(&text, &cluster, &mut terminal, &tell, &done) {
                     Some(answer) => answer,
                     None => continue,
                 },
@@ -108,21 +108,21 @@ async fn talk(mut socket: WebSocket, cluster: Handle) {
 }
 
 /// Handles a message from the page. Returns `None` if the response is sent later.
-fn heard(
+fn handle_message(
     text: &str,
     cluster: &Handle,
     terminal: &mut Terminal,
-    tell: &mpsc::UnboundedSender<Typed>,
+    tell: &mpsc::UnboundedSender<TerminalCommand>,
     done: &mpsc::Sender<ServerMessage>,
 ) -> Option<ServerMessage> {
     match serde_json::from_str::<ClientMessage>(text) {
-        Ok(ClientMessage { id, ask: Ask::Act(Action::Type { line }) }) => {
+        Ok(ClientMessage { id, ask: LiveRequest::Act(Action::Type { line }) }) => {
             let tell = tell.clone();
             let error = terminal.type_line(&cluster.bootstrap, line, move |typed| drop(tell.send(typed))).err();
             Some(ServerMessage::Done { id, error })
         }
         Ok(ask) => {
-            answer(cluster.clone(), ask, done.clone());
+            spawn_request(cluster.clone(), ask, done.clone());
             None
         }
         Err(error) => {
@@ -133,12 +133,14 @@ fn heard(
     }
 }
 
-fn answer(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done: mpsc::Sender<ServerMessage>) {
+fn spawn_request(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done: mpsc::Sender<ServerMessage>) {
     tokio::spawn(async move {
         let message = match ask {
-            Ask::Act(action) => ServerMessage::Done { id, error: cluster.act(action).await.err() },
-            Ask::Lesson { lesson } => ServerMessage::Done { id, error: begin(&cluster, &lesson).await.err() },
-            Ask::Frame { frame } => match cluster.frame(frame).await {
+            LiveRequest::Act(action) => ServerMessage::Done { id, error: cluster.act(action).await.err() },
+            LiveRequest::Lesson { lesson } => {
+                ServerMessage::Done { id, error: start_lesson(&cluster, &lesson).await.err() }
+            }
+            LiveRequest::Frame { frame } => match cluster.frame(frame).await {
                 Some(kept) => ServerMessage::Frame { id, frame, hex: kept.hex, len: kept.len },
                 None => {
                     ServerMessage::Done { id, error: Some("the bytes of this message are no longer available".into()) }
@@ -150,7 +152,7 @@ fn answer(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done: mpsc:
 }
 
 /// Sets up a lesson's topics and clients.
-async fn begin(cluster: &Handle, name: &str) -> Result<(), String> {
+async fn start_lesson(cluster: &Handle, name: &str) -> Result<(), String> {
     if let Some(cannot) = cluster.cannot.iter().find(|cannot| cannot.what == "lesson") {
         return Err(cannot.why.clone());
     }
@@ -163,5 +165,5 @@ async fn begin(cluster: &Handle, name: &str) -> Result<(), String> {
 
 async fn send(socket: &mut WebSocket, message: &ServerMessage) -> bool {
     let text = serde_json::to_string(message).expect("plain data");
-    matches!(timeout(SEND_WITHIN, socket.send(Message::Text(Utf8Bytes::from(text)))).await, Ok(Ok(())))
+    matches!(timeout(SEND_TIMEOUT, socket.send(Message::Text(Utf8Bytes::from(text)))).await, Ok(Ok(())))
 }

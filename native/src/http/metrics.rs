@@ -21,7 +21,7 @@ use crate::node::channel::Report;
 
 /// The metrics of one node.
 #[derive(Clone, Debug, Default)]
-pub struct NodeFigures {
+pub struct NodeMetrics {
     pub node: NodeId,
     pub up: bool,
     pub report: Option<Report>,
@@ -45,16 +45,16 @@ struct QuantileLabel {
     quantile: &'static str,
 }
 
-pub(super) async fn answer(State(server): State<Server>) -> Response {
+pub(super) async fn handle(State(server): State<Server>) -> Response {
     let figures = match server.cluster {
-        Some(cluster) => cluster.figures().await,
+        Some(cluster) => cluster.metrics().await,
         None => Vec::new(),
     };
     response(&figures)
 }
 
 /// Renders the metrics in Prometheus' text format.
-pub fn response(nodes: &[NodeFigures]) -> Response {
+pub fn response(nodes: &[NodeMetrics]) -> Response {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     ([(header::CONTENT_TYPE, content_type)], text(nodes)).into_response()
 }
@@ -144,9 +144,9 @@ fn active(report: &Report) -> Option<&lab_core::view::ActiveView> {
     report.controller.as_ref()?.active.as_ref()
 }
 
-fn text(nodes: &[NodeFigures]) -> String {
+fn text(nodes: &[NodeMetrics]) -> String {
     let mut registry = Registry::default();
-    let label = |node: &NodeFigures| NodeLabel { node: node.node.0 };
+    let label = |node: &NodeMetrics| NodeLabel { node: node.node.0 };
     let up = nodes.iter().map(|node| (label(node), ConstGauge::new(i64::from(node.up))));
     let up = Series(MetricType::Gauge, up.collect::<Vec<_>>());
     registry.register("kafka_lab_node_up", "Whether the node's process runs and is not paused", up);
@@ -159,7 +159,7 @@ fn text(nodes: &[NodeFigures]) -> String {
             nodes.iter().filter_map(|node| Some((label(node), ConstCounter::new(get(node.report.as_ref()?)?))));
         registry.register(*name, *help, Series(MetricType::Counter, values.collect::<Vec<_>>()));
     }
-    let seconds = |node: &NodeFigures| Some(ConstCounter::new(node.report.as_ref()?.cpu_ms as f64 / 1000.0));
+    let seconds = |node: &NodeMetrics| Some(ConstCounter::new(node.report.as_ref()?.cpu_ms as f64 / 1000.0));
     let cpu = nodes.iter().filter_map(|node| Some((label(node), seconds(node)?)));
     registry.register(
         "process_cpu_seconds",
@@ -167,7 +167,7 @@ fn text(nodes: &[NodeFigures]) -> String {
         Series(MetricType::Counter, cpu.collect()),
     );
     let requests = || {
-        let of = |node: &NodeFigures| {
+        let of = |node: &NodeMetrics| {
             let (id, report) = (node.node.0, node.report.clone().unwrap_or_default());
             report.requests.into_iter().map(move |request| (id, request))
         };
@@ -217,7 +217,7 @@ mod tests {
     use lab_core::view::{ActiveView, BrokerView, FollowerView};
 
     use super::*;
-    use crate::node::channel::RequestFigures;
+    use crate::node::channel::RequestMetrics;
 
     #[test]
     fn figures_have_kafkas_names_and_a_label_of_the_node() {
@@ -229,13 +229,13 @@ mod tests {
             ..ReplicaView::default()
         };
         let broker = BrokerView { replicas: vec![replica(true, true), replica(true, false)], ..BrokerView::default() };
-        let request = RequestFigures { request: "Produce".into(), count: 3, p99_ms: 1.5, ..RequestFigures::default() };
+        let request = RequestMetrics { request: "Produce".into(), count: 3, p99_ms: 1.5, ..RequestMetrics::default() };
         let one = Report { broker: Some(broker), isr_shrinks: 2, requests: vec![request], ..Report::default() };
         let active = Some(ActiveView::default());
         let controller = Some(ControllerView { epoch: 5, active, ..ControllerView::default() });
         let other = Report { controller, cpu_ms: 1250, ..Report::default() };
-        let figures = |node, report| NodeFigures { node: NodeId(node), up: true, report: Some(report) };
-        let text = text(&[figures(1, one), figures(101, other), NodeFigures { node: NodeId(2), ..Default::default() }]);
+        let figures = |node, report| NodeMetrics { node: NodeId(node), up: true, report: Some(report) };
+        let text = text(&[figures(1, one), figures(101, other), NodeMetrics { node: NodeId(2), ..Default::default() }]);
         for line in [
             "kafka_lab_node_up{node=\"2\"} 0",
             "kafka_server_replicamanager_leadercount{node=\"1\"} 2",

@@ -25,7 +25,7 @@ use tokio::{
 
 use crate::{
     failure::{Failure, Outcome, While},
-    http::metrics::NodeFigures,
+    http::metrics::NodeMetrics,
     node::{self, random_uuid},
     supervisor::Handle,
 };
@@ -67,8 +67,8 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
         .fallback(get(page))
         .layer(middleware::from_fn(check_host))
         // Outside the Host check: probes and Prometheus use names such as host.docker.internal, and these routes change nothing.
-        .route("/healthz", get(health::answer))
-        .route("/metrics", get(metrics::answer))
+        .route("/healthz", get(health::handle))
+        .route("/metrics", get(metrics::handle))
         .with_state(server);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the page".into())?;
     axum::serve(listener, app).await.doing(|| "the web server failed".into())
@@ -89,19 +89,19 @@ pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdList
 }
 
 /// Serves `/metrics` and `/healthz` for one node, requesting its metrics through `reports`.
-pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeFigures>>) -> Outcome {
-    async fn figures(reports: &mpsc::Sender<oneshot::Sender<NodeFigures>>) -> Option<NodeFigures> {
+pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
+    async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
         let (reply, answer) = oneshot::channel();
         reports.send(reply).await.ok()?;
         answer.await.ok()
     }
-    type Reports = State<mpsc::Sender<oneshot::Sender<NodeFigures>>>;
+    type Reports = State<mpsc::Sender<oneshot::Sender<NodeMetrics>>>;
     let metrics_of = |State(reports): Reports| async move {
-        let figures: Vec<NodeFigures> = figures(&reports).await.into_iter().collect();
+        let figures: Vec<NodeMetrics> = request_metrics(&reports).await.into_iter().collect();
         metrics::response(&figures)
     };
     let health = |State(reports): Reports| async move {
-        health::of_node(figures(&reports).await.and_then(|figures| figures.report).as_ref())
+        health::of_node(request_metrics(&reports).await.and_then(|figures| figures.report).as_ref())
     };
     let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the metrics".into())?;
@@ -109,7 +109,7 @@ pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Se
 }
 
 async fn page(State(server): State<Server>, uri: Uri, headers: HeaderMap) -> Response {
-    page::answer(server.files, uri.path(), &headers)
+    page::respond(server.files, uri.path(), &headers)
 }
 
 /// Returns the session token. Other sites cannot read it: the response has no CORS header, and their names are rejected

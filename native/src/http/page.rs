@@ -18,7 +18,7 @@ const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
 
 /// Serves the file at `path`, or the page itself at `/`. Prefers the precompressed Brotli version if the browser
 /// accepts it.
-pub(super) fn answer(files: Files, path: &str, request: &HeaderMap) -> Response {
+pub(super) fn respond(files: Files, path: &str, request: &HeaderMap) -> Response {
     let name = match path.trim_start_matches('/') {
         "" => "index.html",
         name => name,

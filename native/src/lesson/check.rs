@@ -23,17 +23,17 @@ use crate::{
     failure::{Failure, Outcome, While},
     supervisor::{
         Handle, Supervisor,
-        layout::{Layout, Wish},
+        layout::{ClusterSpec, Layout},
         practice::{PORT_RANGE, free_ports},
     },
 };
 
 /// The interval between evaluations of the goals.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The time that events are buffered, so that those of several processes can be merged in time order.
 const LATE_MS: u64 = 800;
 /// The timeout for the cluster, its topics and its clients to come up.
-const READY_WITHIN: Duration = Duration::from_secs(60);
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout of an `until` line, and for meeting the goals after a script ends.
 const UNTIL: Duration = Duration::from_secs(60);
 
@@ -58,7 +58,7 @@ pub fn check(lesson: &Lesson) -> Outcome<Report> {
     let ends: Vec<Outcome<Result<(), String>>> = thread::scope(|scope| {
         let ports = (0..).map(|i| first + i * PORT_RANGE);
         let scenario = &scenario;
-        let take = |(&script, port)| scope.spawn(move || on_a_cluster(lesson, scenario, script, port));
+        let take = |(&script, port)| scope.spawn(move || run_on_cluster(lesson, scenario, script, port));
         let taken: Vec<_> = scripts.iter().zip(ports).map(take).collect();
         taken.into_iter().map(|taken| taken.join().expect("a lesson run must not panic")).collect()
     });
@@ -73,9 +73,9 @@ pub fn check(lesson: &Lesson) -> Outcome<Report> {
 }
 
 /// A temporary directory that is deleted on drop.
-pub(super) struct Folder(pub(super) PathBuf);
+pub(super) struct ScratchDir(pub(super) PathBuf);
 
-impl Folder {
+impl ScratchDir {
     pub(super) fn new(name: &str) -> Outcome<Self> {
         let unique = format!("kafka-lab-lesson-{name}-{}-{:x}", std::process::id(), crate::node::random_u64());
         let path = std::env::temp_dir().join(unique);
@@ -84,15 +84,15 @@ impl Folder {
     }
 }
 
-impl Drop for Folder {
+impl Drop for ScratchDir {
     fn drop(&mut self) {
         let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
 /// Starts a cluster for the lesson's scenario and runs the script. The inner error is a failure of the lesson itself.
-fn on_a_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
-    let folder = Folder::new(&lesson.name)?;
+fn run_on_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
+    let folder = ScratchDir::new(&lesson.name)?;
     let layout = layout(&folder.0, scenario, port)?;
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = runtime.block_on(async {
@@ -102,7 +102,7 @@ fn on_a_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16
         let pupil = async {
             // If no ready signal arrives, the supervisor has failed and reports its own error.
             let result = match ready.await {
-                Ok(()) => Pupil::take(lesson, scenario, script, handle).await,
+                Ok(()) => ScriptRunner::take(lesson, scenario, script, handle).await,
                 Err(_) => Ok(()),
             };
             drop(end);
@@ -121,14 +121,16 @@ fn on_a_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16
 fn layout(dir: &Path, scenario: &Scenario, port: u16) -> Outcome<Layout> {
     let (brokers, controllers) = (scenario.brokers.len() as u16, scenario.controllers.len() as u16);
     let config = scenario.presets().into_iter().map(|preset| (preset.key, preset.value)).collect();
-    let layout =
-        Layout::open(dir, &Wish { brokers, controllers, combined: false, port, config, host: None, bind: None })?;
+    let layout = Layout::open(
+        dir,
+        &ClusterSpec { brokers, controllers, combined: false, port, config, host: None, bind: None },
+    )?;
     layout.format_nodes()?;
     Ok(layout)
 }
 
 /// Runs a script against a real cluster as a learner would.
-struct Pupil<'a> {
+struct ScriptRunner<'a> {
     lesson: &'a Lesson,
     handle: Handle,
     progress: Progress,
@@ -137,7 +139,7 @@ struct Pupil<'a> {
     late: Vec<Event>,
 }
 
-impl<'a> Pupil<'a> {
+impl<'a> ScriptRunner<'a> {
     async fn take(lesson: &'a Lesson, scenario: &Scenario, script: &Script, handle: Handle) -> Result<(), String> {
         let _watching = handle.watch();
         let events = collect(&handle);
@@ -155,10 +157,10 @@ impl<'a> Pupil<'a> {
             if progress.knows(lesson) && whole && flows {
                 break progress;
             }
-            if began.elapsed() > READY_WITHIN {
+            if began.elapsed() > READY_TIMEOUT {
                 return Err("the topics and clients of the lesson did not come up".into());
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         };
         let mut pupil = Self { lesson, handle, progress, events, late: Vec::new() };
         // Ignore events from before the lesson started.
@@ -177,7 +179,7 @@ impl<'a> Pupil<'a> {
     }
 
     async fn perform(&mut self, text: &str) -> Result<(), String> {
-        self.look();
+        self.observe();
         let variables = self.progress.variables(self.lesson);
         let names: Vec<&str> = variables.0.keys().map(String::as_str).collect();
         let filled = if text.starts_with("until ") { text.to_owned() } else { variables.fill(text) };
@@ -188,8 +190,8 @@ impl<'a> Pupil<'a> {
             Line::Wait(ms) => {
                 let end = Instant::now() + Duration::from_millis(ms);
                 while Instant::now() < end {
-                    sleep(LOOK).await;
-                    self.look();
+                    sleep(POLL_INTERVAL).await;
+                    self.observe();
                 }
             }
             Line::Until(condition) => {
@@ -209,19 +211,19 @@ impl<'a> Pupil<'a> {
     async fn until(&mut self, ready: impl Fn(&Self) -> bool) -> bool {
         let began = Instant::now();
         loop {
-            self.look();
+            self.observe();
             if ready(self) {
                 return true;
             }
             if began.elapsed() > UNTIL {
                 return false;
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Observes the current view and the events that are old enough to be in order.
-    fn look(&mut self) {
+    fn observe(&mut self) {
         while let Ok(events) = self.events.try_recv() {
             self.late.extend(events);
         }

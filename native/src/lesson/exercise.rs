@@ -14,11 +14,11 @@ use std::{
 use lab_lessons::exercise::{Exercise, FILE};
 use rustix::process::{Pid, Signal, kill_process_group};
 
-use super::check::Folder;
+use super::check::ScratchDir;
 use crate::failure::{Outcome, While};
 
 /// Longer than `practice --until` waits, so that its message is the one reported.
-const STEP_WITHIN: Duration = Duration::from_secs(120);
+const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
 /// The shell prints this and the exit status after each command.
 const MARKER: &str = "\n[exit status of the step: ";
@@ -27,7 +27,7 @@ const TAIL_LINES: usize = 15;
 
 /// Runs the exercise and returns its first failure, if any. With `transcript`, prints every command and its output.
 pub(crate) fn run(lesson: &str, exercise: &Exercise, transcript: bool) -> Outcome<Option<String>> {
-    let home = Folder::new(lesson)?;
+    let home = ScratchDir::new(lesson)?;
     let mut shell = Shell::start(&home.0).doing(|| "cannot start sh".into())?;
     for step in &exercise.steps {
         let began = Instant::now();
@@ -90,8 +90,8 @@ impl Shell {
             if has_exited {
                 return Ok((Err("the command ended the shell".into()), text(new)));
             }
-            if began.elapsed() > STEP_WITHIN {
-                return Ok((Err(format!("the command did not finish within {} s", STEP_WITHIN.as_secs())), text(new)));
+            if began.elapsed() > STEP_TIMEOUT {
+                return Ok((Err(format!("the command did not finish within {} s", STEP_TIMEOUT.as_secs())), text(new)));
             }
             thread::sleep(POLL);
         }

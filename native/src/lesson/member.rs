@@ -10,7 +10,7 @@ use lab_core::{
 };
 use tokio::time::Instant;
 
-use super::class::Told;
+use super::clients::ClientsReport;
 use crate::{
     clients::{CLOSE_WITHIN, RunningClient},
     clock::Clock,
@@ -45,7 +45,7 @@ impl Member {
         if self.runs() {
             return Err(format!("consumer {} is already running", self.config.id()));
         }
-        self.happen(EventKind::Started);
+        self.record_event(EventKind::Started);
         self.begin(bootstrap)
     }
 
@@ -56,7 +56,7 @@ impl Member {
         Ok(())
     }
 
-    /// Requests a clean stop, in which the client commits and leaves its group. [`Self::attend`] completes the stop.
+    /// Requests a clean stop, in which the client commits and leaves its group. [`Self::poll`] completes the stop.
     pub(super) fn stop(&mut self) -> Result<(), String> {
         let client = running(self.client.as_ref(), &self.config)?;
         if self.ends.is_some() {
@@ -70,26 +70,26 @@ impl Member {
 
     pub(super) fn kill(&mut self) -> Result<(), String> {
         running(self.client.as_ref(), &self.config)?;
-        self.happen(EventKind::Killed);
+        self.record_event(EventKind::Killed);
         self.end();
         Ok(())
     }
 
-    pub(super) fn tell(&self, command: ConsumerCommand) -> Result<(), String> {
-        running(self.client.as_ref(), &self.config)?.tell(command);
+    pub(super) fn send_command(&self, command: ConsumerCommand) -> Result<(), String> {
+        running(self.client.as_ref(), &self.config)?.send_command(command);
         Ok(())
     }
 
     /// Adds the client's new events and current state to `told`, and completes a stop that has finished or timed out.
-    pub(super) fn attend(&mut self, told: &mut Told) {
+    pub(super) fn poll(&mut self, told: &mut ClientsReport) {
         if let Some(client) = &self.client {
-            client.forget_results();
+            client.discard_results();
             self.events.extend(client.take_events());
             self.view = client.view();
             let late = self.ends.is_some_and(|end| end <= Instant::now());
             if client.is_closed() || late {
                 self.end();
-                self.happen(EventKind::Stopped);
+                self.record_event(EventKind::Stopped);
             }
         }
         let id = self.config.id();
@@ -103,7 +103,7 @@ impl Member {
         told.clients.push(self.view.clone().in_state(process));
     }
 
-    fn happen(&mut self, kind: EventKind) {
+    fn record_event(&mut self, kind: EventKind) {
         self.happened.push((self.clock.time(), kind));
     }
 

@@ -2,7 +2,7 @@
 //! consumer), `check` runs a lesson's right scripts, and `exercise` runs its exercise.
 
 pub mod check;
-pub mod class;
+pub mod clients;
 pub(crate) mod exercise;
 mod member;
 pub mod prepare;

@@ -13,14 +13,14 @@ use lab_core::{
 };
 
 use crate::{
-    admin::{self, Client, refused},
+    admin::{self, Client, kafka_error},
     failure::{Failure, Outcome},
 };
 
 /// The time to wait for a member killed in an earlier run of the lesson to expire: `session.timeout.ms` plus a margin.
-const LEFT_WITHIN: Duration = Duration::from_secs(50);
+const MEMBER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(50);
 /// The interval between checks for remaining members.
-const AGAIN: Duration = Duration::from_millis(200);
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Creates the scenario's topics that do not exist yet. Blocks.
 pub fn create_topics(bootstrap: &str, scenario: &Scenario) -> Outcome {
@@ -44,7 +44,7 @@ pub fn create_topics(bootstrap: &str, scenario: &Scenario) -> Outcome {
 ///
 /// # Errors
 /// Fails if another consumer remains in one of the groups.
-pub fn forget_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
+pub fn delete_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
     let applications = scenario.applications().map(|application| &application.consumer);
     let readers = scenario.consumers().chain(applications);
     let ours: BTreeSet<&str> = readers.filter_map(|consumer| consumer.group_id.as_deref()).collect();
@@ -53,18 +53,18 @@ pub fn forget_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
     }
     let began = Instant::now();
     loop {
-        let occupied = forget_empty(bootstrap, &ours)?;
+        let occupied = delete_empty_groups(bootstrap, &ours)?;
         let Some(group) = occupied.first() else { return Ok(()) };
-        if began.elapsed() > LEFT_WITHIN {
+        if began.elapsed() > MEMBER_EXPIRY_TIMEOUT {
             let cause = format!("group {group} has members that do not belong to this lesson");
             return Err(Failure::new(cause).next("Stop them, or take the lesson on a separate cluster."));
         }
-        std::thread::park_timeout(AGAIN);
+        std::thread::park_timeout(RETRY_INTERVAL);
     }
 }
 
 /// Deletes the empty groups among `ours` on every broker. Returns those that still have members.
-fn forget_empty(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
+fn delete_empty_groups(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
     let mut occupied = Vec::new();
     for broker in Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers {
         let mut client = Client::connect_to_broker(&broker)?;
@@ -75,7 +75,7 @@ fn forget_empty(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> 
                 0 => {}
                 code if code == ErrorCode::GroupIdNotFound.code() => {}
                 code if code == ErrorCode::NonEmptyGroup.code() => occupied.push(group),
-                code => return Err(refused(&format!("cannot delete group {group}"), code, None)),
+                code => return Err(kafka_error(&format!("cannot delete group {group}"), code, None)),
             }
         }
     }

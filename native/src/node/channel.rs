@@ -15,7 +15,7 @@ use tokio::{
     },
 };
 
-pub use super::requests::RequestFigures;
+pub use super::requests::RequestMetrics;
 use crate::driver::{Counters, LinkTable};
 
 /// A message from the supervisor to a node.
@@ -35,7 +35,7 @@ pub enum Order {
 /// A message from a node to the supervisor.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "news", rename_all = "snake_case")]
-pub enum News {
+pub enum NodeMessage {
     Report(Box<Report>),
     Events {
         events: Vec<Event>,
@@ -43,13 +43,13 @@ pub enum News {
     /// The requested frame, or `None` if it has been evicted.
     Frame {
         frame: EventId,
-        kept: Option<KeptFrame>,
+        kept: Option<CapturedFrame>,
     },
 }
 
 /// The first bytes of a captured frame in hexadecimal, and its full length.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeptFrame {
+pub struct CapturedFrame {
     pub hex: String,
     pub len: u32,
 }
@@ -68,7 +68,7 @@ pub struct Report {
     /// User and system time since the process started.
     pub cpu_ms: u64,
     /// Request metrics of the listeners, by API.
-    pub requests: Vec<RequestFigures>,
+    pub requests: Vec<RequestMetrics>,
     /// The numbers of ISR shrinks and expansions requested, and of quorum elections won by this node.
     pub isr_shrinks: u64,
     pub isr_expands: u64,

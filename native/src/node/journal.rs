@@ -17,9 +17,9 @@ use tracing::{info, warn};
 use crate::driver::throttle::{self, Category};
 
 /// The minimum interval between identical lines. Repeating failures go through [`throttle`] instead.
-const SILENCE: Duration = Duration::from_secs(10);
+const DEDUP_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum number of lines tracked for deduplication.
-const REMEMBERED: usize = 256;
+const MAX_TRACKED_LINES: usize = 256;
 
 #[derive(Debug, Default)]
 pub(super) struct Journal {
@@ -53,18 +53,18 @@ impl Journal {
             EventKind::TurnedAway { by, error } => (Category::Registration, line + &at(*by) + advice(*error)),
             EventKind::AppendRefused { .. } => (Category::Storage, line),
             EventKind::OutOfSpace { full: true } => (Category::Storage, line + ". Free space; no restart is needed"),
-            _ => return self.write_once(printable(&line).into_owned(), is_trouble(kind)),
+            _ => return self.write_once(printable(&line).into_owned(), is_warning(kind)),
         };
         throttle::warn(category, &line, &line);
     }
 
     fn write_once(&mut self, line: String, is_warning: bool) {
         let now = Instant::now();
-        if self.said.get(&line).is_some_and(|at| now - *at < SILENCE) {
+        if self.said.get(&line).is_some_and(|at| now - *at < DEDUP_WINDOW) {
             return;
         }
-        self.said.retain(|_, at| now - *at < SILENCE);
-        if self.said.len() < REMEMBERED {
+        self.said.retain(|_, at| now - *at < DEDUP_WINDOW);
+        if self.said.len() < MAX_TRACKED_LINES {
             self.said.insert(line.clone(), now);
         }
         if is_warning { warn!("{line}") } else { info!("{line}") }
@@ -84,7 +84,7 @@ fn advice(error: i16) -> &'static str {
 }
 
 /// Whether an event is logged as a warning.
-fn is_trouble(kind: &EventKind) -> bool {
+fn is_warning(kind: &EventKind) -> bool {
     match kind {
         // In a controlled shutdown the broker asks to be fenced, so `silent_ms` is 0.
         EventKind::BrokerFenced { silent_ms, .. } => *silent_ms > 0,

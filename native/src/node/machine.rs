@@ -24,7 +24,7 @@ use tokio::{
 };
 
 use super::{
-    channel::{KeptFrame, Report},
+    channel::{CapturedFrame, Report},
     journal::Journal,
     requests::Requests,
     tape::{Tape, Taped},
@@ -38,9 +38,9 @@ use crate::{
 
 /// A request from the process to a state machine's thread.
 #[derive(Debug)]
-pub(super) enum Ask {
+pub(super) enum MachineRequest {
     Report(oneshot::Sender<Report>, Detail),
-    Frame(EventId, oneshot::Sender<Option<KeptFrame>>),
+    Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
     Links(LinkTable),
     Tracing(bool),
     /// Starts a controlled shutdown. The thread signals `done` when the state machine has exited.
@@ -119,7 +119,7 @@ pub(super) struct Plan {
 /// The process's handle to a state machine's thread.
 pub(super) struct Running {
     pub(super) name: &'static str,
-    pub(super) asks: mpsc::UnboundedSender<Ask>,
+    pub(super) asks: mpsc::UnboundedSender<MachineRequest>,
     /// Receives the result of the startup.
     pub(super) started: Option<oneshot::Receiver<Result<(), StartError>>>,
     /// Signalled when the state machine has exited, on its own or on request.
@@ -150,7 +150,7 @@ pub(super) fn spawn<M: Viewed>(
 async fn run<M: Viewed>(
     plan: Plan,
     start: impl FnOnce(&mut Ctx<'_>) -> Result<M, StartError>,
-    mut inbox: mpsc::UnboundedReceiver<Ask>,
+    mut inbox: mpsc::UnboundedReceiver<MachineRequest>,
     tell_started: oneshot::Sender<Result<(), StartError>>,
 ) {
     let mut outbox = Outbox::new(plan.id, M::SALT, false);
@@ -172,19 +172,19 @@ async fn run<M: Viewed>(
     loop {
         select! {
             ask = inbox.recv() => match ask {
-                Some(Ask::Report(reply, detail)) => {
-                    let mut report = figures(driver.counters(), &requests.borrow(), &journal);
+                Some(MachineRequest::Report(reply, detail)) => {
+                    let mut report = metrics_report(driver.counters(), &requests.borrow(), &journal);
                     driver.read(|taped, disk, now| taped.machine.describe(disk, now, detail, &mut report));
                     let _ = reply.send(report);
                     if let Some(watch) = &watch {
                         watch.borrow_mut().names.extend(driver.read(|taped, _, _| taped.machine.topic_names()));
                     }
                 }
-                Some(Ask::Frame(id, reply)) => {
+                Some(MachineRequest::Frame(id, reply)) => {
                     let _ = reply.send(watch.as_ref().and_then(|watch| watch.borrow().frame(id)));
                 }
-                Some(Ask::Links(table)) => driver.set_links(&table),
-                Some(Ask::Tracing(on)) => {
+                Some(MachineRequest::Links(table)) => driver.set_links(&table),
+                Some(MachineRequest::Tracing(on)) => {
                     driver.set_tracing(on);
                     watch = on.then(|| {
                         let names = driver.read(|taped, _, _| taped.machine.topic_names());
@@ -193,7 +193,7 @@ async fn run<M: Viewed>(
                     });
                     driver.set_tap(Some(tap(&requests, watch.as_ref())));
                 }
-                Some(Ask::Stop) => driver.step(Input::Shutdown),
+                Some(MachineRequest::Stop) => driver.step(Input::Shutdown),
                 None => return,
             },
             traced = driver.traced() => {
@@ -211,10 +211,10 @@ async fn run<M: Viewed>(
     }
 }
 
-fn figures(counters: Counters, requests: &Requests, journal: &Journal) -> Report {
+fn metrics_report(counters: Counters, requests: &Requests, journal: &Journal) -> Report {
     Report {
         counters,
-        requests: requests.figures(),
+        requests: requests.metrics(),
         isr_shrinks: journal.isr_shrinks,
         isr_expands: journal.isr_expands,
         elections: journal.elections,
@@ -226,9 +226,9 @@ fn figures(counters: Counters, requests: &Requests, journal: &Journal) -> Report
 fn tap(requests: &Rc<RefCell<Requests>>, watch: Option<&Rc<RefCell<Watch>>>) -> Tap {
     let (requests, watch) = (Rc::clone(requests), watch.cloned());
     Box::new(move |passing| {
-        requests.borrow_mut().see(&passing);
+        requests.borrow_mut().observe(&passing);
         if let Some(watch) = &watch {
-            watch.borrow_mut().see(&passing);
+            watch.borrow_mut().observe(&passing);
         }
     })
 }

@@ -39,8 +39,8 @@ use tokio::{
 use tracing::{error, info, warn};
 
 use self::{
-    channel::{KeptFrame, LineWriter, Lines, News, Order, Report, RequestFigures},
-    machine::{Ask, Detail, Plan, Running, Viewed},
+    channel::{CapturedFrame, LineWriter, Lines, NodeMessage, Order, Report, RequestMetrics},
+    machine::{Detail, MachineRequest, Plan, Running, Viewed},
 };
 pub use self::{config::read_config, listen::bind};
 pub(crate) use self::{
@@ -53,13 +53,13 @@ use crate::{
     disk::FileDisk,
     driver::Limits,
     failure::{Failure, Outcome, While},
-    http::{self, metrics::NodeFigures},
+    http::{self, metrics::NodeMetrics},
     properties::ServerConfig,
 };
 
 /// The time limit for a broker's controlled shutdown, after which it stops anyway. The whole process exits within 10 s.
-const BROKER_STOPS_WITHIN: Duration = Duration::from_millis(6000);
-const CONTROLLER_STOPS_WITHIN: Duration = Duration::from_millis(1500);
+const BROKER_STOP_TIMEOUT: Duration = Duration::from_millis(6000);
+const CONTROLLER_STOP_TIMEOUT: Duration = Duration::from_millis(1500);
 /// A node's report intervals: during startup, while a viewer is connected, and otherwise.
 const REPORT_STARTING: Duration = Duration::from_millis(50);
 const REPORT_WATCHED: Duration = Duration::from_millis(200);
@@ -172,7 +172,7 @@ async fn run_async(
         None => (None, None),
     };
     // Requests from the metrics server. This task holds a sender, so the channel never closes.
-    let (ask_report, mut asked_reports) = mpsc::channel::<oneshot::Sender<NodeFigures>>(4);
+    let (ask_report, mut asked_reports) = mpsc::channel::<oneshot::Sender<NodeMetrics>>(4);
     if let Some((listener, address)) = metrics {
         info!("metrics of node {} are at http://{address}/metrics", config.node.node_id);
         tokio::spawn(http::serve_node(listener, ask_report.clone()));
@@ -185,7 +185,7 @@ async fn run_async(
                 break;
             }
             order = next_order(&mut orders) => match order {
-                Some(order) => node.obey(order).await,
+                Some(order) => node.handle_order(order).await,
                 None => {
                     warn!("the supervisor is gone: stopping");
                     break;
@@ -194,9 +194,9 @@ async fn run_async(
             () = sleep_until(node.next_report), if node.writer.is_some() => node.report().await,
             Some(reply) = asked_reports.recv() => {
                 let report = report(&node.machines, Detail::Brief).await;
-                let _ = reply.send(NodeFigures { node: config.node.node_id, up: true, report: Some(report) });
+                let _ = reply.send(NodeMetrics { node: config.node.node_id, up: true, report: Some(report) });
             }
-            Some(events) = events.recv() => node.tell(&News::Events { events }).await,
+            Some(events) = events.recv() => node.send(&NodeMessage::Events { events }).await,
             name = ended(&mut node.machines) => {
                 return Err(Failure::new(format!("the {name} exited unexpectedly")).next("See the log above for the cause."));
             }
@@ -227,20 +227,20 @@ impl Supervised {
         Self { machines, writer, next_report: now, watched: false, asked: false, ready: false, began: now }
     }
 
-    async fn obey(&mut self, order: Order) {
+    async fn handle_order(&mut self, order: Order) {
         match order {
             Order::Report => (self.asked, self.next_report) = (true, Instant::now()),
             Order::Frame { frame } => {
                 let kept = kept_frame(&self.machines, frame).await;
-                self.tell(&News::Frame { frame, kept }).await;
+                self.send(&NodeMessage::Frame { frame, kept }).await;
             }
             Order::Links { table } => {
-                self.machines.iter().for_each(|machine| drop(machine.asks.send(Ask::Links(table.clone()))));
+                self.machines.iter().for_each(|machine| drop(machine.asks.send(MachineRequest::Links(table.clone()))));
             }
             Order::Watch { on } => {
                 self.watched = on;
                 self.next_report = Instant::now();
-                self.machines.iter().for_each(|machine| drop(machine.asks.send(Ask::Tracing(on))));
+                self.machines.iter().for_each(|machine| drop(machine.asks.send(MachineRequest::Tracing(on))));
             }
         }
     }
@@ -261,10 +261,10 @@ impl Supervised {
             (true, false) => REPORT_IDLE,
         };
         self.next_report = Instant::now() + pause;
-        self.tell(&News::Report(Box::new(report))).await;
+        self.send(&NodeMessage::Report(Box::new(report))).await;
     }
 
-    async fn tell(&mut self, news: &News) {
+    async fn send(&mut self, news: &NodeMessage) {
         if let Some(line) = &mut self.writer {
             // A hung supervisor must not hang its nodes. A dead one is detected when its order stream ends.
             match timeout(Duration::from_secs(1), line.send(news)).await {
@@ -344,10 +344,10 @@ fn start(
 }
 
 /// Fetches a captured frame from whichever state machine has it.
-async fn kept_frame(machines: &[Running], frame: EventId) -> Option<KeptFrame> {
+async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFrame> {
     for machine in machines {
         let (reply, answer) = oneshot::channel();
-        if machine.asks.send(Ask::Frame(frame, reply)).is_ok()
+        if machine.asks.send(MachineRequest::Frame(frame, reply)).is_ok()
             && let Ok(Some(kept)) = answer.await
         {
             return Some(kept);
@@ -363,14 +363,14 @@ async fn report(machines: &[Running], detail: Detail) -> Report {
         Report { whole: detail != Detail::Bare, rss_bytes: resident_bytes(), cpu_ms: cpu_ms(), ..Report::default() };
     for machine in machines {
         let (reply, answer) = oneshot::channel();
-        if machine.asks.send(Ask::Report(reply, detail)).is_err() {
+        if machine.asks.send(MachineRequest::Report(reply, detail)).is_err() {
             continue;
         }
         if let Ok(part) = answer.await {
             whole.controller = part.controller.or(whole.controller);
             whole.broker = part.broker.or(whole.broker);
             whole.counters = whole.counters.plus(part.counters);
-            RequestFigures::merge(&mut whole.requests, part.requests);
+            RequestMetrics::merge(&mut whole.requests, part.requests);
             whole.isr_shrinks += part.isr_shrinks;
             whole.isr_expands += part.isr_expands;
             whole.elections += part.elections;
@@ -415,8 +415,8 @@ async fn ended(machines: &mut [Running]) -> &'static str {
 /// Stops the broker, then the controller, each with a timeout.
 async fn stop_all(machines: &mut [Running]) {
     for machine in machines {
-        let _ = machine.asks.send(Ask::Stop);
-        let limit = if machine.name == "broker" { BROKER_STOPS_WITHIN } else { CONTROLLER_STOPS_WITHIN };
+        let _ = machine.asks.send(MachineRequest::Stop);
+        let limit = if machine.name == "broker" { BROKER_STOP_TIMEOUT } else { CONTROLLER_STOP_TIMEOUT };
         if timeout(limit, &mut machine.done).await.is_err() {
             let line =
                 format!("the {} could not hand over within {} ms and stops anyway", machine.name, limit.as_millis());

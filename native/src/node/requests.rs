@@ -12,16 +12,16 @@ use hdrhistogram::Histogram;
 use lab_core::{id::ConnId, wire::api::ApiKey};
 use serde::{Deserialize, Serialize};
 
-use crate::driver::Passing;
+use crate::driver::TappedFrame;
 
 /// Percentiles cover the current window and the previous one.
 const WINDOW: Duration = Duration::from_secs(30);
 /// The maximum number of tracked connections with pending requests. The driver bounds the requests per connection.
-const CONNS_MOST: usize = 20_000;
+const MAX_CONNS: usize = 20_000;
 
 /// The metrics of one API since the start.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RequestFigures {
+pub struct RequestMetrics {
     /// The API's name, such as `Produce`.
     pub request: String,
     pub count: u64,
@@ -32,7 +32,7 @@ pub struct RequestFigures {
     pub max_ms: f64,
 }
 
-impl RequestFigures {
+impl RequestMetrics {
     /// Merges the metrics of a node's two state machines. Counts are summed, and the higher percentiles win.
     pub fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
         for other in more {
@@ -54,10 +54,10 @@ impl RequestFigures {
 pub(super) struct Requests {
     /// The correlation ID, API key and arrival time of each pending request.
     open: HashMap<ConnId, VecDeque<(i32, i16, Instant)>>,
-    apis: BTreeMap<i16, Figures>,
+    apis: BTreeMap<i16, ApiMetrics>,
 }
 
-struct Figures {
+struct ApiMetrics {
     count: u64,
     total: Duration,
     /// Latencies in microseconds.
@@ -72,7 +72,7 @@ impl Requests {
     }
 
     /// Observes a frame on an inbound connection. Reads only the request or response header.
-    pub(super) fn see(&mut self, passing: &Passing<'_>) {
+    pub(super) fn observe(&mut self, passing: &TappedFrame<'_>) {
         if passing.conn.is_outbound() {
             return;
         }
@@ -81,7 +81,7 @@ impl Requests {
         if !passing.sent {
             // api key, api version, correlation id
             if let (Some(head), Some(correlation_id)) = (int(0), int(4)) {
-                if self.open.len() >= CONNS_MOST {
+                if self.open.len() >= MAX_CONNS {
                     self.open.clear();
                 }
                 self.open.entry(passing.conn).or_default().push_back((correlation_id, (head >> 16) as i16, now));
@@ -93,7 +93,7 @@ impl Requests {
         // Responses are in order, so earlier requests will never get one (acks=0).
         while let Some((asked, api, at)) = open.pop_front() {
             if asked == correlation_id {
-                self.apis.entry(api).or_insert_with(|| Figures::new(now)).took(now, now - at);
+                self.apis.entry(api).or_insert_with(|| ApiMetrics::new(now)).record(now, now - at);
                 break;
             }
         }
@@ -102,12 +102,12 @@ impl Requests {
         }
     }
 
-    pub(super) fn figures(&self) -> Vec<RequestFigures> {
+    pub(super) fn metrics(&self) -> Vec<RequestMetrics> {
         let figures = self.apis.iter().map(|(key, figures)| {
             let mut both = figures.before.clone();
             both.add(&figures.window).expect("both have the same precision");
             let at = |percentile: f64| both.value_at_percentile(percentile) as f64 / 1000.0;
-            RequestFigures {
+            RequestMetrics {
                 request: ApiKey::from_code(*key).map_or_else(|| key.to_string(), |key| key.name().to_string()),
                 count: figures.count,
                 total_ms: figures.total.as_secs_f64() * 1000.0,
@@ -120,14 +120,14 @@ impl Requests {
     }
 }
 
-impl Figures {
+impl ApiMetrics {
     fn new(now: Instant) -> Self {
         // Latencies above one hour are recorded as one hour.
         let empty = || Histogram::new_with_bounds(1, 3_600_000_000, 2).expect("these bounds are allowed");
         Self { count: 0, total: Duration::ZERO, window: empty(), before: empty(), since: now }
     }
 
-    fn took(&mut self, now: Instant, time: Duration) {
+    fn record(&mut self, now: Instant, time: Duration) {
         if now - self.since > WINDOW {
             std::mem::swap(&mut self.before, &mut self.window);
             self.window.reset();
@@ -149,7 +149,7 @@ mod tests {
     fn see(requests: &mut Requests, sent: bool, head: &[u8]) {
         let bytes = |_: usize| Bytes::new();
         let (conn, at) = (ConnId(7), Time::ZERO);
-        requests.see(&Passing { conn, peer: None, remote: "", sent, at, len: head.len(), head, bytes: &bytes });
+        requests.observe(&TappedFrame { conn, peer: None, remote: "", sent, at, len: head.len(), head, bytes: &bytes });
     }
 
     #[test]
@@ -162,9 +162,9 @@ mod tests {
         see(&mut requests, true, &[0, 0, 0, 9, 0]);
         see(&mut requests, false, &[0, 1]);
         for figures in requests.apis.values_mut() {
-            figures.took(Instant::now(), Duration::from_millis(80));
+            figures.record(Instant::now(), Duration::from_millis(80));
         }
-        let figures = requests.figures();
+        let figures = requests.metrics();
         assert!((79.0..81.0).contains(&figures[0].max_ms), "{figures:?}");
         assert_eq!(figures.len(), 1);
         assert_eq!((figures[0].request.as_str(), figures[0].count), ("Fetch", 2));

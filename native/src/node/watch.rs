@@ -17,18 +17,18 @@ use lab_core::{
 };
 use tokio::sync::mpsc;
 
-use super::channel::KeptFrame;
-use crate::driver::Passing;
+use super::channel::CapturedFrame;
+use crate::driver::TappedFrame;
 
 /// The number of requests sampled per second and state machine, and also the burst size.
 const RATE: u64 = 20;
 /// The part of the burst that background traffic (heartbeats, empty polls) must leave for other requests.
-const FOR_FOREGROUND: u64 = 10;
+const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes retained per frame, and in total.
-const FRAME_MOST: usize = 64 << 10;
-const ALL_MOST: usize = 4 << 20;
+const MAX_FRAME_BYTES: usize = 64 << 10;
+const MAX_TOTAL_BYTES: usize = 4 << 20;
 /// The maximum number of tracked connections.
-const CONNS_MOST: usize = 1000;
+const MAX_CONNS: usize = 1000;
 
 /// The frame sampler of one state machine.
 pub(super) struct Watch {
@@ -83,12 +83,12 @@ impl Watch {
     }
 
     /// Returns the bytes of a reported frame, if they are still retained.
-    pub(super) fn frame(&self, id: EventId) -> Option<KeptFrame> {
+    pub(super) fn frame(&self, id: EventId) -> Option<CapturedFrame> {
         let (_, bytes, len) = self.kept.iter().find(|(known, ..)| *known == id)?;
-        Some(KeptFrame { hex: to_hex(bytes), len: *len })
+        Some(CapturedFrame { hex: to_hex(bytes), len: *len })
     }
 
-    pub(super) fn see(&mut self, passing: &Passing<'_>) {
+    pub(super) fn observe(&mut self, passing: &TappedFrame<'_>) {
         let outbound = passing.conn.is_outbound();
         // Between two nodes, the requesting side reports both directions.
         if !outbound && (passing.peer.is_some() || !self.serves_clients) {
@@ -100,7 +100,7 @@ impl Watch {
             return;
         };
         let correlation_id = i32::from_be_bytes(*correlation_id);
-        if !self.conns.contains_key(&passing.conn) && self.conns.len() >= CONNS_MOST {
+        if !self.conns.contains_key(&passing.conn) && self.conns.len() >= MAX_CONNS {
             self.conns.clear();
         }
         let cause = if response {
@@ -116,7 +116,7 @@ impl Watch {
             }
             None
         };
-        self.tell(passing, response, correlation_id, cause);
+        self.report_frame(passing, response, correlation_id, cause);
     }
 
     /// Whether the rate limit allows sampling another request. If so, consumes a token.
@@ -124,7 +124,7 @@ impl Watch {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
         self.allowed_at = now;
-        let needed = if quiet { 1000 * (FOR_FOREGROUND + 1) } else { 1000 };
+        let needed = if quiet { 1000 * (FOREGROUND_RESERVE + 1) } else { 1000 };
         if self.allowance < needed {
             return false;
         }
@@ -132,8 +132,8 @@ impl Watch {
         true
     }
 
-    fn tell(&mut self, passing: &Passing<'_>, response: bool, correlation_id: i32, cause: Option<EventId>) {
-        let bytes = (passing.bytes)(FRAME_MOST);
+    fn report_frame(&mut self, passing: &TappedFrame<'_>, response: bool, correlation_id: i32, cause: Option<EventId>) {
+        let bytes = (passing.bytes)(MAX_FRAME_BYTES);
         let followed = self.conns.entry(passing.conn).or_default();
         let peer = passing.peer.or_else(|| client(followed, passing, response, &bytes));
         let Some(peer) = peer else { return };
@@ -163,7 +163,7 @@ impl Watch {
         self.kept_bytes += bytes.len();
         // Copy, because a slice would keep the whole receive buffer alive.
         self.kept.push_back((id, Bytes::copy_from_slice(&bytes), len));
-        while self.kept_bytes > ALL_MOST {
+        while self.kept_bytes > MAX_TOTAL_BYTES {
             let Some((_, oldest, _)) = self.kept.pop_front() else { break };
             self.kept_bytes -= oldest.len();
         }
@@ -171,7 +171,7 @@ impl Watch {
 }
 
 /// Identifies the client at the other end from the client ID in its requests.
-fn client(followed: &mut Followed, passing: &Passing<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
+fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;
         followed.client = Some(ConnectedClient::id_of(head.client_id.as_deref().unwrap_or_default(), passing.remote));

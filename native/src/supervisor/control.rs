@@ -109,7 +109,7 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
 }
 
 /// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.
-pub fn ask(dir: &Path, request: &Request) -> Outcome<Reply> {
+pub fn request(dir: &Path, request: &Request) -> Outcome<Reply> {
     let none = || {
         Failure::new(format!("no cluster is running in {}", dir.display()))
             .next("Start one with `kafka-lab up`, or specify its directory with --dir.")

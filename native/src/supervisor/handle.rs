@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use lab_core::{
     id::{EventId, NodeId},
-    live::Cannot,
+    live::UnsupportedFeature,
     sim::Scenario,
     trace::Event,
     view::{Action, ClusterView},
@@ -16,29 +16,29 @@ use tokio::{
 
 use super::{PUBLISH, status::Status};
 use crate::{
-    http::metrics::NodeFigures,
-    lesson::{class, prepare},
-    node::channel::{KeptFrame, News},
+    http::metrics::NodeMetrics,
+    lesson::{clients, prepare},
+    node::channel::{CapturedFrame, NodeMessage},
 };
 
 /// The timeout for creating a lesson's topics.
-const TOPICS_WITHIN: Duration = Duration::from_secs(30);
+const CREATE_TOPICS_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A message to the supervising task.
 #[derive(Debug)]
 pub(crate) enum Message {
-    News(NodeId, u64, News),
+    News(NodeId, u64, NodeMessage),
     Ended(NodeId, u64, String),
     Act(Action, oneshot::Sender<Result<(), String>>),
     Status(oneshot::Sender<Status>),
-    Figures(oneshot::Sender<Vec<NodeFigures>>),
+    Figures(oneshot::Sender<Vec<NodeMetrics>>),
     /// A change in the number of the page's viewers.
     Watchers(i32),
-    Frame(EventId, oneshot::Sender<Option<KeptFrame>>),
+    Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
     /// Replaces the lesson's clients with those of this scenario, or stops them if `None`.
     Lesson(Option<Box<Scenario>>),
     /// A report from the clients of the lesson with this number.
-    Told(u64, class::Told),
+    Told(u64, clients::ClientsReport),
 }
 
 /// A handle to the supervising task.
@@ -50,7 +50,7 @@ pub struct Handle {
     pub cluster_id: String,
     pub bootstrap: String,
     /// The simulator features that are unavailable on this cluster.
-    pub cannot: Arc<[Cannot]>,
+    pub cannot: Arc<[UnsupportedFeature]>,
     /// Whether every broker has been registered and unfenced.
     pub(crate) ready: watch::Receiver<bool>,
 }
@@ -65,7 +65,7 @@ impl Handle {
     }
 
     /// Returns the bytes of a frame with a recent `Sent` event, if its node still has them.
-    pub async fn frame(&self, frame: EventId) -> Option<KeptFrame> {
+    pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
         let (reply, answer) = oneshot::channel();
         self.messages.send(Message::Frame(frame, reply)).ok()?;
         answer.await.ok().flatten()
@@ -83,8 +83,8 @@ impl Handle {
         let make = move || loop {
             match prepare::create_topics(&bootstrap, &topics) {
                 // Retry, because a starting cluster cannot create topics yet.
-                Err(_) if began.elapsed() < TOPICS_WITHIN => std::thread::park_timeout(PUBLISH),
-                result => return result.and_then(|()| prepare::forget_groups(&bootstrap, &topics)),
+                Err(_) if began.elapsed() < CREATE_TOPICS_TIMEOUT => std::thread::park_timeout(PUBLISH),
+                result => return result.and_then(|()| prepare::delete_groups(&bootstrap, &topics)),
             }
         };
         let made = tokio::task::spawn_blocking(make).await;
@@ -99,7 +99,7 @@ impl Handle {
     }
 
     /// Returns the metrics of all nodes, for `/metrics`.
-    pub async fn figures(&self) -> Vec<NodeFigures> {
+    pub async fn metrics(&self) -> Vec<NodeMetrics> {
         let (reply, answer) = oneshot::channel();
         let _ = self.messages.send(Message::Figures(reply));
         answer.await.unwrap_or_default()
@@ -123,8 +123,8 @@ impl Drop for Watching {
 }
 
 /// The page's features that are unavailable on a local cluster, with the reasons.
-pub(super) fn cannot() -> Vec<Cannot> {
-    let cannot = |what: &str, why: &str| Cannot { what: what.into(), why: why.into() };
+pub(super) fn unsupported_features() -> Vec<UnsupportedFeature> {
+    let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
     vec![
         cannot("rewind", "a real cluster runs in real time and cannot be rewound"),
         cannot("fork", "a real cluster cannot be copied while it runs"),

@@ -31,7 +31,7 @@ pub(super) const CONFIG_FILE: &str = "server.properties";
 
 /// The cluster requested by `up`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wish {
+pub struct ClusterSpec {
     pub brokers: u16,
     pub controllers: u16,
     pub combined: bool,
@@ -43,7 +43,7 @@ pub struct Wish {
     pub bind: Option<String>,
 }
 
-impl Wish {
+impl ClusterSpec {
     /// Describes an existing cluster's topology.
     pub(crate) fn stored(file: &ClusterFile) -> Self {
         let count = |other: NodeKind| file.nodes.iter().filter(|node| node.kind != other).count() as u16;
@@ -220,9 +220,9 @@ pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
 
 impl Layout {
     /// Opens the cluster in `dir`, or creates the requested one. No node's file is written unless all are valid.
-    pub fn open(dir: &Path, wish: &Wish) -> Outcome<Self> {
+    pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
         if !dir.join(CLUSTER_FILE).exists() {
-            Self::check_wish(dir, wish)?;
+            Self::check_spec(dir, wish)?;
         }
         fs::create_dir_all(dir).doing(|| format!("cannot create the directory {}", dir.display()))?;
         let dir = dir.canonicalize().doing(|| format!("cannot use the directory {}", dir.display()))?;
@@ -231,7 +231,7 @@ impl Layout {
         let existed = there.is_some();
         let file = there.map_or_else(|| plan(&dir, wish), Ok)?;
         let mut layout = Self { dir, file, existed, _lock: lock };
-        layout.agree(wish)?;
+        layout.check_topology(wish)?;
         if wish.host.is_some() {
             let ClusterFile { bootstrap, nodes, .. } = plan(&layout.dir, wish)?;
             (layout.file.bootstrap, layout.file.nodes) = (bootstrap, nodes);
@@ -256,7 +256,7 @@ impl Layout {
     }
 
     /// Validates the options for a new cluster in `dir` without writing anything. Returns each node's configuration.
-    pub(crate) fn check_wish(dir: &Path, wish: &Wish) -> Outcome<Vec<ServerConfig>> {
+    pub(crate) fn check_spec(dir: &Path, wish: &ClusterSpec) -> Outcome<Vec<ServerConfig>> {
         let file = plan(dir, wish)?;
         let check = |entry: &NodeEntry| {
             let text = server_properties(&file, entry, wish);
@@ -296,7 +296,7 @@ impl Layout {
     }
 
     /// Fails if the requested topology differs from that of the existing cluster, which cannot be changed.
-    fn agree(&self, wish: &Wish) -> Outcome {
+    fn check_topology(&self, wish: &ClusterSpec) -> Outcome {
         let wanted = plan(&self.dir, wish)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
             file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), port_of(&n.address))).collect()
@@ -320,7 +320,7 @@ impl Layout {
     }
 
     /// The `server.properties` of a node of a new cluster.
-    fn first_config(&self, entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
+    fn first_config(&self, entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
         if entry.dir.join(DATA).join(lab_core::node::META_PROPERTIES).exists() {
             let (node, dir) = (entry.dir.display(), self.dir.display());
             return Err(Failure::new(format!("{node} holds the data of a node, but {dir} has no {CLUSTER_FILE}")).next(
@@ -357,7 +357,7 @@ impl Layout {
 }
 
 /// The validated `server.properties` of an existing node, with `--host` and `--config` applied.
-fn edited_config(entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
+fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
     if let Some(recorded) = config::recorded_dir(&entry.dir) {
@@ -372,7 +372,7 @@ fn edited_config(entry: &NodeEntry, wish: &Wish) -> Outcome<Vec<u8>> {
     Ok(bytes)
 }
 
-fn server_properties(file: &ClusterFile, entry: &NodeEntry, wish: &Wish) -> String {
+fn server_properties(file: &ClusterFile, entry: &NodeEntry, wish: &ClusterSpec) -> String {
     let voters = voters(wish);
     let mut text = format!(
         "# Node {} {MADE_BY_UP}. Keys and defaults are those of Apache Kafka 4.3.1.\n\
@@ -413,7 +413,7 @@ fn lock(dir: &Path) -> Outcome<File> {
     Ok(file)
 }
 
-fn controller_port(wish: &Wish, index: u16) -> u16 {
+fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
     wish.port.saturating_add(100).saturating_add(index)
 }
 
@@ -426,7 +426,7 @@ fn port_of(address: &str) -> u16 {
     properties::address_of(address).map_or(0, |endpoint| endpoint.port)
 }
 
-fn voters(wish: &Wish) -> String {
+fn voters(wish: &ClusterSpec) -> String {
     let count = if wish.combined { wish.controllers.min(wish.brokers) } else { wish.controllers };
     let first = if wish.combined { 1 } else { 101 };
     let voters = (0..count).map(|i| format!("{}@{HOST}:{}", first + i, controller_port(wish, i)));
@@ -434,7 +434,7 @@ fn voters(wish: &Wish) -> String {
 }
 
 /// Plans the nodes and addresses of the requested cluster.
-fn plan(dir: &Path, wish: &Wish) -> Outcome<ClusterFile> {
+fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {
         return Err(Failure::usage("a cluster needs at least one broker and one controller"));
     }

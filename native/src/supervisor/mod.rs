@@ -4,7 +4,7 @@
 //! One task owns all state and processes [`Message`]s; all other code uses a [`Handle`]. The "paused" and "down" states
 //! come from the supervisor, never from a node's last report.
 
-mod act;
+mod actions;
 mod confine;
 pub mod control;
 pub(crate) mod fresh;
@@ -35,17 +35,17 @@ use self::{layout::Layout, process::NodeProcess, status::Status};
 use crate::{
     clock::Clock,
     failure::{Failure, Outcome},
-    http::metrics::NodeFigures,
-    lesson::class,
-    node::channel::{KeptFrame, News, Order},
+    http::metrics::NodeMetrics,
+    lesson::clients,
+    node::channel::{CapturedFrame, NodeMessage, Order},
 };
 
 /// The interval at which viewers get a new view.
 const PUBLISH: Duration = Duration::from_millis(150);
 /// The timeout for a requested report, after which the node's previous report is used.
-const REPORT_WITHIN: Duration = Duration::from_millis(700);
+const REPORT_TIMEOUT: Duration = Duration::from_millis(700);
 /// The timeout for a request to stop or start a node.
-const DONE_WITHIN: Duration = Duration::from_secs(12);
+const ACTION_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// The supervising task's state.
 pub struct Supervisor {
@@ -61,8 +61,8 @@ pub struct Supervisor {
     /// Events to be published on the next tick.
     untold: Vec<Event>,
     watchers: i32,
-    waiting: Vec<Waiting>,
-    asked: Vec<Asked>,
+    waiting: Vec<PendingAction>,
+    asked: Vec<PendingQuery>,
     frames: Vec<PendingFrame>,
     /// Whether every broker has been registered and unfenced.
     ready: watch::Sender<bool>,
@@ -71,13 +71,13 @@ pub struct Supervisor {
     metrics_port: Option<u16>,
     metrics_host: Option<String>,
     /// The channel to the current lesson's clients (`class`), and a counter that identifies that lesson (`classes`).
-    class: Option<mpsc::UnboundedSender<class::Order>>,
+    class: Option<mpsc::UnboundedSender<clients::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
 }
 
 /// A request that is waiting for a node to exit or start.
-struct Waiting {
+struct PendingAction {
     node: NodeId,
     for_end: bool,
     until: Instant,
@@ -87,11 +87,11 @@ struct Waiting {
 struct PendingFrame {
     frame: EventId,
     until: Instant,
-    reply: oneshot::Sender<Option<KeptFrame>>,
+    reply: oneshot::Sender<Option<CapturedFrame>>,
 }
 
 /// A status or metrics request that is waiting for the nodes' reports.
-struct Asked {
+struct PendingQuery {
     missing: Vec<NodeId>,
     until: Instant,
     reply: Reply,
@@ -99,7 +99,7 @@ struct Asked {
 
 enum Reply {
     Status(oneshot::Sender<Status>),
-    Figures(oneshot::Sender<Vec<NodeFigures>>),
+    Figures(oneshot::Sender<Vec<NodeMetrics>>),
 }
 
 impl Supervisor {
@@ -114,7 +114,7 @@ impl Supervisor {
             events: events.clone(),
             cluster_id: layout.file.cluster_id.clone(),
             bootstrap: layout.file.bootstrap.clone(),
-            cannot: handle::cannot().into(),
+            cannot: handle::unsupported_features().into(),
             ready: told_ready,
         };
         let nodes = layout.file.nodes.iter().map(|entry| (entry.id, NodeProcess::new(entry.clone()))).collect();
@@ -164,7 +164,7 @@ impl Supervisor {
         tokio::pin!(stop);
         while self.failed.is_none() {
             select! {
-                message = self.inbox.recv() => self.take(message.expect("this task holds a sender")),
+                message = self.inbox.recv() => self.handle_message(message.expect("this task holds a sender")),
                 _ = tick.tick() => self.tick(),
                 () = &mut stop => break,
             }
@@ -202,18 +202,18 @@ impl Supervisor {
         self.metrics_host = host;
     }
 
-    fn take(&mut self, message: Message) {
+    fn handle_message(&mut self, message: Message) {
         match message {
-            Message::News(id, start, news) => self.news(id, start, news),
-            Message::Ended(id, start, how) => self.ended(id, start, &how),
+            Message::News(id, start, news) => self.handle_node_message(id, start, news),
+            Message::Ended(id, start, how) => self.handle_exit(id, start, &how),
             Message::Act(action, reply) => self.act(action, reply),
-            Message::Status(reply) => self.ask(Reply::Status(reply)),
-            Message::Figures(reply) => self.ask(Reply::Figures(reply)),
+            Message::Status(reply) => self.request_reports(Reply::Status(reply)),
+            Message::Figures(reply) => self.request_reports(Reply::Figures(reply)),
             Message::Frame(frame, reply) => {
                 // The requesting node reports both directions, so the event ID names the node that has the bytes.
                 if let Some(node) = self.nodes.get(&frame.node()).filter(|node| node.runs()) {
                     node.order(Order::Frame { frame });
-                    self.frames.push(PendingFrame { frame, until: Instant::now() + REPORT_WITHIN, reply });
+                    self.frames.push(PendingFrame { frame, until: Instant::now() + REPORT_TIMEOUT, reply });
                 }
             }
             Message::Lesson(scenario) => {
@@ -223,7 +223,7 @@ impl Supervisor {
                 let bootstrap = self.layout.file.bootstrap.clone();
                 self.clients.clear();
                 // Dropping the old sender stops the previous lesson's clients.
-                self.class = scenario.map(|scenario| class::start(*scenario, bootstrap, self.clock, tell));
+                self.class = scenario.map(|scenario| clients::start(*scenario, bootstrap, self.clock, tell));
             }
             Message::Told(of, told) if of == self.classes => {
                 self.clients = told.clients;
@@ -235,7 +235,7 @@ impl Supervisor {
                 let mut events = told.events;
                 events.extend(happened);
                 events.sort_by_key(|event| event.at);
-                self.tell_events(events);
+                self.queue_events(events);
             }
             Message::Told(..) => {}
             Message::Watchers(change) => {
@@ -250,11 +250,11 @@ impl Supervisor {
         }
     }
 
-    fn news(&mut self, id: NodeId, start: u64, news: News) {
+    fn handle_node_message(&mut self, id: NodeId, start: u64, handle_node_message: NodeMessage) {
         let now = self.clock.time();
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.start == start) else { return };
-        match news {
-            News::Report(report) => {
+        match handle_node_message {
+            NodeMessage::Report(report) => {
                 let (whole, before) = (report.whole, node.report.take());
                 let first = before.is_none();
                 let mut report = *report;
@@ -262,14 +262,14 @@ impl Supervisor {
                 node.report = Some(report);
                 node.report_at = now;
                 if first {
-                    self.settle(id, false, Ok(()));
+                    self.complete_waiting(id, false, Ok(()));
                 }
                 if whole {
-                    self.has_told(id);
+                    self.mark_reported(id);
                 }
             }
-            News::Events { events } => self.tell_events(events),
-            News::Frame { frame, kept } => {
+            NodeMessage::Events { events } => self.queue_events(events),
+            NodeMessage::Frame { frame, kept } => {
                 for pending in self.frames.extract_if(.., |pending| pending.frame == frame) {
                     let _ = pending.reply.send(kept.clone());
                 }
@@ -277,7 +277,7 @@ impl Supervisor {
         }
     }
 
-    fn ended(&mut self, id: NodeId, start: u64, how: &str) {
+    fn handle_exit(&mut self, id: NodeId, start: u64, how: &str) {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.start == start) else { return };
         let expected = node.end_expected;
         let log = (node.log_path(), node.log_tail());
@@ -293,14 +293,14 @@ impl Supervisor {
                 );
             }
         }
-        self.happened(id, EventKind::Stopped);
-        self.settle(id, true, Ok(()));
-        self.settle(
+        self.record_event(id, EventKind::Stopped);
+        self.complete_waiting(id, true, Ok(()));
+        self.complete_waiting(
             id,
             false,
             Err(format!("node {id} exited during startup. The end of {}:\n  {}", log.0.display(), log.1)),
         );
-        self.has_told(id);
+        self.mark_reported(id);
         self.save();
     }
 
@@ -317,7 +317,7 @@ impl Supervisor {
             node.order(Order::Watch { on: true });
         }
         node.order(Order::Links { table });
-        self.happened(id, EventKind::Started);
+        self.record_event(id, EventKind::Started);
         self.save();
         Ok(())
     }
@@ -328,7 +328,7 @@ impl Supervisor {
             let what = if late.for_end { "has not exited yet" } else { "has not come up yet" };
             let _ = late.reply.send(Err(format!("node {} {what}; `kafka-lab status` shows its state", late.node)));
         }
-        self.answer();
+        self.complete_queries();
         // Dropping an expired request tells its caller that the frame is unavailable.
         self.frames.retain(|pending| pending.until > now);
         if !self.untold.is_empty() {
@@ -341,29 +341,29 @@ impl Supervisor {
     }
 
     /// Requests a report from every responsive node, and replies once all have reported or the timeout expires.
-    fn ask(&mut self, reply: Reply) {
+    fn request_reports(&mut self, reply: Reply) {
         let alive = self.nodes.values().filter(|n| n.runs() && n.state != ProcessState::Paused);
         let missing: Vec<NodeId> = alive.map(NodeProcess::id).collect();
         missing.iter().for_each(|id| self.nodes[id].order(Order::Report));
-        self.asked.push(Asked { missing, until: Instant::now() + REPORT_WITHIN, reply });
-        self.answer();
+        self.asked.push(PendingQuery { missing, until: Instant::now() + REPORT_TIMEOUT, reply });
+        self.complete_queries();
     }
 
     /// Stops waiting for a node that has sent a full report or has exited.
-    fn has_told(&mut self, id: NodeId) {
+    fn mark_reported(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
-        self.answer();
+        self.complete_queries();
     }
 
-    fn answer(&mut self) {
+    fn complete_queries(&mut self) {
         let now = Instant::now();
-        let due: Vec<Asked> =
+        let due: Vec<PendingQuery> =
             self.asked.extract_if(.., |asked| asked.missing.is_empty() || asked.until < now).collect();
         for asked in due {
             // The caller may be gone.
             match asked.reply {
                 Reply::Status(reply) => drop(reply.send(self.status())),
-                Reply::Figures(reply) => drop(reply.send(self.figures())),
+                Reply::Figures(reply) => drop(reply.send(self.metrics())),
             }
         }
     }
@@ -409,8 +409,8 @@ impl Supervisor {
         self.publish_view.send_replace(Arc::new(self.view()));
     }
 
-    fn figures(&self) -> Vec<NodeFigures> {
-        let figures = self.nodes.values().map(|node| NodeFigures {
+    fn metrics(&self) -> Vec<NodeMetrics> {
+        let figures = self.nodes.values().map(|node| NodeMetrics {
             node: node.id(),
             up: matches!(node.state, ProcessState::Alive | ProcessState::Stopping),
             report: node.report.clone().filter(|_| node.runs()),
@@ -432,12 +432,12 @@ impl Supervisor {
     }
 
     /// Records an event about a process or a link.
-    fn happened(&mut self, node: NodeId, kind: EventKind) {
+    fn record_event(&mut self, node: NodeId, kind: EventKind) {
         let id = EventId::new(NodeId(0), self.event_count + 1);
-        self.tell_events(vec![Event { id, at: self.clock.time(), node, cause: None, kind }]);
+        self.queue_events(vec![Event { id, at: self.clock.time(), node, cause: None, kind }]);
     }
 
-    fn tell_events(&mut self, events: Vec<Event>) {
+    fn queue_events(&mut self, events: Vec<Event>) {
         self.event_count += events.len() as u64;
         if self.watchers > 0 {
             self.untold.extend(events);

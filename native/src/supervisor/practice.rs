@@ -19,8 +19,8 @@ use super::{
 };
 use crate::failure::{Failure, Outcome, While};
 
-const READY_WITHIN: Duration = Duration::from_secs(90);
-const STOPPED_WITHIN: Duration = Duration::from_secs(30);
+const READY_TIMEOUT: Duration = Duration::from_secs(90);
+const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL: Duration = Duration::from_millis(50);
 /// The distance between the first ports of two clusters.
 pub(crate) const PORT_RANGE: u16 = 200;
@@ -55,7 +55,7 @@ pub(crate) fn start(dir: &Path, options: &[String]) -> Outcome {
     loop {
         let has_ended = child.try_wait().doing(what)?.is_some();
         let printed = fs::read_to_string(&log_path).doing(what)?;
-        if has_ended || began.elapsed() > READY_WITHIN {
+        if has_ended || began.elapsed() > READY_TIMEOUT {
             remove(dir)?;
             return Err(Failure::new(format!("the practice cluster did not start:\n{}", printed.trim_end())));
         }
@@ -77,7 +77,7 @@ pub(crate) fn remove(dir: &Path) -> Outcome {
     }
     let began = Instant::now();
     while Layout::lock_for_removal(dir).is_err() {
-        if began.elapsed() > STOPPED_WITHIN {
+        if began.elapsed() > STOP_TIMEOUT {
             return Layout::lock_for_removal(dir).map(drop);
         }
         ask_to_stop(dir);
@@ -91,7 +91,7 @@ fn ask_to_stop(dir: &Path) {
     let Ok(Some(file)) = layout::read(dir) else { return };
     // The data is about to be deleted, so a controlled shutdown would only take time.
     for node in file.nodes.iter().filter(|node| node.pid.is_some()) {
-        let _ = control::ask(dir, &Request::Act { act: Action::Kill { node: node.id } });
+        let _ = control::request(dir, &Request::Act { act: Action::Kill { node: node.id } });
     }
     if let Some(pid) = file.supervisor_pid.and_then(|pid| Pid::from_raw(pid as i32)) {
         let _ = kill_process(pid, Signal::TERM);

@@ -13,7 +13,7 @@ use tokio::{net::UnixStream, process::Command, sync::mpsc};
 use super::{Message, layout::NodeEntry};
 use crate::{
     failure::{Outcome, While},
-    node::channel::{self, News, Order, Report},
+    node::channel::{self, NodeMessage, Order, Report},
 };
 
 /// The host and port on which a node serves its own metrics.
@@ -122,7 +122,7 @@ impl NodeProcess {
         let (mut lines, mut writer) = channel::split(UnixStream::from_std(ours).doing(what)?);
         let tell_news = tell.clone();
         tokio::spawn(async move {
-            while let Some(news) = lines.next::<News>().await {
+            while let Some(news) = lines.next::<NodeMessage>().await {
                 match news {
                     Ok(news) => drop(tell_news.send(Message::News(id, start, news))),
                     Err(error) => tracing::warn!("cannot parse a message from node {id}: {error}"),

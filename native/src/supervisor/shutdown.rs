@@ -10,24 +10,24 @@ use tracing::warn;
 use super::{Message, Supervisor};
 
 /// The time allowed for the brokers' controlled shutdown. A node times out on its own after 6 s.
-const BROKERS_WITHIN: Duration = Duration::from_millis(6700);
+const BROKER_STOP_TIMEOUT: Duration = Duration::from_millis(6700);
 /// Nodes that are still running after this time are killed.
-const ALL_WITHIN: Duration = Duration::from_millis(9000);
+const KILL_AFTER: Duration = Duration::from_millis(9000);
 /// The deadline for reaping killed processes. Reaping is normally immediate, so this matters only on a busy host.
-const REAPED_WITHIN: Duration = Duration::from_millis(9800);
+const REAP_TIMEOUT: Duration = Duration::from_millis(9800);
 
 impl Supervisor {
     pub(super) async fn stop_all(&mut self) {
         let began = Instant::now();
         self.ask_to_stop(true);
-        self.wait_until(began + BROKERS_WITHIN, |node_is_broker| node_is_broker).await;
+        self.wait_until(began + BROKER_STOP_TIMEOUT, |node_is_broker| node_is_broker).await;
         self.ask_to_stop(false);
-        self.wait_until(began + ALL_WITHIN, |_| true).await;
+        self.wait_until(began + KILL_AFTER, |_| true).await;
         for node in self.nodes.values().filter(|node| node.runs()) {
-            warn!("node {} did not stop within {} s: killed", node.id(), ALL_WITHIN.as_secs());
+            warn!("node {} did not stop within {} s: killed", node.id(), KILL_AFTER.as_secs());
             node.signal(Signal::KILL);
         }
-        self.wait_until(began + REAPED_WITHIN, |_| true).await;
+        self.wait_until(began + REAP_TIMEOUT, |_| true).await;
     }
 
     fn ask_to_stop(&mut self, brokers: bool) {
@@ -41,7 +41,7 @@ impl Supervisor {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {
                 Ok(Some(Message::Act(_, reply))) => drop(reply.send(Err("the cluster is being stopped".into()))),
-                Ok(Some(message)) => self.take(message),
+                Ok(Some(message)) => self.handle_message(message),
                 Ok(None) | Err(_) => return,
             }
         }

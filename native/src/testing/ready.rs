@@ -15,7 +15,7 @@ use lab_core::{
 };
 
 use crate::{
-    admin::{Client, refused},
+    admin::{Client, kafka_error},
     failure::{Failure, Outcome},
 };
 
@@ -86,7 +86,7 @@ fn create_topic(client: &mut Client, name: &str, num_partitions: i32, replicatio
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: 30_000, ..Default::default() };
     match client.call(&request)?.topics.iter().find(|result| result.error_code != 0) {
         Some(result) => {
-            Err(refused(&format!("cannot create topic {name}"), result.error_code, result.error_message.as_deref()))
+            Err(kafka_error(&format!("cannot create topic {name}"), result.error_code, result.error_message.as_deref()))
         }
         None => Ok(()),
     }

@@ -7,14 +7,14 @@ const DONE: &str = ".lesson .foot [role=status]";
 const PRIMARY: &str = "(all => all.filter(colour => colour === all[0]).length)\
     ([...document.querySelectorAll('.btn.main')].map(e => getComputedStyle(e).backgroundColor))";
 
-async fn plays(page: &Page) -> bool {
+async fn is_playing(page: &Page) -> bool {
     page.try_find("button", "Pause").await.is_some()
 }
 
 /// Asserts that the tour step fits the page, has one primary button, and is completed by `work` and not earlier.
 async fn step(page: &Page, work: impl Future<Output = ()>) {
     let title = page.text(".lesson h1").await;
-    assert_eq!(page.misfits().await, Vec::<String>::new(), "{title}");
+    assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{title}");
     assert_eq!(page.eval(PRIMARY).await, 1, "{title}");
     assert_eq!(page.text(DONE).await, "", "{title}");
     work.await;
@@ -76,9 +76,9 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     // A killed consumer stays visible so that it can be restarted.
     page.act("kill A; wait 1s").await;
-    page.try_find_begins("button", "Start consumer").await.expect("its button").focus().await;
+    page.try_find_by_prefix("button", "Start consumer").await.expect("its button").focus().await;
     page.press("Enter").await;
-    assert!(page.try_find_begins("button", "Start consumer").await.is_none());
+    assert!(page.try_find_by_prefix("button", "Start consumer").await.is_none());
     // Below `min.insync.replicas` there is no tick mark and the lane is not green.
     page.act("stop 1; wait 2s; stop 2; wait 5s").await;
     assert!(page.text(".replica.big .head").await.contains("UNDER MIN"));
@@ -88,9 +88,9 @@ async fn the_sandbox_says_what_is_so_and_loses_nothing() {
 
     // Rewinding pauses the simulation. A reload and the back button restore the same instant and the history after it.
     page.press(" ").await;
-    assert!(plays(&page).await);
+    assert!(is_playing(&page).await);
     page.press("Home").await;
-    assert!(!plays(&page).await);
+    assert!(!is_playing(&page).await);
     let place = "(slider => slider && [slider.value, slider.max])(document.querySelector('[aria-label=Time]'))";
     let before = page.eval(place).await;
     page.reload().await;
@@ -123,13 +123,13 @@ async fn the_first_fork_moves_no_control_and_folds_nothing_away() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.find("button", "Fork here").await;
-    page.rest().await;
+    page.wait_until_idle().await;
     let places = "[...document.querySelectorAll('.timeline .bar, .timeline .lanes, .replica')]\
         .map(e => e.getBoundingClientRect().top)";
     let before = page.eval(places).await;
     page.press_button("Fork here").await;
     page.find("radiogroup", "Branches").await;
-    page.rest().await;
+    page.wait_until_idle().await;
     assert_eq!(page.eval(places).await, before);
     page.close().await;
 }

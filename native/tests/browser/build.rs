@@ -16,7 +16,7 @@ async fn choose(page: &Page, role: &str, name: &str, value: &str) {
     page.find(role, name).await.call(&put).await;
 }
 
-async fn says(page: &Page, line: &str) {
+async fn wait_for_scenario_line(page: &Page, line: &str) {
     page.until(line, TEXT, |text| text.as_str().is_some_and(|text| text.lines().any(|said| said == line))).await;
 }
 
@@ -26,19 +26,19 @@ async fn a_cluster_is_built_and_has_an_address() {
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     page.press_button("Build").await;
     page.find("dialog", "Build a cluster").await;
-    says(&page, "topic orders partitions=3 rf=3 min.insync.replicas=2").await;
+    wait_for_scenario_line(&page, "topic orders partitions=3 rf=3 min.insync.replicas=2").await;
     page.screenshot("build-open").await;
     page.press_button("Two racks").await;
-    says(&page, "broker 2 broker.rack=b").await;
+    wait_for_scenario_line(&page, "broker 2 broker.rack=b").await;
     choose(&page, "combobox", "brokers of the cluster", "5").await;
     choose(&page, "textbox", "broker.rack of broker 5", "c").await;
     choose(&page, "combobox", "replication factor of topic orders", "3").await;
     page.press_button("Add topic").await;
-    says(&page, "topic payments partitions=3").await;
+    wait_for_scenario_line(&page, "topic payments partitions=3").await;
     page.press_button("Add consumer").await;
-    says(&page, "consumer B subscribe=orders").await;
-    assert_eq!(page.misfits().await, Vec::<String>::new());
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    wait_for_scenario_line(&page, "consumer B subscribe=orders").await;
+    assert_eq!(page.layout_problems().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
     page.screenshot("build-form").await;
 
     // No record fits within this limit.
@@ -75,12 +75,12 @@ async fn two_built_clusters_are_compared() {
     choose(&page, "textbox", "broker.rack of broker 4", "d").await;
     page.press_button("Compare with current cluster").await;
     page.until("four brokers", BROKERS, |brokers| brokers == 4).await;
-    page.rest().await;
+    page.wait_until_idle().await;
     let differs = "document.querySelector('.versus')?.innerText ?? ''";
     let table = page.until("what differs", differs, |text| text.as_str().is_some_and(|t| t.contains("broker 4"))).await;
     assert!(table.as_str().is_some_and(|text| text.contains("with brokers=4, broker.rack=d of broker 4")), "{table}");
     page.screenshot("build-compared").await;
-    assert_eq!(page.misfits().await, Vec::<String>::new());
+    assert_eq!(page.layout_problems().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }
@@ -96,7 +96,7 @@ async fn a_broken_text_names_line_and_cure() {
     assert!(why.as_str().is_some_and(|why| why.starts_with("line 2: ") && why.contains("write partitions")), "{why}");
     choose(&page, "textbox", "Scenario text", "brokers=2\ntopic orders partitions=3").await;
     page.find("combobox", "replication factor of topic orders").await;
-    assert_eq!(page.misfits().await, Vec::<String>::new());
+    assert_eq!(page.layout_problems().await, Vec::<String>::new());
     page.screenshot("build-phone-text").await;
     page.press_button("Start this cluster").await;
     page.until("two brokers", BROKERS, |brokers| brokers == 2).await;
@@ -110,7 +110,7 @@ async fn a_broken_text_names_line_and_cure() {
         states.as_array().is_some_and(|states| !states.is_empty() && states.iter().all(|state| state == "down"))
     })
     .await;
-    assert_eq!(page.misfits().await, Vec::<String>::new());
+    assert_eq!(page.layout_problems().await, Vec::<String>::new());
     page.screenshot("build-phone-racks").await;
     page.close().await;
 }

@@ -61,7 +61,7 @@ async fn kafkas_own_tools_in_the_console() {
     type_line(&page, read, "ana\tfrom the console").await;
     page.press_button("Interrupt").await;
     page.screenshot("console-tools").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -84,7 +84,7 @@ async fn landmarks_and_names_of_the_contract() {
         ] {
             page.find(role, name).await;
         }
-        let broker = page.try_find_begins("group", "Broker 1").await.expect("a group for broker 1");
+        let broker = page.try_find_by_prefix("group", "Broker 1").await.expect("a group for broker 1");
         assert!(broker.description.contains("alive"), "its description says its state: {:?}", broker.description);
         page.screenshot(name).await;
         // The tour's text names the partition that is shown with a crown on broker 1.
@@ -127,7 +127,7 @@ async fn axe_finds_nothing_serious() {
                     page.press("Escape").await;
                     page.press(key).await;
                 }
-                found.extend(page.serious().await.iter().map(|v| format!("{width} {scheme} {key}: {v}")));
+                found.extend(page.axe_violations().await.iter().map(|v| format!("{width} {scheme} {key}: {v}")));
             }
         }
         page.close().await;

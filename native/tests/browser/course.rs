@@ -32,7 +32,7 @@ async fn course_lists_lessons_with_their_states_and_paths() {
         assert!(row.contains(state), "{row}");
     }
     assert_eq!(page.eval("localStorage['kafka-lab.learner']").await, PROGRESS);
-    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
     let path = lab_lessons::course::paths()[0];
     page.goto(&server.url(&format!("/#course={}", path.name))).await;
@@ -52,7 +52,7 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     type_text(&page, "idempotant producer").await;
     page.find("list", "Search results").await;
     page.until("the lesson as the first result", FIRST_RESULT, |hash| hash == "#lesson=lost-answer").await;
-    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
     page.press("ArrowDown").await;
     assert_eq!(page.eval(FOCUSED).await, "#lesson=lost-answer");
     page.press("Escape").await;
@@ -70,7 +70,7 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     page.press("Enter").await;
     page.find("heading", "Errors").await;
     assert!(page.text(HIGHLIGHTED).await.starts_with("TOPIC_ALREADY_EXISTS"));
-    assert!(page.sees(HIGHLIGHTED).await);
+    assert!(page.is_fully_visible(HIGHLIGHTED).await);
 
     page.goto(&server.url("/#handbook=glossary")).await;
     page.find("heading", "Glossary A–Z").await;
@@ -79,7 +79,7 @@ async fn search_leads_to_lessons_and_handbook_entries() {
     type_text(&page, "isr").await;
     page.find("link", "In-sync replicas (ISR)").await;
     assert_eq!(page.text("dt b").await, "in-sync replicas");
-    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
 }

@@ -20,7 +20,7 @@ async fn everything_fits_at_every_size() {
         // Unless this is a full run, test one display preference per size.
         let looks = if crate::is_full_run() { &LOOKS[..] } else { &LOOKS[index..=index] };
         for &(look, features) in looks {
-            page.look(width, height, features).await;
+            page.emulate_display(width, height, features).await;
             let place = format!("{width}x{height}-{look}");
             // Kill a leader and stop another broker to show every card state. Acting after a rewind creates a second
             // branch.
@@ -54,17 +54,17 @@ async fn open(page: &Page, server: &Server, address: &str) {
 }
 
 async fn check(page: &Page, place: &str) {
-    page.rest().await;
+    page.wait_until_idle().await;
     page.screenshot(&format!("fit-{place}")).await;
-    assert!(page.sees("#cluster .log").await, "{place}: the log that it is about is out of sight");
-    assert!(page.sees(".now-label, .scrub circle").await, "{place}: the playhead is out of sight");
-    assert_eq!(page.misfits().await, Vec::<String>::new(), "{place}");
-    assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");
+    assert!(page.is_fully_visible("#cluster .log").await, "{place}: the log that it is about is out of sight");
+    assert!(page.is_fully_visible(".now-label, .scrub circle").await, "{place}: the playhead is out of sight");
+    assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{place}");
+    assert_eq!(page.axe_violations().await, Vec::<String>::new(), "{place}");
 }
 
 /// Script that lists the timeline's action labels that overflow the page, overlap the next label or are crossed by the
 /// playhead.
-const ACTS_IN_THE_WAY: &str = "[...document.querySelectorAll('.timeline text.b[y=\"12\"]')].filter((word, i, all) => { \
+const OVERLAPPING_ACTION_LABELS: &str = "[...document.querySelectorAll('.timeline text.b[y=\"12\"]')].filter((word, i, all) => { \
     const [box, next, now] = [word, all[i + 1], document.querySelector('.now-line')].map(e => e?.getBoundingClientRect()); \
     return box.right > (next?.left ?? innerWidth) || box.bottom > now.top; }).map(word => word.textContent)";
 
@@ -73,10 +73,10 @@ async fn what_is_crowded_fits() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
     let fits = async |place: &str| {
-        let misfits = page.misfits().await;
+        let misfits = page.layout_problems().await;
         page.screenshot(&format!("crowded-{place}")).await;
         assert_eq!(misfits, Vec::<String>::new(), "{place}");
-        assert_eq!(page.eval(ACTS_IN_THE_WAY).await, serde_json::json!([]), "{place}");
+        assert_eq!(page.eval(OVERLAPPING_ACTION_LABELS).await, serde_json::json!([]), "{place}");
     };
     // Messages between controllers travel along the upper edge.
     page.press("b").await;
@@ -109,11 +109,11 @@ async fn what_is_crowded_fits() {
     fits("fleet").await;
     let scrolled = "(m => (m.scrollLeft = 9999, m.scrollLeft > 0))(document.querySelector('.matrix'))";
     assert_eq!(page.eval(scrolled).await, true);
-    assert!(page.sees(".matrix [data-node] .who").await, "the names of brokers stay");
+    assert!(page.is_fully_visible(".matrix [data-node] .who").await, "the names of brokers stay");
 
     page.goto(&server.url("/#scenario=fan-out")).await;
     page.act("add-consumer B; add-consumer F; wait 8s").await;
     fits("two-groups").await;
-    assert!(page.sees("[aria-label='Group audit']").await);
+    assert!(page.is_fully_visible("[aria-label='Group audit']").await);
     page.close().await;
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::{page::Page, server::Server};
 
 /// Script that returns the group as rendered: its attributes, and each member's name and partitions.
-const DRAWN: &str = "(() => { const g = document.querySelector('[role=group][aria-label=\"Group billing\"]'); \
+const RENDERED_GROUP: &str = "(() => { const g = document.querySelector('[role=group][aria-label=\"Group billing\"]'); \
     if (!g) return null; const members = [...g.querySelectorAll('li')] \
         .map(li => [li.getAttribute('aria-label'), li.dataset.partitions.split(',').filter(p => p)]); \
     return { state: g.dataset.state, generation: +g.dataset.generation, lag: +g.dataset.lag, \
@@ -14,7 +14,7 @@ const DRAWN: &str = "(() => { const g = document.querySelector('[role=group][ari
 
 /// Script that returns the coordinator's state of the same group from the page's view data: the generation and each
 /// member's partitions.
-const HELD: &str = "(() => { const groups = lab.view().nodes.flatMap(n => n.broker && n.process !== 'down' \
+const COORDINATOR_GROUP: &str = "(() => { const groups = lab.view().nodes.flatMap(n => n.broker && n.process !== 'down' \
         ? n.broker.groups.map(g => [n.id, g]) : []).filter(([, g]) => g.id === 'billing') \
         .sort((a, b) => b[1].generation - a[1].generation); if (!groups.length) return null; const [id, g] = groups[0]; \
     return { state: g.state, generation: g.generation, coordinator: id, \
@@ -22,7 +22,7 @@ const HELD: &str = "(() => { const groups = lab.view().nodes.flatMap(n => n.brok
             m.partitions.map(p => p.topic + '-' + p.partition).sort()])) }; })()";
 
 /// Script that returns the diagram's vertical overflow in pixels.
-const OVER: &str =
+const OVERFLOW_PX: &str =
     "(() => { const s = document.querySelector('.stage .scroll'); return s.scrollHeight - s.clientHeight; })()";
 
 fn owners(drawn: &Value) -> Vec<(String, usize)> {
@@ -30,7 +30,7 @@ fn owners(drawn: &Value) -> Vec<(String, usize)> {
     members.map(|(name, partitions)| (name.clone(), partitions.as_array().map_or(0, Vec::len))).collect()
 }
 
-fn settled(drawn: &Value, wanted: &[(&str, usize)]) -> bool {
+fn is_stable_with(drawn: &Value, wanted: &[(&str, usize)]) -> bool {
     let wanted: Vec<(String, usize)> = wanted.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect();
     drawn["state"] == "Stable" && owners(drawn) == wanted
 }
@@ -40,25 +40,28 @@ async fn members_come_and_go_by_keyboard() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=groups"), 1440, 900).await;
     let two = [("Consumer A", 3), ("Consumer B", 3)];
-    let before = page.until("two members that share six partitions", DRAWN, |drawn| settled(drawn, &two)).await;
+    let before =
+        page.until("two members that share six partitions", RENDERED_GROUP, |drawn| is_stable_with(drawn, &two)).await;
     let coordinator = page.find("group", &format!("Broker {}", before["coordinator"])).await;
     assert!(coordinator.description.contains("coordinates group billing"), "{}", coordinator.description);
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
-    page.rest().await;
-    assert_eq!(page.eval(OVER).await, 0);
+    page.wait_until_idle().await;
+    assert_eq!(page.eval(OVERFLOW_PX).await, 0);
 
     page.press_button("Add consumer").await;
     let rebalancing = |drawn: &Value| drawn["state"] != "Stable";
-    page.run_until("the rebalance", DRAWN, rebalancing).await;
+    page.run_until("the rebalance", RENDERED_GROUP, rebalancing).await;
     page.screenshot("groups-rebalance").await;
     let three = [("Consumer A", 2), ("Consumer B", 2), ("Consumer C", 2)];
-    let shared = page.run_until("three members with two partitions each", DRAWN, |drawn| settled(drawn, &three)).await;
+    let shared = page
+        .run_until("three members with two partitions each", RENDERED_GROUP, |drawn| is_stable_with(drawn, &three))
+        .await;
     assert!(shared["generation"].as_i64() > before["generation"].as_i64(), "{before} {shared}");
     page.find("listitem", "Consumer C").await;
     page.screenshot("groups-three").await;
-    page.rest().await;
-    assert_eq!(page.eval(OVER).await, 0);
+    page.wait_until_idle().await;
+    assert_eq!(page.eval(OVERFLOW_PX).await, 0);
     // The wire view replaces the diagram, but the group remains available as text.
     page.press("x").await;
     page.find("complementary", "Inspector").await;
@@ -70,13 +73,13 @@ async fn members_come_and_go_by_keyboard() {
     page.press("Escape").await;
     page.find("button", "Add consumer").await;
     // The rendered group matches the coordinator's state.
-    let (drawn, held) = (page.eval(DRAWN).await, page.eval(HELD).await);
+    let (drawn, held) = (page.eval(RENDERED_GROUP).await, page.eval(COORDINATOR_GROUP).await);
     for key in ["state", "generation", "coordinator", "members"] {
         assert_eq!(drawn[key], held[key], "{key}");
     }
 
     page.press_button("Remove consumer C").await;
-    let again = page.run_until("two members again", DRAWN, |drawn| settled(drawn, &two)).await;
+    let again = page.run_until("two members again", RENDERED_GROUP, |drawn| is_stable_with(drawn, &two)).await;
     assert!(again["generation"].as_i64() > shared["generation"].as_i64(), "{shared} {again}");
     assert!(page.try_find("listitem", "Consumer C").await.is_none());
 
@@ -84,7 +87,7 @@ async fn members_come_and_go_by_keyboard() {
     page.press_button("Kill consumer B").await;
     page.find("button", "Start consumer B").await;
     let lag = |drawn: &Value| drawn["lag"].as_i64().is_some_and(|lag| lag > 20);
-    let behind = page.run_until("a lag of the partitions nobody reads", DRAWN, lag).await;
+    let behind = page.run_until("a lag of the partitions nobody reads", RENDERED_GROUP, lag).await;
     assert_eq!(behind["generation"], again["generation"], "its session has not ended");
     let member = page.find("listitem", "Consumer B").await;
     assert!(member.description.contains("down; its session ends in"), "{}", member.description);
@@ -94,7 +97,7 @@ async fn members_come_and_go_by_keyboard() {
         page.find("group", "Group billing").await;
         page.find("listitem", "Consumer A").await;
         page.screenshot(&format!("groups-{layout}")).await;
-        assert_eq!(page.serious().await, Vec::<String>::new(), "{layout}");
+        assert_eq!(page.axe_violations().await, Vec::<String>::new(), "{layout}");
     }
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
@@ -104,17 +107,20 @@ async fn members_come_and_go_by_keyboard() {
 async fn groups_on_a_phone_and_in_the_console() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#scenario=fan-out"), 390, 844).await;
-    page.until("one member", DRAWN, |drawn| settled(drawn, &[("Consumer A", 4)])).await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    page.until("one member", RENDERED_GROUP, |drawn| is_stable_with(drawn, &[("Consumer A", 4)])).await;
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
     page.screenshot("groups-phone").await;
     page.press_button("Add consumer").await;
-    page.run_until("two members", DRAWN, |drawn| settled(drawn, &[("Consumer A", 2), ("Consumer B", 2)])).await;
+    page.run_until("two members", RENDERED_GROUP, |drawn| {
+        is_stable_with(drawn, &[("Consumer A", 2), ("Consumer B", 2)])
+    })
+    .await;
     page.find("textbox", "Command").await.focus().await;
     for letter in "remove-consumer A".chars() {
         page.press(&letter.to_string()).await;
     }
     page.press("Enter").await;
-    page.run_until("one member", DRAWN, |drawn| settled(drawn, &[("Consumer B", 4)])).await;
+    page.run_until("one member", RENDERED_GROUP, |drawn| is_stable_with(drawn, &[("Consumer B", 4)])).await;
     page.find("group", "Group billing").await.call("function() { this.scrollIntoView(); }").await;
     page.screenshot("groups-phone-one").await;
     assert_eq!(page.console_errors().await, Vec::<String>::new());

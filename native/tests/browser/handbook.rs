@@ -45,7 +45,7 @@ async fn every_module_has_a_page_that_fits_a_phone() {
         follow(&page, "Overview").await;
         page.find("heading", "Kafka handbook").await;
     }
-    assert_eq!(page.serious_in_both_themes().await, NONE);
+    assert_eq!(page.axe_violations_in_both_themes().await, NONE);
     assert_eq!(page.console_errors().await, NONE);
     page.close().await;
 }
@@ -59,14 +59,14 @@ async fn a_page_shows_defaults_and_leads_to_its_model_answers() {
     page.find("table", "Settings").await;
     let row = page.text("tr:has(a[href$=\"/replica.lag.time.max.ms\"])").await;
     assert!(row.contains("30 s"), "{row}");
-    assert_eq!(page.serious_in_both_themes().await, NONE);
+    assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
     let answer = answers::get("Q043").unwrap();
     follow(&page, &answer.question).await;
     page.find("heading", "Key points").await;
     assert_eq!(page.eval("location.hash").await, "#handbook=answers/Q043");
     assert_eq!(page.text("h1").await, answer.question);
-    assert_eq!(page.serious_in_both_themes().await, NONE);
+    assert_eq!(page.axe_violations_in_both_themes().await, NONE);
 
     for unknown in ["nonsense", "replication/nonsense", "answers/Q999"] {
         page.goto(&server.url(&format!("/#handbook={unknown}"))).await;
@@ -90,7 +90,7 @@ async fn common_topics_take_one_search_and_one_click() {
             page.eval(&format!("document.querySelector('[role=search] a[href=\"{address}\"]').click()")).await;
             let focused = "document.activeElement.tagName === 'H2' && location.hash";
             page.until("the focus on the comparison", focused, |hash| hash == address).await;
-            assert!(page.sees("h2:focus").await, "{query}");
+            assert!(page.is_fully_visible("h2:focus").await, "{query}");
         }
     }
     assert_eq!(page.console_errors().await, NONE);

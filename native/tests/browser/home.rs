@@ -21,7 +21,7 @@ async fn killing_the_leader_shows_the_outage_and_the_election() {
     assert_eq!(page.activity().await, "", "while paused");
     let controls = page.eval(CONTROLS).await;
     assert!(controls.as_u64().is_some_and(|count| count <= MAX_CONTROLS), "{controls} controls");
-    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
     page.press_button("Kill the leader").await;
     let names_cause = |text: &str| text.contains("orders-0") && text.contains("broker 1");

@@ -21,17 +21,17 @@ impl Candidate {
         page.press("Enter").await;
         page.find("form", "Interview").await;
         assert_eq!(page.eval("document.querySelector('[name=topic]:not(:checked)') === null").await, true);
-        assert_eq!(page.serious().await, Vec::<String>::new());
+        assert_eq!(page.axe_violations().await, Vec::<String>::new());
         page.choose("radio", "Intermediate").await;
         page.choose("radio", "5 minutes").await;
         if has_clock {
             page.choose("checkbox", "Show a countdown clock").await;
         }
         page.press_button("Begin").await;
-        self.reaches("Question 1 of 3").await;
+        self.wait_for_place("Question 1 of 3").await;
     }
 
-    async fn reaches(&self, place: &str) {
+    async fn wait_for_place(&self, place: &str) {
         self.page.until(place, PLACE, |shown| shown == place).await;
     }
 
@@ -58,7 +58,7 @@ impl Candidate {
         self.page.press_button("Lock in").await;
         let judged = |text: &str| text.contains("Correct.") || text.contains("Not quite.");
         self.page.until("a verdict", VERDICT, |verdict| verdict.as_str().is_some_and(judged)).await;
-        self.page.rest().await;
+        self.page.wait_until_idle().await;
     }
 
     /// Plays the answer on the cluster, or checks that the page explains why there is nothing to show.
@@ -104,14 +104,14 @@ async fn an_open_question_is_scored_and_the_result_is_kept() {
     assert_eq!(page.text(".iv-given p").await, "a");
     assert_eq!(page.eval("document.querySelector('.iv-see').hash").await, model.link.address());
     page.screenshot("interview").await;
-    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
     page.press_button("Answer the follow-up").await;
-    candidate.reaches("Question 1 of 3, follow-up").await;
+    candidate.wait_for_place("Question 1 of 3, follow-up").await;
     page.press_button("Show the model answer").await;
     page.choose("checkbox", "Yes, I made this point").await;
     page.press_button("Next question").await;
-    candidate.reaches("Question 2 of 3").await;
+    candidate.wait_for_place("Question 2 of 3").await;
     page.press_button("End interview").await;
 
     let shows_the_result = async || {
@@ -121,7 +121,7 @@ async fn an_open_question_is_scored_and_the_result_is_kept() {
     };
     shows_the_result().await;
     page.screenshot("interview-end").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
     page.reload().await;
     shows_the_result().await;
     page.eval("document.querySelector('.iv-review a').click()").await;
@@ -132,7 +132,7 @@ async fn an_open_question_is_scored_and_the_result_is_kept() {
     // The missed question is due for review.
     page.press_button("Start a new interview").await;
     page.press_button("Begin").await;
-    candidate.reaches("Question 1 of 8").await;
+    candidate.wait_for_place("Question 1 of 8").await;
     assert_eq!(page.text(".iv-card h1").await, model.question.replace('`', ""));
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     candidate.page.close().await;
@@ -144,7 +144,7 @@ async fn the_clock_can_be_paused_and_skipped_questions_are_listed_on_a_phone() {
     let candidate = Candidate { page: Page::open(&server.url("/"), 1440, 900).await };
     let page = &candidate.page;
     candidate.begin(true).await;
-    page.look(390, 844, &[]).await;
+    page.emulate_display(390, 844, &[]).await;
     page.press_button("Pause").await;
     page.find("button", "Resume").await;
     let left = page.text("[role=timer]").await;
@@ -152,7 +152,7 @@ async fn the_clock_can_be_paused_and_skipped_questions_are_listed_on_a_phone() {
     page.find("button", "Resume").await;
     assert_eq!(page.text("[role=timer]").await, left);
     for number in 1..=3 {
-        candidate.reaches(&format!("Question {number} of 3")).await;
+        candidate.wait_for_place(&format!("Question {number} of 3")).await;
         assert_eq!(page.eval("document.documentElement.scrollWidth <= innerWidth").await, true);
         page.press_button("Skip question").await;
     }
@@ -173,7 +173,7 @@ async fn the_cluster_is_in_the_state_that_the_question_describes() {
     let disabled = page.find("button", "Lock in").await.call("function() { return this.disabled; }").await;
     assert_eq!(disabled, true, "the learner has not said how sure they are");
     candidate.lock_in("Not sure").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
     candidate.watch().await;
 
     page.goto(&server.url("/#question=min-insync/choose")).await;

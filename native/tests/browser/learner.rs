@@ -14,7 +14,7 @@ const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
 pub const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
 pub const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
 /// Script that returns the metrics in the what-if table, row by row.
-const FIGURES: &str = "[...document.querySelectorAll('.ls-what-if tbody tr')]\
+const WHAT_IF_METRICS: &str = "[...document.querySelectorAll('.ls-what-if tbody tr')]\
     .filter(row => row.querySelector('th') && !row.querySelector('[role=img]'))\
     .map(row => [...row.querySelectorAll('td')].map(cell => cell.innerText.trim()))";
 
@@ -36,7 +36,7 @@ impl<'a> Learner<'a> {
             .await;
         let mut learner = Self { page, lesson, width, start: view(page).await, primary_box: Value::Null };
         learner.wait_for_step(0).await;
-        page.rest().await;
+        page.wait_until_idle().await;
         learner.primary_box = bounds(page, PRIMARY).await;
         learner
     }
@@ -157,7 +157,7 @@ impl<'a> Learner<'a> {
             found.push("time plays on after the step has ended".to_owned());
             page.press_button("Pause").await;
         }
-        page.rest().await;
+        page.wait_until_idle().await;
         page.screenshot(&format!("scene-{place}")).await;
         let illegible = page.eval(&format!("({})({})", include_str!("legible.js"), self.width)).await;
         found.extend(serde_json::from_value::<Vec<String>>(illegible).expect("a list of texts"));
@@ -167,7 +167,7 @@ impl<'a> Learner<'a> {
         }
         found.extend(page.console_errors().await);
         if index == self.lesson.steps.len() / 2 {
-            found.extend(page.serious_in_both_themes().await);
+            found.extend(page.axe_violations_in_both_themes().await);
         }
         found.iter().map(|problem| format!("{place}: {problem}")).collect()
     }
@@ -184,12 +184,12 @@ impl<'a> Learner<'a> {
         assert_eq!(page.eval(GOALS).await, vec!["true"; self.lesson.goals.len()].join(","), "{name}");
         page.find("heading", "Lesson complete").await;
         let count = self.lesson.what_if.as_ref().map_or(0, |what_if| what_if.figures.len());
-        let rows = page.until("the what-if table", FIGURES, |rows| count == 0 || rows != &json!([])).await;
+        let rows = page.until("the what-if table", WHAT_IF_METRICS, |rows| count == 0 || rows != &json!([])).await;
         let rows: Vec<[String; 2]> = serde_json::from_value(rows).expect("two columns");
         assert_eq!(rows.len(), count, "{name}");
         assert!(rows.iter().flatten().all(|cell| !cell.is_empty() && cell != "–"), "{name}: {rows:?}");
         problems.extend(self.problems(last).await);
-        problems.extend(page.serious().await.iter().map(|violation| format!("{name}, summary: {violation}")));
+        problems.extend(page.axe_violations().await.iter().map(|violation| format!("{name}, summary: {violation}")));
         problems
     }
 }

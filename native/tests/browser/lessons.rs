@@ -23,7 +23,7 @@ async fn an_incident_is_investigated_and_solved() {
         page.press("ArrowDown").await;
     }
     assert_eq!(page.text(".sc-link").await, format!("Cut off from broker {}", fact("leader")));
-    assert_eq!(page.serious_in_both_themes().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations_in_both_themes().await, Vec::<String>::new());
 
     set_speed(&page, 16.0).await;
     page.press_button(&format!("Start broker {}", fact("mate"))).await;
@@ -120,7 +120,7 @@ async fn a_live_group_divides_its_partitions() {
     page.find("listitem", "Consumer B").await;
     learner.complete(2).await;
     page.find("link", "Watch it in the simulator").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
     learner.next(2).await;
     for name in ["Consumer C", "Consumer D", "Consumer E"] {

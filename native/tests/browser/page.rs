@@ -20,12 +20,12 @@ mod ports;
 pub use ports::free_ports;
 
 /// Timeout for an element or a state to appear. Only a failing test waits this long.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Returns the default timeout, or `PAGE_PATIENCE` seconds if that is set to see failures sooner.
-fn patience() -> Duration {
+fn wait_timeout() -> Duration {
     let seconds = std::env::var("PAGE_PATIENCE").ok();
-    seconds.map_or(PATIENCE, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
+    seconds.map_or(WAIT_TIMEOUT, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
 }
 
 const ACTIVITY: &str = "(async () => { const seen = [], frame = requestAnimationFrame; \
@@ -91,7 +91,7 @@ impl Page {
                 .await;
             match connected {
                 Ok(client) => break client,
-                Err(error) if begun.elapsed() > PATIENCE => panic!("no session with Chromium: {error}"),
+                Err(error) if begun.elapsed() > WAIT_TIMEOUT => panic!("no session with Chromium: {error}"),
                 Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
             }
         };
@@ -142,17 +142,17 @@ impl Page {
     /// Waits for the application to start and render, which happens after the document has loaded.
     async fn ready(&self) {
         self.until("the page's program", "typeof window.lab", |kind| kind == "object").await;
-        self.drawn().await;
+        self.wait_for_render().await;
     }
 
     /// Waits until the last action has been rendered or has caused a reload.
-    async fn drawn(&self) {
+    async fn wait_for_render(&self) {
         let params = json!({ "expression": "steady.drawn()", "awaitPromise": true });
         let _ = self.client.issue_cmd(Cdp::new("Runtime.evaluate", &params)).await;
     }
 
     /// Waits until the simulation is paused and all animations have finished.
-    pub async fn rest(&self) {
+    pub async fn wait_until_idle(&self) {
         self.until("the page to rest", "steady.rests()", |rests| rests == true).await;
     }
 
@@ -177,8 +177,8 @@ impl Page {
     }
 
     /// Whether the first element that matches `selector` is fully visible without scrolling.
-    pub async fn sees(&self, selector: &str) -> bool {
-        self.rest().await;
+    pub async fn is_fully_visible(&self, selector: &str) -> bool {
+        self.wait_until_idle().await;
         let observer =
             "new IntersectionObserver(([seen], it) => (it.disconnect(), tell(seen.intersectionRatio > 0.99)))";
         self.eval(&format!("new Promise(tell => {observer}.observe(document.querySelector({})))", json!(selector)))
@@ -200,7 +200,7 @@ impl Page {
             if let Some(element) = self.try_find(role, name).await {
                 return element;
             }
-            if begun.elapsed() > patience() {
+            if begun.elapsed() > wait_timeout() {
                 let tree = self.names().await;
                 panic!("no {role} named {name:?}. The page holds:\n{tree}");
             }
@@ -220,7 +220,7 @@ impl Page {
 
     /// Returns the first element with this role whose name starts with `begin`. A broker's name, for example, is
     /// followed by its state.
-    pub async fn try_find_begins(&self, role: &str, begin: &str) -> Option<Element<'_>> {
+    pub async fn try_find_by_prefix(&self, role: &str, begin: &str) -> Option<Element<'_>> {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array()?;
         let wanted = |n: &&Value| {
@@ -244,7 +244,7 @@ impl Page {
             if ready(&value) {
                 return value;
             }
-            assert!(begun.elapsed() < patience(), "waited in vain for {what}; last: {value}");
+            assert!(begun.elapsed() < wait_timeout(), "waited in vain for {what}; last: {value}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
@@ -297,7 +297,7 @@ impl Page {
             }
             self.cdp("Input.dispatchKeyEvent", event).await;
         }
-        self.drawn().await;
+        self.wait_for_render().await;
     }
 
     /// Presses the button of that name by keyboard.
@@ -314,11 +314,11 @@ impl Page {
 
     /// Returns the serious and critical axe-core violations on the current page. Empty unless `AXE` is the path of
     /// axe.min.js.
-    pub async fn serious(&self) -> Vec<String> {
+    pub async fn axe_violations(&self) -> Vec<String> {
         let Some(axe) = std::env::var_os("AXE").and_then(|path| std::fs::read_to_string(path).ok()) else {
             return Vec::new();
         };
-        self.rest().await;
+        self.wait_until_idle().await;
         if self.eval("typeof axe").await == "undefined" {
             self.eval(&axe).await;
         }
@@ -330,30 +330,30 @@ impl Page {
 
     /// Returns the serious axe-core violations in the dark and the light theme, without a reload. Leaves the light
     /// theme on.
-    pub async fn serious_in_both_themes(&self) -> Vec<String> {
+    pub async fn axe_violations_in_both_themes(&self) -> Vec<String> {
         let mut found = Vec::new();
         for theme in ["dark", "light"] {
             self.eval(&format!("document.documentElement.dataset.theme = '{theme}'")).await;
-            found.extend(self.serious().await.iter().map(|violation| format!("{theme}: {violation}")));
+            found.extend(self.axe_violations().await.iter().map(|violation| format!("{theme}: {violation}")));
         }
         found
     }
 
     /// Returns the layout problems on the current page, as defined in `fit.js`.
-    pub async fn misfits(&self) -> Vec<String> {
-        self.rest().await;
+    pub async fn layout_problems(&self) -> Vec<String> {
+        self.wait_until_idle().await;
         let found = self.eval(include_str!("fit.js")).await;
         found.as_array().into_iter().flatten().filter_map(|text| text.as_str().map(String::from)).collect()
     }
 
     /// The animation frames, timers and DOM changes that the page causes during thirty frames. Empty on an idle page.
     pub async fn activity(&self) -> Value {
-        self.rest().await;
+        self.wait_until_idle().await;
         self.eval(ACTIVITY).await
     }
 
     /// Emulates a viewport size and media features, such as `forced-colors`.
-    pub async fn look(&self, width: u32, height: u32, features: &[(&str, &str)]) {
+    pub async fn emulate_display(&self, width: u32, height: u32, features: &[(&str, &str)]) {
         let size = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         self.cdp("Emulation.setDeviceMetricsOverride", size).await;
         let features: Vec<Value> =
@@ -424,7 +424,7 @@ impl Drop for Driver {
     fn drop(&mut self) {
         // Killing the driver would leave its Chromium running. `/shutdown` responds once Chromium has exited.
         if let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.port)) {
-            let _ = stream.set_read_timeout(Some(PATIENCE));
+            let _ = stream.set_read_timeout(Some(WAIT_TIMEOUT));
             let _ = stream.write_all(b"GET /shutdown HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
             let _ = stream.read_exact(&mut [0]);
         }
@@ -441,7 +441,7 @@ impl Element<'_> {
     pub async fn call(&self, function: &str) -> Value {
         let params = json!({ "objectId": self.object, "functionDeclaration": function, "returnByValue": true });
         let answer = self.page.cdp("Runtime.callFunctionOn", params).await;
-        self.page.drawn().await;
+        self.page.wait_for_render().await;
         assert!(answer["exceptionDetails"].is_null(), "{function}: {}", answer["exceptionDetails"]);
         answer["result"]["value"].clone()
     }

@@ -60,7 +60,7 @@ impl<'a> Candidate<'a> {
         let verdict = self.page.until("a verdict", VERDICT, |text| text != "").await;
         assert!(verdict.as_str().is_some_and(|text| text.starts_with(wanted)), "{picture}: {verdict}");
         self.page.screenshot(&format!("question-{picture}")).await;
-        assert_eq!(self.page.serious().await, Vec::<String>::new(), "{picture}");
+        assert_eq!(self.page.axe_violations().await, Vec::<String>::new(), "{picture}");
     }
 }
 

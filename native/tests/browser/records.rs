@@ -22,7 +22,7 @@ async fn a_record_tells_what_it_is_and_its_journey() {
     let told = page.eval(stations).await;
     assert!(told.as_str().is_some_and(|it| it.starts_with("buffered,sent,appended,committed,")), "{told}");
     let count = told.to_string().split(',').count();
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
     // Rewinding to a lifecycle event keeps the record selected, and later events are marked as still ahead.
     page.eval("document.querySelector('[aria-label=\"Lifecycle, oldest first\"] li:nth-child(2) button').click()")
@@ -33,18 +33,18 @@ async fn a_record_tells_what_it_is_and_its_journey() {
     page.close().await;
 }
 
-const DRAWN: &str = "[...document.querySelectorAll('[aria-label=\"Replicas on broker 1\"] [data-partition]')]\
+const SHOWN_PARTITIONS: &str = "[...document.querySelectorAll('[aria-label=\"Replicas on broker 1\"] [data-partition]')]\
     .map(e => e.dataset.partition).join()";
 
 #[tokio::test]
 async fn nothing_that_is_looked_for_stays_folded() {
     let Some(server) = Server::serve() else { return };
     let page = Page::open(&server.url("/#sandbox"), 1024, 640).await;
-    page.until("what there is room for", DRAWN, |drawn| drawn == "orders-1").await;
+    page.until("what there is room for", SHOWN_PARTITIONS, |drawn| drawn == "orders-1").await;
     page.press_button("Show 2 more partitions of broker 1").await;
-    page.until("all partitions", DRAWN, |drawn| drawn == "orders-0,orders-1,orders-2").await;
+    page.until("all partitions", SHOWN_PARTITIONS, |drawn| drawn == "orders-0,orders-1,orders-2").await;
     page.press_button("Show fewer partitions of broker 1").await;
-    page.until("as before", DRAWN, |drawn| drawn == "orders-1").await;
+    page.until("as before", SHOWN_PARTITIONS, |drawn| drawn == "orders-1").await;
 
     // A newly created topic is shown enlarged.
     page.act("topics create shop 5 3").await;

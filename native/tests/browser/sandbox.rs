@@ -35,8 +35,8 @@ async fn follow(page: &Page, link: &str) {
 }
 
 async fn assert_clean(page: &Page, place: &str) {
-    assert_eq!(page.misfits().await, Vec::<String>::new(), "{place}");
-    assert_eq!(page.serious().await, Vec::<String>::new(), "{place}");
+    assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{place}");
+    assert_eq!(page.axe_violations().await, Vec::<String>::new(), "{place}");
 }
 
 #[tokio::test]
@@ -53,7 +53,7 @@ async fn a_running_cluster_is_edited_on_the_stage() {
     page.press_button("Move to broker 4").await;
     page.act("wait 5s").await;
     assert_eq!(page.eval(REPLICAS).await, json!([4, 2, 3]));
-    page.rest().await;
+    page.wait_until_idle().await;
     page.eval(DRAG).await;
     page.act("wait 5s").await;
     assert_eq!(page.eval(REPLICAS).await, json!([4, 1, 3]));
@@ -90,7 +90,7 @@ async fn a_rack_outage_is_named_with_its_cause() {
         format!("{waiting} records waiting to be acknowledged")
     );
 
-    page.look(390, 844, &[]).await;
+    page.emulate_display(390, 844, &[]).await;
     page.find("region", "Panels").await;
     page.press_button("Switch on rack a").await;
     page.act("wait 30s").await;

@@ -84,7 +84,7 @@ async fn a_record_travels_to_the_log_unless_motion_is_reduced() {
 
     page.goto(&server.url("/#course")).await;
     page.eval("localStorage.clear()").await;
-    page.look(1440, 900, &[("prefers-reduced-motion", "reduce")]).await;
+    page.emulate_display(1440, 900, &[("prefers-reduced-motion", "reduce")]).await;
     page.goto(&server.url("/#lesson=keys")).await;
     assert_eq!(produce().await, Vec::<[String; 3]>::new());
     assert_eq!(page.console_errors().await, Vec::<String>::new());
@@ -99,14 +99,14 @@ async fn a_step_is_inspected_replayed_and_resumed() {
     learner.go_to(2).await;
 
     let scene = "document.querySelector('.sc-scene')";
-    page.rest().await;
+    page.wait_until_idle().await;
     let before = bounds(&page, scene).await;
     page.press_button("Inspect").await;
     page.find("complementary", "Inspector").await;
     for name in ["Timeline", "Console", "Protocol messages"] {
         page.find("region", name).await;
     }
-    let violations = page.serious().await;
+    let violations = page.axe_violations().await;
     assert_eq!(bounds(&page, scene).await, before, "the scene moved");
     page.press_button("Close the inspector").await;
 

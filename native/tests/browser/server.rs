@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::page::{PATIENCE, free_ports};
+use super::page::{WAIT_TIMEOUT, free_ports};
 
 /// A `kafka-lab` process owned by one test, terminated by pid when the test ends.
 pub struct Server {
@@ -44,7 +44,7 @@ impl Server {
     fn listening(self) -> Self {
         let begun = Instant::now();
         while TcpStream::connect(&self.http).is_err() {
-            assert!(begun.elapsed() < PATIENCE, "nobody listens at {}", self.http);
+            assert!(begun.elapsed() < WAIT_TIMEOUT, "nobody listens at {}", self.http);
             std::thread::sleep(Duration::from_millis(20));
         }
         self

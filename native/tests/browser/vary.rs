@@ -41,7 +41,7 @@ async fn the_same_seed_runs_with_another_setting() {
 
     run_again_with(&page, "broker.session.timeout.ms=3000").await;
     page.until("the new run", SHOWN, |name| name == "with broker.session.timeout.ms=3000").await;
-    page.rest().await;
+    page.wait_until_idle().await;
     // The shorter broker session has expired, but the default one has not.
     page.until("what differs", DIFFERS, |text| text.as_str().is_some_and(|text| text.contains("leader"))).await;
     page.screenshot("vary-compare").await;
@@ -49,7 +49,7 @@ async fn the_same_seed_runs_with_another_setting() {
     let legend = "[...document.querySelectorAll('.metrics .keys')].map(e => e.innerText).join(' ')";
     page.until("the first run behind", legend, |text| text.as_str().is_some_and(|text| text.contains("(was "))).await;
     page.screenshot("vary-metrics").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
     page.find("radio", "first run").await.focus().await;
     page.press("Enter").await;
@@ -101,7 +101,7 @@ async fn a_setting_is_tried_on_many_seeds_while_the_page_plays() {
     assert!(told.starts_with("longest time without a leader, ms: at baseline,"), "{told}");
     assert!(told.ends_with("Lower on 50 seeds, higher on 0."), "{told}");
     page.screenshot("vary-seeds").await;
-    assert_eq!(page.serious().await, Vec::<String>::new());
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
 
     // Each dot opens its run, with the other run as the baseline.
     let dot = "document.querySelector('.dots[aria-label$=\"timeout.ms=3000\"] a')";

@@ -82,7 +82,7 @@ impl Cluster {
     }
 
     /// Waits for the old processes to exit, then starts the cluster again.
-    pub fn again(&mut self) {
+    pub fn restart(&mut self) {
         until("the old nodes to end", || self.pids().iter().all(|pid| !alive(*pid)).then_some(()));
         let _ = self.supervisor.wait();
         self.supervisor = start(self.dir.path(), self.port, &self.args);
@@ -97,13 +97,13 @@ impl Cluster {
     }
 
     /// Runs `kafka-lab VERB ... --dir DIR` and asserts that it succeeds.
-    pub fn ask(&self, args: &[&str]) -> String {
-        let output = self.try_ask(args);
+    pub fn control(&self, args: &[&str]) -> String {
+        let output = self.try_control(args);
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
         String::from_utf8(output.stdout).expect("text")
     }
 
-    pub fn try_ask(&self, args: &[&str]) -> Output {
+    pub fn try_control(&self, args: &[&str]) -> Output {
         let dir = self.dir.path().to_string_lossy().into_owned();
         run(&[args, &["--dir", &dir]].concat())
     }
@@ -154,7 +154,7 @@ impl Cluster {
     }
 
     pub fn status(&self) -> Value {
-        serde_json::from_str(&self.ask(&["status", "--json"])).expect("json")
+        serde_json::from_str(&self.control(&["status", "--json"])).expect("json")
     }
 
     /// Returns the leader and ISR size of partition 0, as reported by a broker.

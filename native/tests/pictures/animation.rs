@@ -50,7 +50,7 @@ async fn crop_to_hero(page: &Page) -> u32 {
     let style = ".ui-header, .hm-page > .ui-page { display: none !important } html { overflow: hidden }";
     page.eval(&format!("document.head.insertAdjacentHTML('beforeend', '<style>{style}</style>')")).await;
     let height = page.eval("document.querySelector('main').offsetHeight").await.as_u64().expect("pixels") as u32;
-    page.look(WIDTH, height, &[("prefers-color-scheme", "light")]).await;
+    page.emulate_display(WIDTH, height, &[("prefers-color-scheme", "light")]).await;
     // The scene measures its space when it is first painted.
     page.png().await;
     height

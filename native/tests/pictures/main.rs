@@ -20,9 +20,9 @@ use palette::{Colour, Image, Palette, distance};
 use server::Server;
 
 /// A pixel differs if its red, green or blue value is off by more than this, out of 255.
-const SHADES: u8 = 16;
+const CHANNEL_TOLERANCE: u8 = 16;
 /// A screen differs if more than this many pixels do, which is about one short word.
-const PIXELS: usize = 100;
+const MAX_DIFFERING_PIXELS: usize = 100;
 
 const DESK: (u32, u32) = (1440, 900);
 const LIGHT: (&str, &str) = ("prefers-color-scheme", "light");
@@ -61,7 +61,7 @@ async fn screens_match_their_pictures() {
     let mut others = Vec::new();
     for (name, (width, height), look, address, acts) in SCREENS.iter().copied() {
         let page = Page::open(&server.url(&format!("/#{address}")), width, height).await;
-        page.look(width, height, &[look]).await;
+        page.emulate_display(width, height, &[look]).await;
         if address.is_empty() {
             // The home page plays by itself, so its clock is stopped before it starts.
             page.before_each_load(animation::CLOCK).await;
@@ -78,22 +78,22 @@ async fn screens_match_their_pictures() {
             // A phone's scroll bars fade out in wall-clock time.
             page.eval("document.styleSheets[0].insertRule('* { scrollbar-width: none }')").await;
         }
-        page.rest().await;
+        page.wait_until_idle().await;
         let taken = page.save_screenshot(&format!("picture-{name}")).await;
         page.close().await;
         let kept = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/pictures/{name}.png"));
         let now = read(&taken);
         let differing = || {
             let before = read(&kept);
-            before.iter().zip(&now).filter(|(a, b)| distance(**a, **b) > SHADES).count()
+            before.iter().zip(&now).filter(|(a, b)| distance(**a, **b) > CHANNEL_TOLERANCE).count()
                 + before.len().abs_diff(now.len())
         };
         if wish == "rewrite" && (!kept.exists() || differing() > 0) {
             write(&kept, width, height, &now);
         }
         let pixels = differing();
-        println!("{name:<12} {pixels:>7} pixels differ, {PIXELS} may");
-        others.extend((pixels > PIXELS).then_some(taken));
+        println!("{name:<12} {pixels:>7} pixels differ, {MAX_DIFFERING_PIXELS} may");
+        others.extend((pixels > MAX_DIFFERING_PIXELS).then_some(taken));
     }
     assert!(others.is_empty(), "these are not as in native/tests/pictures: {others:#?}");
 }

@@ -12,10 +12,10 @@ use bytes::Bytes;
 use gloo::timers::callback::Interval;
 use lab_core::{
     id::EventId,
-    live::{Ask, Assembly, ClientMessage, add_clients},
+    live::{Assembly, ClientMessage, LiveRequest, add_clients},
     seam::Time,
     trace::Event,
-    view::{Action, ClusterView, FrameView, Typed},
+    view::{Action, ClusterView, FrameView, TerminalCommand},
 };
 use wasm_bindgen_futures::spawn_local;
 use web_sys::WebSocket;
@@ -24,15 +24,15 @@ use super::Ability;
 use socket::open;
 
 /// The maximum number of events retained from a live cluster.
-const KEPT_EVENTS: usize = 20_000;
+const MAX_EVENTS: usize = 20_000;
 /// How long a message is animated after it was sent. The real transfer takes only microseconds.
 const SHOWN_MS: u64 = 800;
 /// The maximum number of messages animated at once. More would be unreadable.
-const FLYING_MOST: usize = 200;
+const MAX_IN_FLIGHT: usize = 200;
 /// The redraw interval for animated messages.
 const REDRAW_MS: u32 = 80;
 /// The maximum number of inspected frames whose bytes are cached.
-const KEPT_FRAMES: usize = 100;
+const MAX_CACHED_FRAMES: usize = 100;
 
 /// The state of the connection.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -57,10 +57,10 @@ struct Shared {
     /// Error messages of rejected actions, not yet shown.
     refused: Vec<String>,
     /// Callbacks that await the response to an action, by request id.
-    waiting: BTreeMap<u64, Done>,
+    waiting: BTreeMap<u64, ActionCallback>,
     /// Cached frame bytes; `None` while the request is pending.
     frames: BTreeMap<EventId, Option<Bytes>>,
-    typed: Option<Typed>,
+    typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,
     /// The lesson whose topics and clients are to be set up, with the id and result of that request.
@@ -70,7 +70,7 @@ struct Shared {
 }
 
 /// A callback that receives the result of an action.
-type Done = Box<dyn FnOnce(Result<(), String>)>;
+type ActionCallback = Box<dyn FnOnce(Result<(), String>)>;
 
 /// A handle to a live cluster. The socket's callbacks update the shared state.
 pub struct Live {
@@ -85,7 +85,7 @@ impl Live {
         let redraw = {
             let (shared, changed) = (Rc::clone(&shared), Rc::clone(&changed));
             Interval::new(REDRAW_MS, move || {
-                let land = shared.borrow_mut().land();
+                let land = shared.borrow_mut().expire_in_flight();
                 if land {
                     changed();
                 }
@@ -101,7 +101,7 @@ impl Live {
         live
     }
 
-    pub fn cannot(&self, ability: Ability) -> Option<String> {
+    pub fn unavailable_reason(&self, ability: Ability) -> Option<String> {
         let (word, ours) = match ability {
             Ability::Rewind => ("rewind", "A real cluster cannot be rewound: only a simulation can."),
             Ability::Fork => ("fork", "A real cluster cannot be forked: only a simulation can."),
@@ -118,7 +118,7 @@ impl Live {
     }
 
     /// The result of setting up the lesson's topics and clients, once it is known.
-    pub fn lesson_begun(&self) -> Option<Result<(), String>> {
+    pub fn lesson_setup_result(&self) -> Option<Result<(), String>> {
         self.shared.borrow().lesson_begun.clone()
     }
 
@@ -148,10 +148,10 @@ impl Live {
         if let Some(known) = shared.frames.get(&id) {
             return known.clone();
         }
-        if shared.frames.len() >= KEPT_FRAMES {
+        if shared.frames.len() >= MAX_CACHED_FRAMES {
             shared.frames.pop_first();
         }
-        if shared.send(Ask::Frame { frame: id }).is_ok() {
+        if shared.send(LiveRequest::Frame { frame: id }).is_ok() {
             shared.frames.insert(id, None);
         }
         None
@@ -171,26 +171,26 @@ impl Live {
         self.shared.borrow().events.iter().rev().find(|event| event.id == id).cloned()
     }
 
-    /// Sends the action. A rejection is reported later by [`Self::take_refused`].
+    /// Sends the action. A rejection is reported later by [`Self::take_rejections`].
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
-        self.shared.borrow_mut().send(Ask::Act(action.clone())).map(|_| ())
+        self.shared.borrow_mut().send(LiveRequest::Act(action.clone())).map(|_| ())
     }
 
     /// Like [`Self::act`], but calls `done` with the result.
     pub fn act_then(&mut self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         let mut shared = self.shared.borrow_mut();
-        match shared.send(Ask::Act(action.clone())) {
+        match shared.send(LiveRequest::Act(action.clone())) {
             Ok(id) => drop(shared.waiting.insert(id, Box::new(done))),
             Err(error) => done(Err(error)),
         }
     }
 
     /// The latest command of this page's terminal, with its output.
-    pub fn typed(&self) -> Option<Typed> {
+    pub fn typed(&self) -> Option<TerminalCommand> {
         self.shared.borrow().typed.clone()
     }
 
-    pub fn take_refused(&mut self) -> Vec<String> {
+    pub fn take_rejections(&mut self) -> Vec<String> {
         std::mem::take(&mut self.shared.borrow_mut().refused)
     }
 }
@@ -205,7 +205,7 @@ impl Shared {
         }
     }
 
-    fn send(&mut self, ask: Ask) -> Result<u64, String> {
+    fn send(&mut self, ask: LiveRequest) -> Result<u64, String> {
         self.next_id += 1;
         let message = ClientMessage { id: self.next_id, ask };
         let text = serde_json::to_string(&message).map_err(|error| error.to_string())?;
@@ -216,7 +216,7 @@ impl Shared {
 
     /// Removes messages whose animation has ended. Returns whether a redraw is needed, which is when a non-background
     /// message is or just was in flight. Background messages move only with view updates.
-    fn land(&mut self) -> bool {
+    fn expire_in_flight(&mut self) -> bool {
         let now = self.now();
         let flew = self.flying.iter().any(|frame| !frame.facts.background);
         self.flying.retain(|frame| frame.facts.arrives_at > now);

@@ -13,7 +13,7 @@ use lab_core::{
     seam::Time,
     sim::{World, write},
     trace::{Event, FrameFacts},
-    view::{Action, ClusterView, Typed},
+    view::{Action, ClusterView, TerminalCommand},
 };
 
 pub use bench::{Run, bench};
@@ -24,13 +24,13 @@ pub use lab_core::sim::{
 };
 use lab_lessons::{
     Lesson, Template, Variables,
-    quiz::{self, Question, Unasked},
+    quiz::{self, Question, QuestionError},
     stand_in,
 };
 
 pub use live::{Live, LiveState};
 pub use sim::Sim;
-pub use worker::{Ended, Task, Working, work};
+pub use worker::{RunningWorker, SeedResult, Task, work};
 
 /// Validates a scenario with a trial run. Returns its URL fragment without `#`, or a message that says what to change.
 pub fn begin(text: &str, seed: u64) -> Result<String, String> {
@@ -58,7 +58,7 @@ pub enum Ability {
 
 /// Describes the simulated cluster that stood in for a live one to compute a quiz question.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Instead {
+pub struct StandInNote {
     /// Text that describes the stand-in and how it differs from the live cluster.
     pub says: String,
     /// A link to the simulation that shows the answer.
@@ -88,10 +88,10 @@ pub struct Branch {
 
 impl Backend {
     /// Returns why `ability` is unavailable, for display in place of its control, or `None` if it is available.
-    pub fn cannot(&self, ability: Ability) -> Option<String> {
+    pub fn unavailable_reason(&self, ability: Ability) -> Option<String> {
         match self {
             Self::Sim(_) => None,
-            Self::Live(live) => live.cannot(ability),
+            Self::Live(live) => live.unavailable_reason(ability),
         }
     }
 
@@ -159,14 +159,14 @@ impl Backend {
 
     /// Computes a quiz question on a copy of the world. A live cluster cannot be copied, so a simulated stand-in is
     /// used and described in the result.
-    pub fn ask(
+    pub fn compute_question(
         &self,
         lesson: &Lesson,
         template: &Template,
         facts: &Variables,
         before: &Evidence,
         seed: u64,
-    ) -> Result<(Question, Option<Instead>), Unasked> {
+    ) -> Result<(Question, Option<StandInNote>), QuestionError> {
         match self {
             Self::Sim(sim) => Ok((sim.ask(lesson, template, facts, before, seed)?, None)),
             Self::Live(_) => {
@@ -174,7 +174,7 @@ impl Backend {
                 let (facts, before) = (found.progress.variables(lesson), &found.progress.evidence);
                 let question = Sim::session(&found.session)?.ask(lesson, template, &facts, before, seed)?;
                 let link = format!("#s={}", found.answer(&question).to_link());
-                Ok((question, Some(Instead { says: found.says(template), link })))
+                Ok((question, Some(StandInNote { says: found.explanation(template), link })))
             }
         }
     }
@@ -194,7 +194,7 @@ impl Backend {
     }
 
     /// Returns the unmet precondition of a quiz question, if any. A live cluster's stand-in always meets it.
-    pub fn not_now(
+    pub fn unmet_precondition(
         &self,
         lesson: &Lesson,
         template: &Template,
@@ -216,7 +216,7 @@ impl Backend {
     }
 
     /// The terminal's latest command and its output.
-    pub fn typed(&self) -> Option<Typed> {
+    pub fn typed(&self) -> Option<TerminalCommand> {
         match self {
             Self::Sim(sim) => sim.typed(),
             Self::Live(live) => live.typed(),
@@ -269,7 +269,7 @@ impl Backend {
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
-            Self::Live(live) => Err(live.cannot(Ability::Fork).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
@@ -277,7 +277,7 @@ impl Backend {
     pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
-            Self::Live(live) => Err(live.cannot(Ability::Fork).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
@@ -285,14 +285,14 @@ impl Backend {
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
-            Self::Live(live) => Err(live.cannot(Ability::Fork).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
     /// The number of actions so far on the current branch. `None` for a live cluster.
-    pub fn acts(&self) -> Option<usize> {
+    pub fn action_count(&self) -> Option<usize> {
         match self {
-            Self::Sim(sim) => Some(sim.acts()),
+            Self::Sim(sim) => Some(sim.action_count()),
             Self::Live(_) => None,
         }
     }
@@ -317,14 +317,14 @@ impl Backend {
     pub fn fork(&mut self) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.fork(),
-            Self::Live(live) => Err(live.cannot(Ability::Fork).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
     pub fn switch(&mut self, branch: usize) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.switch(branch),
-            Self::Live(live) => Err(live.cannot(Ability::Fork).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
@@ -332,7 +332,7 @@ impl Backend {
     pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
         match self {
             Self::Sim(sim) => sim.compare(left, right),
-            Self::Live(live) => Err(live.cannot(Ability::Fork).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Fork).unwrap_or_default()),
         }
     }
 
@@ -340,7 +340,7 @@ impl Backend {
     pub fn share(&self) -> Result<String, String> {
         match self {
             Self::Sim(sim) => Ok(format!("s={}", sim.shareable_link()?)),
-            Self::Live(live) => Err(live.cannot(Ability::Share).unwrap_or_default()),
+            Self::Live(live) => Err(live.unavailable_reason(Ability::Share).unwrap_or_default()),
         }
     }
 

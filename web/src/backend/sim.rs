@@ -6,14 +6,14 @@ use lab_core::{
     id::EventId,
     seam::Time,
     sim::{self, Session, World, timeline::Timeline},
-    tool::only_looks,
+    tool::is_read_only,
     trace::{Event, EventKind, FrameFacts},
-    view::{Action, ClusterView, Typed},
+    view::{Action, ClusterView, TerminalCommand},
 };
 
 use lab_lessons::{
     Lesson, Template, Variables,
-    quiz::{self, Question, Unasked},
+    quiz::{self, Question, QuestionError},
 };
 
 use super::{Branch, Step};
@@ -23,7 +23,7 @@ use crate::luck;
 const LOOK_AHEAD_MS: u64 = 30_000;
 /// The maximum simulator steps per call. The next animation frame continues, so the page stays responsive however busy
 /// a simulated millisecond is.
-const STEPS: usize = 20_000;
+const MAX_STEPS_PER_CALL: usize = 20_000;
 /// The maximum steps replayed before a link is shown, a few seconds of work. A longer session continues while the page
 /// is interactive.
 const OPENING_STEPS: usize = 200_000;
@@ -32,14 +32,14 @@ const OPENING_STEPS: usize = 200_000;
 const MAX_REPLAY_STEPS: usize = 2_000_000;
 /// How many recent events are searched for frames in flight. Older frames have arrived or are held back for a long
 /// time.
-const LOOKED_BACK: usize = 600;
+const LOOK_BACK_EVENTS: usize = 600;
 /// The maximum number of characters of an action in a branch name.
-const LONGEST_ACT: usize = 60;
+const MAX_ACTION_CHARS: usize = 60;
 
 pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
-    flying: Flying,
+    flying: InFlightCache,
     /// The cursor of a session that was too long to replay before it was shown.
     unreached: Option<Time>,
 }
@@ -47,7 +47,7 @@ pub struct Sim {
 /// A cache of the frames in flight, so that each event is scanned once. It is queried hundreds of times per animation
 /// frame.
 #[derive(Default)]
-struct Flying {
+struct InFlightCache {
     /// The branch, the number of its events scanned, and the time of that scan.
     seen: (usize, usize, Time),
     /// The frames in flight, each with its send time.
@@ -84,7 +84,7 @@ impl Sim {
 
     /// Restores a lesson's cluster from `link`, with its view at the start of the lesson. Returns `None` if the link is
     /// invalid or the lesson has changed since.
-    pub fn left(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
+    pub fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
             return None;
@@ -108,7 +108,7 @@ impl Sim {
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
-        Ok(Self { timeline, original: None, flying: Flying::default(), unreached })
+        Ok(Self { timeline, original: None, flying: InFlightCache::default(), unreached })
     }
 
     /// The time to which the caller still has to play a session that was just opened.
@@ -133,7 +133,7 @@ impl Sim {
         facts: &Variables,
         before: &Evidence,
         seed: u64,
-    ) -> Result<Question, Unasked> {
+    ) -> Result<Question, QuestionError> {
         quiz::ask(lesson, template, facts, before, self.timeline.world(), seed)
     }
 
@@ -204,12 +204,12 @@ impl Sim {
         self.timeline.act(action)
     }
 
-    pub fn typed(&self) -> Option<Typed> {
+    pub fn typed(&self) -> Option<TerminalCommand> {
         self.timeline.world().typed()
     }
 
     pub fn run_until(&mut self, to: Time) {
-        self.timeline.play(to, STEPS);
+        self.timeline.play(to, MAX_STEPS_PER_CALL);
     }
 
     pub fn seek(&mut self, to: Time) {
@@ -233,7 +233,7 @@ impl Sim {
         if !goes_on {
             self.flying.frames.clear();
         }
-        let from = if goes_on { seen } else { events.len().saturating_sub(LOOKED_BACK) };
+        let from = if goes_on { seen } else { events.len().saturating_sub(LOOK_BACK_EVENTS) };
         let sent = events.since(from).filter_map(|event| match &event.kind {
             EventKind::Sent(frame) if frame.arrives_at > now => Some((event.at, (**frame).clone())),
             _ => None,
@@ -252,9 +252,9 @@ impl Sim {
             Some(_) if b.setting.is_some() => format!("with {}", self.settings(i).join(", ")),
             Some((_, at)) => {
                 // The parent's actions precede the fork, so name the branch after the first action from the fork on.
-                let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| said(action));
+                let own = b.actions.iter().find(|(done, _)| *done >= at).map(|(_, action)| action_label(action));
                 let mut own = own.unwrap_or_else(|| "no actions yet".into());
-                if let Some((end, _)) = own.char_indices().nth(LONGEST_ACT) {
+                if let Some((end, _)) = own.char_indices().nth(MAX_ACTION_CHARS) {
                     own.replace_range(end.., "…");
                 }
                 format!("fork {i}, {}.{:03} s: {own}", at.as_ms() / 1000, at.as_ms() % 1000)
@@ -297,8 +297,8 @@ impl Sim {
         Ok(session.to_link())
     }
 
-    pub fn acts(&self) -> usize {
-        let looks = |action: &Action| matches!(action, Action::Type { line } if only_looks(line));
+    pub fn action_count(&self) -> usize {
+        let looks = |action: &Action| matches!(action, Action::Type { line } if is_read_only(line));
         self.timeline.world().actions().iter().filter(|(_, action)| !looks(action)).count()
     }
 
@@ -333,7 +333,7 @@ impl Sim {
 }
 
 /// Returns a short label for an action, such as `kill 1` or `produce key you`.
-fn said(action: &Action) -> String {
+fn action_label(action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
         Action::Produce { .. } => "produce".into(),

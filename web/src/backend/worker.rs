@@ -19,7 +19,7 @@ pub struct Task {
 }
 
 /// A seed and its two outcomes: unchanged and with the setting.
-pub type Ended = (u64, [Outcome; 2]);
+pub type SeedResult = (u64, [Outcome; 2]);
 
 /// Installs the worker's message handler if this code runs in a web worker. Returns whether it does.
 pub fn work() -> bool {
@@ -39,7 +39,7 @@ pub fn work() -> bool {
     scope.post_message(&JsValue::NULL).is_ok()
 }
 
-fn send(told: &Result<Ended, String>, to: &DedicatedWorkerGlobalScope) -> Result<(), JsValue> {
+fn send(told: &Result<SeedResult, String>, to: &DedicatedWorkerGlobalScope) -> Result<(), JsValue> {
     to.post_message(&serde_json::to_string(told).expect("outcomes serialize to JSON").into())
 }
 
@@ -49,14 +49,14 @@ fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
 }
 
 /// A running worker. Dropping it terminates the worker immediately.
-pub struct Working {
+pub struct RunningWorker {
     worker: Worker,
     _listener: EventListener,
 }
 
-impl Working {
+impl RunningWorker {
     /// Starts a worker for `task`. Calls `told` with each seed's result as it arrives, or with an error.
-    pub fn begin(task: &Task, told: impl Fn(Result<Ended, String>) + 'static) -> Result<Self, String> {
+    pub fn begin(task: &Task, told: impl Fn(Result<SeedResult, String>) + 'static) -> Result<Self, String> {
         let worker = start().ok_or("this browser does not allow the page to start a web worker")?;
         let (to, task) = (worker.clone(), serde_json::to_string(task).expect("a task is JSON"));
         let listener = EventListener::new(&worker, "message", move |event| match message(event) {
@@ -67,7 +67,7 @@ impl Working {
     }
 }
 
-impl Drop for Working {
+impl Drop for RunningWorker {
     fn drop(&mut self) {
         self.worker.terminate();
     }

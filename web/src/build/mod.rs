@@ -7,7 +7,7 @@ use gloo::timers::callback::Timeout;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
-use self::part::{Part, Put};
+use self::part::{LineEdit, Part};
 use crate::{
     backend::{Draft, begin, starts},
     context::{use_choose, use_lab},
@@ -15,7 +15,7 @@ use crate::{
     icon::Icon,
     lab::Lab,
     memory::run,
-    ui::{Choose, Dialog, Dock},
+    ui::{Dialog, Dock, UiAction},
 };
 
 /// The form's sections: the kinds of scenario line in each, its title, and the kinds that can be added.
@@ -73,8 +73,8 @@ pub fn Builder(props: &BuilderProps) -> Html {
         try_out(Callback::from(move |(text, _): (String, String)| {
             lab.rebuild(&text)?;
             lab.workspace().draft = None;
-            choose.dispatch(Choose::Dialog(is_phone.then_some(Dialog::Compare)));
-            choose.dispatch(Choose::Dock(Some(Dock::Compare)));
+            choose.dispatch(UiAction::Dialog(is_phone.then_some(Dialog::Compare)));
+            choose.dispatch(UiAction::Dock(Some(Dock::Compare)));
             Ok(())
         }))
     };
@@ -125,11 +125,11 @@ fn section(
 ) -> Html {
     let put = |line: usize| {
         let change = change.clone();
-        Callback::from(move |put: Put| {
+        Callback::from(move |put: LineEdit| {
             change.emit(Box::new(move |draft| match &put {
-                Put::Choice(key, value) => draft.choose(line, key, value.as_deref()),
-                Put::Name(name) => draft.rename(line, name),
-                Put::Nothing => draft.remove(line),
+                LineEdit::Choice(key, value) => draft.choose(line, key, value.as_deref()),
+                LineEdit::Name(name) => draft.rename(line, name),
+                LineEdit::Nothing => draft.remove(line),
             }));
         })
     };

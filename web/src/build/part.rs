@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// An edit to a scenario line.
-pub enum Put {
+pub enum LineEdit {
     /// Sets a key. `None` restores its default.
     Choice(&'static str, Option<String>),
     Name(String),
@@ -20,11 +20,11 @@ pub enum Put {
 #[derive(Properties, PartialEq)]
 pub struct PartProps {
     pub line: Line,
-    pub put: Callback<Put>,
+    pub put: Callback<LineEdit>,
 }
 
 /// Whether a key gets a field even if it is not set.
-fn is_looked_for(kind: &str, key: &str) -> bool {
+fn is_always_shown(kind: &str, key: &str) -> bool {
     let keys: &[&str] = match kind {
         "broker" => &["broker.rack"],
         "topic" => &["min.insync.replicas"],
@@ -43,7 +43,7 @@ pub fn Part(props: &PartProps) -> Html {
     let PartProps { line, put } = props;
     // Keys that were picked from the drop-down list but have no value yet.
     let wanted = use_state(Vec::<&'static str>::new);
-    let is_shown = |c: &&Choice| c.said || is_looked_for(line.kind, c.key) || wanted.contains(&c.key);
+    let is_shown = |c: &&Choice| c.said || is_always_shown(line.kind, c.key) || wanted.contains(&c.key);
     let (shown, others): (Vec<&Choice>, Vec<&Choice>) = line.choices.iter().partition(is_shown);
     let whose = if line.kind.is_empty() { "the cluster".into() } else { format!("{} {}", line.kind, line.name) };
     let onmore = {
@@ -55,10 +55,10 @@ pub fn Part(props: &PartProps) -> Html {
             select.set_value("");
         })
     };
-    let onremove = put.reform(|_: MouseEvent| Put::Nothing);
+    let onremove = put.reform(|_: MouseEvent| LineEdit::Nothing);
     html! {
         <div class={classes!("part", line.kind)} role="group" aria-label={whose.clone()}>
-            { named(line, put) }
+            { name_field(line, put) }
             { for shown.into_iter().map(|choice| field(choice, &whose, put)) }
             <select class="field more" aria-label={format!("Add a setting to {whose}")} onchange={onmore}>
                 <option value="" selected=true>{ "more …" }</option>
@@ -72,7 +72,7 @@ pub fn Part(props: &PartProps) -> Html {
 }
 
 /// Renders the line's name, which is editable for topics, traffic, load and faults.
-fn named(line: &Line, put: &Callback<Put>) -> Html {
+fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),
         "topic" => "name",
@@ -80,7 +80,7 @@ fn named(line: &Line, put: &Callback<Put>) -> Html {
         "accident" => "fault",
         kind => return html! { <b class="name">{ format!("{kind} {}", line.name) }</b> },
     };
-    let onchange = put.reform(|event: Event| Put::Name(event.target_unchecked_into::<HtmlInputElement>().value()));
+    let onchange = put.reform(|event: Event| LineEdit::Name(event.target_unchecked_into::<HtmlInputElement>().value()));
     html! {
         <label class="named"><span>{ label }</span>
             <input class="field" aria-label={format!("{label} of {} {}", line.kind, line.name)} value={line.name.clone()} {onchange} /></label>
@@ -97,11 +97,11 @@ fn unit(key: &str) -> Option<&'static str> {
     }
 }
 
-fn field(choice: &Choice, whose: &str, put: &Callback<Put>) -> Html {
+fn field(choice: &Choice, whose: &str, put: &Callback<LineEdit>) -> Html {
     let key = choice.key;
     let label = if key == "rf" { "replication factor" } else { key };
     let name = format!("{label} of {whose}");
-    let said = move |value: String| Put::Choice(key, Some(value).filter(|value| !value.is_empty()));
+    let said = move |value: String| LineEdit::Choice(key, Some(value).filter(|value| !value.is_empty()));
     let values = choice.values();
     let by_default = if choice.default.is_empty() { String::new() } else { format!("\nDefault: {}", choice.default) };
     let input = if values.is_empty() {

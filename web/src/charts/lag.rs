@@ -7,13 +7,13 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-use super::series::{Past, secs};
+use super::series::{ChartWindow, secs};
 use crate::model::{self, group::Group};
 
 type Points = Vec<(f64, f64)>;
 
 /// The title and points of one chart per group, and of one for all consumers without a group.
-pub(super) fn series(events: &[Event], past: &Past<'_>) -> Vec<(String, Points)> {
+pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, Points)> {
     // The view supplies the last point, unless it shows a later time. An offset commit's event slightly precedes its
     // effect.
     let ending_at = |mut points: Points, lag: Option<i64>| {
@@ -130,7 +130,7 @@ mod tests {
         let card = group.lag.expect("offsets are committed");
         assert!(card > 100, "{card}");
         assert_eq!(group_lag(&events, group).last().map(|(_, lag)| *lag), Some(card as f64));
-        let past = Past { from: Time::ZERO, now: sim.now(), view: &view, after: &[] };
+        let past = ChartWindow { from: Time::ZERO, now: sim.now(), view: &view, after: &[] };
         assert_eq!(series(&events, &past)[0].0, "Lag of group billing, all partitions");
         assert_eq!(describe(&mut sim), card);
     }

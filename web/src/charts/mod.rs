@@ -14,8 +14,8 @@ use crate::{
     lab::{Lab, Snapshot},
     settings::Theme,
 };
-use plot::Look;
-use series::{Chart, Past};
+use plot::ChartFormat;
+use series::{Chart, ChartWindow};
 
 /// During playback, a chart is redrawn each time the clock advances by its width divided by this number.
 const STEPS: u64 = 200;
@@ -47,14 +47,14 @@ pub fn Spark(props: &MetricsProps) -> Html {
     let partition = props.partition.clone();
     let drawn = use_memo((instant(s), s.story, partition, props.theme), move |(now, _, partition, _)| {
         let charts = charts(&lab, s, *now, partition, series::log);
-        let svg = charts.first().map(|chart| plot::draw(chart, Look::SPARK)).unwrap_or_default();
+        let svg = charts.first().map(|chart| plot::draw(chart, ChartFormat::SPARK)).unwrap_or_default();
         (charts.into_iter().next(), svg)
     });
     let (Some(chart), svg) = (&drawn.0, &drawn.1) else { return Html::default() };
     html! {
         <section class="block">
             <h3>{ &chart.title }</h3>
-            <div role="img" aria-label={chart.words()}>{ Html::from_html_unchecked(svg.clone()) }</div>
+            <div role="img" aria-label={chart.description()}>{ Html::from_html_unchecked(svg.clone()) }</div>
             { legend(chart) }
         </section>
     }
@@ -66,7 +66,7 @@ fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<
     use_memo((instant(s), s.story, partition.clone(), theme), move |(now, _, partition, _)| {
         let charts = charts(&lab, s, *now, partition, series::charts);
         let draw = |chart: Chart| {
-            let svg = plot::draw(&chart, Look::FULL);
+            let svg = plot::draw(&chart, ChartFormat::FULL);
             (chart, svg)
         };
         charts.into_iter().map(draw).collect::<Vec<_>>()
@@ -74,17 +74,17 @@ fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<
 }
 
 /// Computes charts from events.
-type Source = fn(&[Event], &TopicPartition, &Past<'_>) -> Vec<Chart>;
+type Source = fn(&[Event], &TopicPartition, &ChartWindow<'_>) -> Vec<Chart>;
 
 /// Returns the charts of the current run, with those of its baseline run behind them.
 fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source: Source) -> Vec<Chart> {
-    let past = Past { from: s.from, now, view: &s.view, after: &[] };
+    let past = ChartWindow { from: s.from, now, view: &s.view, after: &[] };
     let charts = lab.story(|story| source(story.until(now), partition, &past));
     let Some(ghost) = &s.ghost else { return charts };
     let events = ghost.events();
     let (until, after) = events.split_at(events.partition_point(|event| event.at <= now));
-    let before = source(until, partition, &Past { view: &ghost.view, after, ..past });
-    charts.into_iter().map(|chart| chart.behind(&before)).collect()
+    let before = source(until, partition, &ChartWindow { view: &ghost.view, after, ..past });
+    charts.into_iter().map(|chart| chart.with_baseline(&before)).collect()
 }
 
 /// The current time. During playback it is rounded down to invisibly small steps, to limit redraws.
@@ -100,9 +100,9 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
     html! {
         <figure key={chart.title.clone()}>
             <figcaption><h3>{ &chart.title }</h3>{ legend(chart) }</figcaption>
-            <div role="img" aria-label={chart.words()}>{ Html::from_html_unchecked(svg.clone()) }</div>
+            <div role="img" aria-label={chart.description()}>{ Html::from_html_unchecked(svg.clone()) }</div>
             <details><summary>{ "Data table" }</summary>
-                <p class="small">{ chart.words() }</p>
+                <p class="small">{ chart.description() }</p>
                 <table class="small"><thead><tr><th>{ "seconds" }</th>{ for chart.lines.iter().map(|line| html! { <th class="n">{ line.name }</th> }) }</tr></thead>
                     <tbody>{ for chart.rows().into_iter().map(|(at, values)| html! {
                         <tr key={at.clone()}><td>{ at.clone() }</td>{ for values.into_iter().map(|v| html! { <td class="n">{ v }</td> }) }</tr>
@@ -116,7 +116,7 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
 fn legend(chart: &Chart) -> Html {
     html! {
         <p class="keys small">{ for chart.lines.iter().map(|line| html! {
-            <span key={line.name}><i class={line.ink.class()}></i>{ line.name }{ " " }<b>{ line.now() }</b>{ chart.was(line).map(|was| format!(" (was {was})")) }</span>
+            <span key={line.name}><i class={line.ink.class()}></i>{ line.name }{ " " }<b>{ line.now() }</b>{ chart.baseline_value(line).map(|was| format!(" (was {was})")) }</span>
         }) }</p>
     }
 }

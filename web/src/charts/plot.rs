@@ -7,20 +7,20 @@ use super::series::{Chart, Line};
 
 /// A chart's size and whether it has axes.
 #[derive(Clone, Copy)]
-pub struct Look {
+pub struct ChartFormat {
     width: u32,
     height: u32,
     axes: bool,
 }
 
-impl Look {
+impl ChartFormat {
     pub const FULL: Self = Self { width: 320, height: 112, axes: true };
     pub const SPARK: Self = Self { width: 306, height: 44, axes: false };
 }
 
 /// Returns the chart as an `<svg>` element. If drawing fails, the result is empty and only the chart's text description
 /// is shown.
-pub fn draw(chart: &Chart, look: Look) -> AttrValue {
+pub fn draw(chart: &Chart, look: ChartFormat) -> AttrValue {
     let mut svg = String::new();
     if paint(chart, look, &mut svg).is_err() {
         svg.clear();
@@ -28,7 +28,7 @@ pub fn draw(chart: &Chart, look: Look) -> AttrValue {
     svg.into()
 }
 
-fn paint(chart: &Chart, look: Look, svg: &mut String) -> Result<(), Box<dyn std::error::Error>> {
+fn paint(chart: &Chart, look: ChartFormat, svg: &mut String) -> Result<(), Box<dyn std::error::Error>> {
     let (from, to) = chart.seconds;
     let area = SVGBackend::with_string(svg, (look.width, look.height)).into_drawing_area();
     let (below, beside) = if look.axes { (18, 28) } else { (0, 0) };

@@ -11,9 +11,9 @@ use super::lag;
 use crate::model;
 
 /// The maximum number of points in a line. More would not be visible.
-const MOST_POINTS: usize = 600;
+const MAX_POINTS: usize = 600;
 /// The number of rows in a chart's data table.
-const MOST_ROWS: usize = 12;
+const TABLE_ROWS: usize = 12;
 
 /// The colour of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ pub struct Chart {
 }
 
 /// The time range to chart, and a cluster view from its end or later.
-pub struct Past<'a> {
+pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
@@ -75,7 +75,7 @@ pub struct Past<'a> {
     pub after: &'a [Event],
 }
 
-impl Past<'_> {
+impl ChartWindow<'_> {
     fn line(&self, name: &'static str, ink: Ink, points: Vec<(f64, f64)>, filled: bool) -> Line {
         Line { name, ink, points: clip(points, self.seconds()), filled }
     }
@@ -90,7 +90,7 @@ impl Past<'_> {
 }
 
 /// The chart of a partition's log, as a list of one. `events` end at `past.now`.
-pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Vec<Chart> {
+pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let Readings { end, high, .. } = Readings::of(events, partition);
     let lines =
         vec![past.line("log end offset", Ink::Plain, end, false), past.line("high watermark", Ink::Leader, high, true)];
@@ -98,7 +98,7 @@ pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &Past<'_>)
 }
 
 /// The partition's log, the lag of all consumers, the throughput and the partition's ISR. `events` end at `past.now`.
-pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Vec<Chart> {
+pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let mut charts = log(events, partition, past);
     for (title, points) in lag::series(events, past) {
         charts.push(past.chart(title, vec![past.line("records", Ink::Warn, points, true)], 5.0));
@@ -109,7 +109,7 @@ pub fn charts(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> 
     charts
 }
 
-fn isr(events: &[Event], partition: &TopicPartition, past: &Past<'_>) -> Chart {
+fn isr(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Chart {
     let mut isr = Readings::of(events, partition).isr;
     let headline = model::headlines(past.view).into_iter().find(|h| h.partition.name == *partition);
     if let (true, Some(h)) = (isr.is_empty(), &headline) {
@@ -198,10 +198,10 @@ pub(super) fn secs(at: Time) -> f64 {
 }
 
 /// Clips the points to the visible range, starting with the value at its start, and downsamples them to about
-/// `MOST_POINTS`.
+/// `MAX_POINTS`.
 fn clip(points: Vec<(f64, f64)>, (from, to): (f64, f64)) -> Vec<(f64, f64)> {
     let before = points.iter().rev().find(|(at, _)| *at <= from).map(|(_, value)| (from, *value));
-    let sliver = (to - from) / MOST_POINTS as f64;
+    let sliver = (to - from) / MAX_POINTS as f64;
     let mut kept: Vec<(f64, f64)> = before.into_iter().collect();
     for (at, value) in points.into_iter().filter(|(at, _)| *at > from && *at <= to) {
         match kept.last_mut() {
@@ -225,26 +225,26 @@ impl Line {
 
 impl Chart {
     /// Adds the lines of the baseline run's chart with the same title.
-    pub fn behind(mut self, before: &[Self]) -> Self {
+    pub fn with_baseline(mut self, before: &[Self]) -> Self {
         let same = before.iter().find(|chart| chart.title == self.title);
         self.before = same.map_or_else(Vec::new, |chart| chart.lines.clone());
         self
     }
 
     /// The latest value of this line in the baseline run.
-    pub fn was(&self, line: &Line) -> Option<String> {
+    pub fn baseline_value(&self, line: &Line) -> Option<String> {
         self.before.iter().find(|before| before.name == line.name).map(Line::now)
     }
 
     /// Returns a text description of the chart.
-    pub fn words(&self) -> String {
+    pub fn description(&self) -> String {
         let line = |line: &Line| {
             let Some((first, last)) = line.points.first().zip(line.points.last()) else {
                 return format!("{}: nothing yet", line.name);
             };
             let top = line.points.iter().max_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or(last);
             let (name, highest) = (line.name, format!("highest {:.0} at {:.1} s", top.1, top.0));
-            let was = self.was(line).map(|was| format!(", {was} in the previous run")).unwrap_or_default();
+            let was = self.baseline_value(line).map(|was| format!(", {was} in the previous run")).unwrap_or_default();
             format!("{name}: {:.0} at {:.1} s, {:.0} now{was}, {highest}", first.1, first.0, last.1)
         };
         let lines: Vec<String> = self.lines.iter().map(line).collect();
@@ -255,10 +255,10 @@ impl Chart {
     /// Returns the chart as table rows at evenly spaced times, oldest first.
     pub fn rows(&self) -> Vec<(String, Vec<String>)> {
         let (from, to) = self.seconds;
-        let instant = |i: usize| from + (to - from) * i as f64 / (MOST_ROWS - 1) as f64;
+        let instant = |i: usize| from + (to - from) * i as f64 / (TABLE_ROWS - 1) as f64;
         let value = |line: &Line, at| line.at(at).map_or_else(|| "–".into(), |value| format!("{value:.0}"));
         let row = |at: f64| (format!("{at:.1}"), self.lines.iter().map(|line| value(line, at)).collect());
-        (0..MOST_ROWS).map(|i| row(instant(i))).collect()
+        (0..TABLE_ROWS).map(|i| row(instant(i))).collect()
     }
 
     /// The upper bound of the value axis.
@@ -302,7 +302,7 @@ mod tests {
             event(4200, EventKind::BatchAcked { partition: partition(), leader: 1, base_offset: 10, records: 2 }),
         ];
         let view = ClusterView::default();
-        let past = Past { from: Time::from_ms(1000), now: Time::from_ms(5000), view: &view, after: &[] };
+        let past = ChartWindow { from: Time::from_ms(1000), now: Time::from_ms(5000), view: &view, after: &[] };
         let charts = charts(&events, &p, &past);
         let points = |chart: usize, line: usize| charts[chart].lines[line].points.clone();
         assert_eq!(points(0, 0), [(1.0, 5.0), (1.5, 10.0)], "what held before the axis begins is known");
@@ -310,7 +310,7 @@ mod tests {
         assert_eq!(points(1, 0), [(1.0, 5.0), (2.0, 0.0), (4.0, 2.0)]);
         assert_eq!(acked(&events, Time::from_ms(4500)), [(1.0, 5.0), (2.0, 0.0)], "the last second is unfinished");
         assert_eq!(acked(&events, Time::from_ms(6000)).last(), Some(&(5.0, 0.0)), "nothing is acknowledged any more");
-        let text = charts[0].words();
+        let text = charts[0].description();
         assert!(text.starts_with("Leader's log of orders-0 ") && text.contains("5 at 1.0 s, 10 now"), "{text}");
         assert_eq!(charts[0].rows().last(), Some(&("5.0".into(), vec!["10".into(), "10".into()])));
     }

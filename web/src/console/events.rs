@@ -10,7 +10,7 @@ use crate::{
     context::{use_choose, use_lab},
     lab::Snapshot,
     pace,
-    ui::Choose,
+    ui::UiAction,
 };
 
 const LISTED: usize = 120;
@@ -53,7 +53,7 @@ pub fn EventList(props: &EventListProps) -> Html {
                     if lab.no_rewind().is_none() {
                         lab.seek(at);
                     }
-                    choose.dispatch(Choose::Why(id));
+                    choose.dispatch(UiAction::Why(id));
                 });
                 html! {
                     <button key={id.0} {onclick} aria-current={(i == 0).then_some("true")} tabindex={if i == 0 { "0" } else { "-1" }}>

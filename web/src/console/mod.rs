@@ -20,7 +20,7 @@ use crate::{
     icon::{Hotkey, Icon},
     lab::Snapshot,
     settings::Theme,
-    ui::{Choose, Dock},
+    ui::{Dock, UiAction},
 };
 pub use compare::Compare;
 pub use events::EventList;
@@ -48,7 +48,7 @@ pub fn DockBar(props: &DockProps) -> Html {
     let button = |dock: Dock, label: Html| {
         let open = props.dock == Some(dock);
         let choose = choose.clone();
-        let onclick = Callback::from(move |_| choose.dispatch(Choose::Dock(if open { None } else { Some(dock) })));
+        let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dock(if open { None } else { Some(dock) })));
         html! { <button {onclick} aria-expanded={if open { "true" } else { "false" }}>{ label }</button> }
     };
     let last = lab.story(|story| {

@@ -6,7 +6,7 @@ use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 use crate::{
-    backend::{Ended, MEASURES, Measure, Session, Task, Working},
+    backend::{MEASURES, Measure, RunningWorker, SeedResult, Session, Task},
     context::use_lab,
 };
 
@@ -14,9 +14,9 @@ pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
 /// Space reserved to the right of the largest value, enough for one dot per seed.
-const ROOM: f64 = 9.0 * DOT;
+const RIGHT_MARGIN: f64 = 9.0 * DOT;
 /// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
-const TALLEST: usize = 6;
+const MAX_STACK_HEIGHT: usize = 6;
 
 #[derive(Properties, PartialEq)]
 pub struct SeedsProps {
@@ -27,27 +27,27 @@ pub struct SeedsProps {
 
 #[derive(Default)]
 struct Runs {
-    ended: Vec<Ended>,
+    ended: Vec<SeedResult>,
     trouble: Option<String>,
 }
 
-enum Told {
+enum RunsUpdate {
     Begin,
-    Ended(Result<Ended, String>),
+    Ended(Result<SeedResult, String>),
 }
 
 impl Reducible for Runs {
-    type Action = Told;
+    type Action = RunsUpdate;
 
-    fn reduce(self: Rc<Self>, told: Told) -> Rc<Self> {
+    fn reduce(self: Rc<Self>, told: RunsUpdate) -> Rc<Self> {
         let mut ended = self.ended.clone();
         match told {
-            Told::Begin => Self::default().into(),
-            Told::Ended(Ok(run)) => {
+            RunsUpdate::Begin => Self::default().into(),
+            RunsUpdate::Ended(Ok(run)) => {
                 ended.push(run);
                 Self { ended, trouble: None }.into()
             }
-            Told::Ended(Err(why)) => Self { ended, trouble: Some(why) }.into(),
+            RunsUpdate::Ended(Err(why)) => Self { ended, trouble: Some(why) }.into(),
         }
     }
 }
@@ -60,14 +60,14 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     {
         let runs = runs.dispatcher();
         use_effect_with((props.setting.clone(), props.session.clone()), move |(setting, session)| {
-            runs.dispatch(Told::Begin);
+            runs.dispatch(RunsUpdate::Begin);
             let first = lab.snapshot().seed.unwrap_or(0);
             let seeds = (0..SEEDS).map(|i| first.wrapping_add(i)).collect();
             let task = Task { session: session.clone(), setting: setting.clone(), seeds };
             let told = runs.clone();
-            let working = Working::begin(&task, move |ended| told.dispatch(Told::Ended(ended)));
+            let working = RunningWorker::begin(&task, move |ended| told.dispatch(RunsUpdate::Ended(ended)));
             if let Err(why) = &working {
-                runs.dispatch(Told::Ended(Err(why.clone())));
+                runs.dispatch(RunsUpdate::Ended(Err(why.clone())));
             }
             move || drop(working)
         });
@@ -98,26 +98,26 @@ pub fn Seeds(props: &SeedsProps) -> Html {
                         }) }
                     </select>
                 </p>
-                <p role="status">{ if done == SEEDS { sentence(&runs.ended, &MEASURES[which], &props.setting) } else { String::new() } }</p>
+                <p role="status">{ if done == SEEDS { summary(&runs.ended, &MEASURES[which], &props.setting) } else { String::new() } }</p>
             </div>
         </section>
     }
 }
 
 /// Returns the index of the metric that the setting changed on the most seeds.
-fn most_changed(ended: &[Ended]) -> usize {
+fn most_changed(ended: &[SeedResult]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.
     (0..MEASURES.len()).rev().max_by_key(|i| changed(&MEASURES[*i])).unwrap_or(0)
 }
 
-fn sorted(ended: &[Ended], measure: &Measure, side: usize) -> Vec<u64> {
+fn sorted(ended: &[SeedResult], measure: &Measure, side: usize) -> Vec<u64> {
     let mut values: Vec<u64> = ended.iter().map(|(_, outcomes)| (measure.of)(&outcomes[side])).collect();
     values.sort_unstable();
     values
 }
 
-fn sentence(ended: &[Ended], measure: &Measure, setting: &str) -> String {
+fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     let says = |side: usize| {
         let values = sorted(ended, measure, side);
         format!("{} (from {} to {})", values[values.len() / 2], values[0], values[values.len() - 1])
@@ -136,16 +136,16 @@ fn sentence(ended: &[Ended], measure: &Measure, setting: &str) -> String {
 }
 
 /// Renders a dot plot with one dot per run, stacking equal values. Each dot links to its run.
-fn plot(ended: &[Ended], measure: &Measure, props: &SeedsProps) -> Html {
+fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);
     let row = |side: usize, name: &str| {
         let mut stacks = std::collections::BTreeMap::<usize, usize>::new();
         let dots = ended.iter().map(|(seed, outcomes)| {
             let value = (measure.of)(&outcomes[side]);
-            let column = (value as f64 / most as f64 * (WIDTH - ROOM) / DOT) as usize;
+            let column = (value as f64 / most as f64 * (WIDTH - RIGHT_MARGIN) / DOT) as usize;
             let before = stacks.entry(column).or_default();
-            let (x, y) = ((column + *before / TALLEST) as f64 * DOT, (*before % TALLEST) as f64 * DOT);
+            let (x, y) = ((column + *before / MAX_STACK_HEIGHT) as f64 * DOT, (*before % MAX_STACK_HEIGHT) as f64 * DOT);
             *before += 1;
             let says = format!("seed {seed}: {value}");
             let href = address(props, *seed, side);
@@ -158,7 +158,7 @@ fn plot(ended: &[Ended], measure: &Measure, props: &SeedsProps) -> Html {
             }
         });
         let dots: Vec<Html> = dots.collect();
-        let tallest = stacks.values().copied().max().unwrap_or(1).min(TALLEST) as f64 * DOT;
+        let tallest = stacks.values().copied().max().unwrap_or(1).min(MAX_STACK_HEIGHT) as f64 * DOT;
         html! {
             <div class="row">
                 <span class="mono">{ name }</span>
@@ -170,7 +170,7 @@ fn plot(ended: &[Ended], measure: &Measure, props: &SeedsProps) -> Html {
         <div class="plot">
             { row(0, "baseline") }
             { row(1, &props.setting) }
-            <div class="row"><span></span><p class="scale small dim" style={format!("width:{}px", WIDTH - ROOM)}><span>{ "0" }</span><span>{ most }</span></p></div>
+            <div class="row"><span></span><p class="scale small dim" style={format!("width:{}px", WIDTH - RIGHT_MARGIN)}><span>{ "0" }</span><span>{ most }</span></p></div>
         </div>
     }
 }

@@ -5,7 +5,7 @@ use std::{cell::RefCell, rc::Rc};
 use lab_core::{
     command::AdminCommand,
     tool::{END_OF_INPUT, INTERRUPT, is_tool},
-    view::{Action, Typed},
+    view::{Action, TerminalCommand},
 };
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
@@ -17,7 +17,7 @@ use crate::{
     model, words,
 };
 
-const KEPT_LINES: usize = 200;
+const MAX_LINES: usize = 200;
 const GREETING: &str = "Kafka's command-line tools work here: try kafka-topics --describe, or type kafka- and press Tab. Type help for the lab's own commands, such as kill 1 and cut 1 2.";
 
 const NO_SHELL: &str =
@@ -29,11 +29,11 @@ pub(crate) enum Line {
     Said(String),
     Refused(String),
     /// A Kafka tool's command line and output, which grows while the tool runs.
-    Tool(Rc<Typed>),
+    Tool(Rc<TerminalCommand>),
 }
 
 /// Executes one of the lab's own commands and returns the response to print.
-fn obey(lab: &Lab, command: &str) -> Line {
+fn execute(lab: &Lab, command: &str) -> Line {
     match command {
         "help" => Line::Said(words::help(&lab.view())),
         "play" => {
@@ -83,7 +83,7 @@ pub(crate) struct Screen {
 
 pub(crate) enum Change {
     Add(Vec<Line>),
-    Typed(Rc<Typed>),
+    Typed(Rc<TerminalCommand>),
 }
 
 impl Reducible for Screen {
@@ -104,7 +104,7 @@ impl Reducible for Screen {
                 }
             }
         }
-        let surplus = lines.len().saturating_sub(KEPT_LINES);
+        let surplus = lines.len().saturating_sub(MAX_LINES);
         lines.drain(..surplus);
         Rc::new(Self { lines })
     }
@@ -128,7 +128,7 @@ pub struct TerminalProps {
     #[prop_or(true)]
     pub focus: bool,
     /// The latest tool command and its output.
-    pub typed: Option<Rc<Typed>>,
+    pub typed: Option<Rc<TerminalCommand>>,
 }
 
 #[component]
@@ -191,7 +191,7 @@ fn wants_shell(line: &str) -> bool {
 
 /// The output, which belongs to the cluster and outlives the console. A running tool's output is added as it arrives.
 #[hook]
-fn use_screen(typed: Option<Rc<Typed>>) -> UseReducerHandle<Screen> {
+fn use_screen(typed: Option<Rc<TerminalCommand>>) -> UseReducerHandle<Screen> {
     let lab = use_lab();
     let screen = use_reducer(|| lab.workspace().console.clone());
     use_effect_with(screen.clone(), move |screen| lab.workspace().console = Screen::clone(screen));
@@ -222,13 +222,13 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
         let tool = if runs { None } else { words::as_tool(&text) };
         let line = tool.as_deref().unwrap_or(text.trim());
         if !runs && (!is_tool(line) || wants_shell(line)) {
-            let answer = if is_tool(line) { Line::Refused(NO_SHELL.into()) } else { obey(&lab, line) };
+            let answer = if is_tool(line) { Line::Refused(NO_SHELL.into()) } else { execute(&lab, line) };
             return screen.dispatch(Change::Add(vec![Line::Command(line.into()), answer]));
         }
         screen.dispatch(Change::Add(vec![if runs {
             Line::Command(text.replace(INTERRUPT, "^C").replace(END_OF_INPUT, "^D"))
         } else {
-            Line::Tool(Rc::new(Typed { line: line.into(), runs: true, ..Typed::default() }))
+            Line::Tool(Rc::new(TerminalCommand { line: line.into(), runs: true, ..TerminalCommand::default() }))
         }]));
         if let Err(why) = lab.type_line(if runs { &text } else { line }) {
             screen.dispatch(Change::Add(vec![Line::Refused(why)]));

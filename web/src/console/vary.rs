@@ -7,7 +7,7 @@ use super::seeds::{SEEDS, Seeds};
 use crate::{backend::settings, context::use_lab};
 
 /// Suggested settings whose effect shows within a minute.
-const TRY: [&str; 7] = [
+const SUGGESTIONS: [&str; 7] = [
     "min.insync.replicas=1",
     "acks=0",
     "linger.ms=500",
@@ -28,7 +28,7 @@ pub fn Vary() -> Html {
         Callback::from(move |setting: String| match lab.vary(&setting) {
             Ok(()) => {
                 trouble.set(None);
-                lab.tell(format!("Showing the same seed {}. Thin lines show the previous run.", lab.shown_run()));
+                lab.notify(format!("Showing the same seed {}. Thin lines show the previous run.", lab.shown_run()));
             }
             Err(why) => trouble.set(Some(why)),
         })
@@ -67,7 +67,7 @@ pub fn Vary() -> Html {
             <datalist id="settings">{ for settings().map(|name| html! { <option key={name} value={format!("{name}=")} /> }) }</datalist>
             <button class="btn">{ "Rerun" }</button>
             <button type="button" class="btn" onclick={on_many}>{ format!("Try {SEEDS} seeds") }</button>
-            if many.is_none() { <><span class="small dim">{ "or" }</span>{ for TRY.into_iter().map(example) }</> }
+            if many.is_none() { <><span class="small dim">{ "or" }</span>{ for SUGGESTIONS.into_iter().map(example) }</> }
             if let Some(why) = &*trouble { <p class="warn" role="alert">{ why }</p> }
             if let Some((setting, session)) = &*many { <Seeds setting={setting.clone()} session={session.clone()} /> }
         </form>

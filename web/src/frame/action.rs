@@ -11,7 +11,7 @@ use crate::{
     icon::Glyph,
     lab::{CourseView, Lab, StepPhase},
     lesson::filled,
-    memory::Left,
+    memory::SavedPosition,
 };
 
 const RUN: &str = "Run the cluster";
@@ -113,7 +113,7 @@ impl Primary {
 
 /// Deletes the saved position and reloads, so that the lesson starts from the beginning.
 fn restart(lab: &Lab) {
-    lab.lesson().iter().for_each(|lesson| Left::forget(&lesson.name));
+    lab.lesson().iter().for_each(|lesson| SavedPosition::remove(&lesson.name));
     let _ = gloo::utils::window().location().reload();
 }
 
@@ -125,8 +125,13 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     use_focus_when_lost(&button, (course.step, phase));
     let Some(lesson) = lab.lesson() else { return Html::default() };
     let key = lesson.steps.get(course.step).map(|step| format!("step.{}", step.name)).unwrap_or_default();
-    let text =
-        |label| lesson.words.label(&key, label).map(|text| course.variables.tell(text)).filter(|text| !text.is_empty());
+    let text = |label| {
+        lesson
+            .words
+            .label(&key, label)
+            .map(|text| course.variables.fill_known_sentences(text))
+            .filter(|text| !text.is_empty())
+    };
     let hint = text("hint").filter(|_| phase != StepPhase::Done);
     let is_hinted = hint.is_some() && *hinted == Some(course.step);
     let (line, glyph, class) = match phase {

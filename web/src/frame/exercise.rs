@@ -9,7 +9,7 @@ use crate::{
     context::{use_choose, use_lab},
     icon::Glyph,
     lesson::filled,
-    ui::{Choose, Dialog},
+    ui::{Dialog, UiAction},
 };
 
 pub(crate) const TITLE: &str = "Do it for real";
@@ -25,7 +25,7 @@ pub(super) fn of(lesson: &str) -> Option<Exercise> {
 pub(super) fn ExerciseNote() -> Html {
     let (lab, choose) = (use_lab(), use_choose());
     let Some(exercise) = lab.lesson().and_then(|lesson| of(&lesson.name)) else { return Html::default() };
-    let onclick = Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(Dialog::Exercise))));
+    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dialog(Some(Dialog::Exercise))));
     html! {
         <>
             <p>{ filled(&exercise.goal) }</p>

@@ -16,7 +16,7 @@ use crate::{
     pace,
     shell::share,
     timeline::Timeline,
-    ui::{Choose, Dialog, Ui},
+    ui::{Dialog, Ui, UiAction},
 };
 
 const MESSAGES: usize = 30;
@@ -30,9 +30,9 @@ pub(super) struct InspectProps {
 #[component]
 pub(super) fn Inspect(props: &InspectProps) -> Html {
     let (InspectProps { snapshot, ui }, lab, choose) = (props, use_lab(), use_choose());
-    let (close, button) = (use_click(|| Choose::Inspect(false)), use_node_ref());
+    let (close, button) = (use_click(|| UiAction::Inspect(false)), use_node_ref());
     let (settings, help) =
-        (use_click(|| Choose::Dialog(Some(Dialog::Settings))), use_click(|| Choose::Dialog(Some(Dialog::Help))));
+        (use_click(|| UiAction::Dialog(Some(Dialog::Settings))), use_click(|| UiAction::Dialog(Some(Dialog::Help))));
     use_effect_with(button.clone(), |button| {
         // The console takes the focus itself when it is what was opened.
         if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "INPUT") {
@@ -44,7 +44,7 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
         let EventKind::Sent(frame) = &event.kind else { return None };
         let (choose, id, view) = (choose.clone(), event.id, &snapshot.view);
         Some(html! {
-            <li key={id.0}><button aria-current={(ui.frame == Some(id)).then_some("true")} tabindex={if index == 0 { "0" } else { "-1" }} onclick={move |_| choose.dispatch(Choose::Frame(id))}>
+            <li key={id.0}><button aria-current={(ui.frame == Some(id)).then_some("true")} tabindex={if index == 0 { "0" } else { "-1" }} onclick={move |_| choose.dispatch(UiAction::Frame(id))}>
                 <span>{ pace::seconds(event.at) }</span><b>{ format!("{} → {}", view.name(frame.from), view.name(frame.to)) }</b><span>{ &frame.label }</span>
             </button></li>
         })

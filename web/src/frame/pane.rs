@@ -80,7 +80,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
             { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
             if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
             else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
-            if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.tell(text) }</p></div> }
+            if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.render(text) }</p></div> }
         </>
     }
 }
@@ -103,7 +103,7 @@ fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
         // Only goals of lessons without scenes have hints.
         let hints = lesson.words.items(&key).iter().filter(|_| is_shown && !goal.met);
         let hints = hints.map(
-            |hint| html! { <details><summary>{ "Hint" }</summary>{ filled(&course.variables.tell(hint)) }</details> },
+            |hint| html! { <details><summary>{ "Hint" }</summary>{ filled(&course.variables.fill_known_sentences(hint)) }</details> },
         );
         let (glyph, state) = if goal.met { ("done", ", met") } else { ("todo", ", not met") };
         let is_missed = goal.broken && !goal.met;

@@ -5,7 +5,7 @@ use lab_lessons::Scene;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::{context::use_choose, model, scene::Subject, ui::Choose};
+use crate::{context::use_choose, model, scene::Subject, ui::UiAction};
 
 #[derive(Properties, PartialEq)]
 pub(super) struct PickerProps {
@@ -20,7 +20,7 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     let (PickerProps { view, subject, .. }, choose) = (props, use_choose());
     let tab = |scene: Scene| {
         let choose = choose.clone();
-        let onclick = move |_| choose.dispatch(Choose::Scene(Some(scene)));
+        let onclick = move |_| choose.dispatch(UiAction::Scene(Some(scene)));
         html! { <button aria-pressed={(scene == subject.scene).to_string()} {onclick}>{ scene.name() }</button> }
     };
     // Use the same order as the scene, which shows the progress of the first group.
@@ -38,7 +38,7 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     let onpartition = Callback::from({
         let choose = choose.clone();
         move |index: usize| {
-            partitions.get(index).into_iter().for_each(|name| choose.dispatch(Choose::Large(name.clone())))
+            partitions.get(index).into_iter().for_each(|name| choose.dispatch(UiAction::Large(name.clone())))
         }
     });
     let ongroup = props.ongroup.reform({

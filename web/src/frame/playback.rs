@@ -12,7 +12,7 @@ use crate::{
     icon::Glyph,
     lab::{Lab, Snapshot},
     pace,
-    ui::Choose,
+    ui::UiAction,
 };
 
 /// The maximum number of recent actions marked on the slider.
@@ -27,7 +27,7 @@ pub(super) struct PlaybackProps {
 
 #[component]
 pub(super) fn Playback(props: &PlaybackProps) -> Html {
-    let (lab, snapshot, inspect) = (use_lab(), &props.snapshot, use_click(|| Choose::Inspect(true)));
+    let (lab, snapshot, inspect) = (use_lab(), &props.snapshot, use_click(|| UiAction::Inspect(true)));
     if props.is_covered {
         return html! { <div class="ls-playback"></div> };
     }

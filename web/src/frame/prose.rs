@@ -19,8 +19,8 @@ impl<'a> Prose<'a> {
     }
 
     /// Renders the sentences of `text` whose variables have values. Returns `None` if there are none.
-    pub(super) fn tell(&mut self, text: &str) -> Option<Html> {
-        let text = Some(self.variables.tell(text)).filter(|text| !text.is_empty())?;
+    pub(super) fn render(&mut self, text: &str) -> Option<Html> {
+        let text = Some(self.variables.fill_known_sentences(text)).filter(|text| !text.is_empty())?;
         let mut piece = |piece| match piece {
             Inline::Plain(text) => explained(&text, &mut self.explained),
             Inline::Strong(text) => html! { <b>{ explained(&text, &mut self.explained) }</b> },
@@ -46,7 +46,7 @@ impl<'a> Prose<'a> {
     }
 
     pub(super) fn paragraphs(&mut self, texts: &[String]) -> Html {
-        texts.iter().filter_map(|text| self.tell(text)).map(|text| html! { <p>{ text }</p> }).collect()
+        texts.iter().filter_map(|text| self.render(text)).map(|text| html! { <p>{ text }</p> }).collect()
     }
 }
 
@@ -58,7 +58,7 @@ fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'st
         let key = KeyStyle::of(part.name.as_deref());
         (classes!("is-key", key.class), html! { <i aria-hidden="true">{ key.letter }</i> })
     } else {
-        let (glyph, tone) = look(&part.kind);
+        let (glyph, tone) = icon_and_tone(&part.kind);
         (classes!(tone), html! { <Glyph name={glyph} /> })
     };
     html! {
@@ -68,7 +68,7 @@ fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'st
 }
 
 /// The icon and colour that the scenes give a kind of part.
-fn look(kind: &str) -> (&'static str, Option<&'static str>) {
+fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
     match kind {
         "producer" | "buffer" => ("producer", None),
         "partitioner" => ("split", Some("is-active")),

@@ -32,7 +32,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     let (words, mut prose) = (&lesson.words, Prose::new(&course.variables, None));
     let key = lesson.steps.last().map(|step| format!("step.{}", step.name)).unwrap_or_default();
     let ending = if lesson.has_scenes() { "takeaway" } else { "done" };
-    let takeaway = words.paragraphs(ending).iter().map(|text| crate::lesson::filled(&course.variables.tell(text)));
+    let takeaway =
+        words.paragraphs(ending).iter().map(|text| crate::lesson::filled(&course.variables.fill_known_sentences(text)));
     let (has_exercise, can_go_live) = (exercise::of(&lesson.name).is_some(), lesson.native && !lab.is_live());
     let notes = html! {
         <>
@@ -71,7 +72,7 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
 
 /// Returns the message that says whether an incident was solved in few enough moves to test out of its module.
 fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
-    let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.most_acts());
+    let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.max_actions());
     match moves {
         _ if moves > most => format!("{solved}. Solve it in {most} or fewer to test out of {}.", lesson.module),
         _ if moves <= lesson.par() => format!("{solved}, the minimum. You have tested out of {}.", lesson.module),

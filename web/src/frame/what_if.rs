@@ -70,7 +70,7 @@ pub(super) fn WhatIfTable(props: &WhatIfProps) -> Html {
                     <tr><td></td>{ watch(0) }{ watch(1) }</tr>
                 </tbody>
             </table>
-            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ filled(&props.variables.tell(text)) }</p> }) }
+            { for words.paragraphs("what-if").iter().map(|text| html! { <p class="ls-footnote">{ filled(&props.variables.fill_known_sentences(text)) }</p> }) }
         </>
     }
 }

@@ -60,8 +60,8 @@ fn Topic(props: &TopicProps) -> Html {
             let (topic, key, value) = (topic.clone(), key.value(), value.value());
             // Validate locally, with Kafka's error message, before sending the request.
             match table::key(Scope::Topic, &key).map(|known| known.parse(&value)) {
-                Some(Err(why)) => lab.say(why),
-                _ => lab.wish(&Action::Admin { command: AdminCommand::Config { topic, key, value } }),
+                Some(Err(why)) => lab.notify_error(why),
+                _ => lab.act_or_notify(&Action::Admin { command: AdminCommand::Config { topic, key, value } }),
             }
         })
     };
@@ -96,7 +96,7 @@ fn Links(props: &LinksProps) -> Html {
         let cut = view.links.iter().any(is_cut);
         let onclick = {
             let lab = lab.clone();
-            Callback::from(move |_: MouseEvent| lab.wish(&Action::Cut { a, b, one_way: false }))
+            Callback::from(move |_: MouseEvent| lab.act_or_notify(&Action::Cut { a, b, one_way: false }))
         };
         html! { <button key={other.0} class="btn low" disabled={cut} {onclick}>{ format!("{} {}", if cut { "cut from" } else { "Cut from" }, view.name(other)) }</button> }
     };
@@ -104,7 +104,7 @@ fn Links(props: &LinksProps) -> Html {
     let others = others.map(|node| node.id).filter(|id| id != node);
     let heal = Callback::from({
         let lab = lab.clone();
-        move |_: MouseEvent| lab.wish(&Action::Heal)
+        move |_: MouseEvent| lab.act_or_notify(&Action::Heal)
     });
     html! {
         <section class="block">

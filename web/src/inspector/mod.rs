@@ -18,7 +18,7 @@ use crate::{
     context::{use_choose, use_lab},
     icon::Hotkey,
     lab::Snapshot,
-    ui::{Choose, Selection, Tab, Ui},
+    ui::{Selection, Tab, Ui, UiAction},
 };
 use bench::Bench;
 use facts::Facts;
@@ -87,13 +87,13 @@ pub fn Tabs(props: &TabsProps) -> Html {
     let choose = use_choose();
     let select = |tab: Tab| {
         let choose = choose.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Tab(tab)))
+        Callback::from(move |_| choose.dispatch(UiAction::Tab(tab)))
     };
     let onfocus = |tab: Tab| {
         let (choose, now) = (choose.clone(), props.tab);
         Callback::from(move |_: FocusEvent| {
             if tab != now {
-                choose.dispatch(Choose::Tab(tab));
+                choose.dispatch(UiAction::Tab(tab));
             }
         })
     };

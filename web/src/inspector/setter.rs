@@ -7,12 +7,12 @@ use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
 /// The latest change of a setting before an event that depended on it, and the action that caused the change.
-pub(super) struct Setter {
+pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,
 }
 
-impl Setter {
+impl SettingChange {
     pub(super) fn html(&self, snapshot: &Snapshot) -> Html {
         html! {
             <section class="why" key={self.key}>
@@ -26,8 +26,8 @@ impl Setter {
 }
 
 /// Returns the latest change of each setting that one of these events depended on, if it was ever changed.
-pub(super) fn setters(lab: &Lab, chain: &[Event]) -> Vec<Setter> {
-    let mut setters: Vec<Setter> = Vec::new();
+pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
+    let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {
         let topic = event.kind.partition().map(|partition| format!("topic {}", partition.topic));
         for key in event.kind.settings() {
@@ -39,7 +39,7 @@ pub(super) fn setters(lab: &Lab, chain: &[Event]) -> Vec<Setter> {
             let changed = of_topic.or_else(|| newest(lab, event, key, |resource| resource.contains("broker")));
             let Some(changed) = changed else { continue };
             let by = causes(lab, changed.clone(), None).into_iter().find(|event| event.kind.is_action());
-            setters.push(Setter { key, told: std::iter::once(changed).chain(by).collect() });
+            setters.push(SettingChange { key, told: std::iter::once(changed).chain(by).collect() });
         }
     }
     setters

@@ -68,7 +68,7 @@ fn of_partition(view: &ClusterView, h: &Headline) -> Html {
                     <tbody>{ for p.replicas.iter().map(row) }</tbody></table>
             </section>
             if let Some(r) = leader { { of_leader(r, h) } }
-            { until(h, leader) }
+            { high_watermark_conditions(h, leader) }
             { presets(view) }
         </>
     }
@@ -119,7 +119,7 @@ fn segments(r: &ReplicaView, h: &Headline) -> Html {
 }
 
 /// Renders the conditions for the high watermark to advance.
-pub fn until(h: &Headline, leader: Option<&ReplicaView>) -> Html {
+pub fn high_watermark_conditions(h: &Headline, leader: Option<&ReplicaView>) -> Html {
     let Some(r) = leader else { return Html::default() };
     if r.high_watermark >= r.log_end_offset || h.partition.leader < 0 {
         return Html::default();

@@ -8,18 +8,18 @@ use lab_core::{
 };
 use yew::prelude::*;
 
-use super::{setter::setters, state::until};
+use super::{setter::setting_changes, state::high_watermark_conditions};
 use crate::{
     context::{use_choose, use_lab},
     lab::{Lab, Snapshot},
     model, pace,
-    ui::{Choose, Selection},
+    ui::{Selection, UiAction},
 };
 
 /// The number of events shown initially.
 const CLAUSES: usize = 5;
 /// The maximum length of a causal chain.
-const LONGEST: usize = 60;
+const MAX_CHAIN_LENGTH: usize = 60;
 
 #[derive(Properties, PartialEq)]
 pub struct WhyProps {
@@ -64,9 +64,9 @@ pub fn Why(props: &WhyProps) -> Html {
                 if short { <button class="btn low" onclick={toggle}>{ format!("Show all {} events", chain.len()) }</button> }
                 else if *whole { <button class="btn low" onclick={toggle}>{ "Show main causes" }</button> }
             </section>
-            { for setters(&lab, &chain).into_iter().map(|setter| setter.html(&props.snapshot)) }
+            { for setting_changes(&lab, &chain).into_iter().map(|setter| setter.html(&props.snapshot)) }
             if let Some(h) = headline {
-                { until(&h, props.snapshot.view.replica(NodeId(h.partition.leader), &h.partition.name)) }
+                { high_watermark_conditions(&h, props.snapshot.view.replica(NodeId(h.partition.leader), &h.partition.name)) }
             }
         </>
     }
@@ -100,7 +100,7 @@ pub fn Clause(props: &ClauseProps) -> Html {
                 lab.seek(at);
             }
             if !stays {
-                choose.dispatch(if frame { Choose::Frame(id) } else { Choose::Why(id) });
+                choose.dispatch(if frame { UiAction::Frame(id) } else { UiAction::Why(id) });
             }
         })
     };
@@ -127,7 +127,7 @@ fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
         Selection::Event(id) => lab.event(*id).map(|event| ("Why did this happen?".into(), event)),
         Selection::Partition(partition) => of_partition(partition, &newest),
         Selection::Record(id) => {
-            let stations = lab.story(|story| model::journey(id, story.until(now), |event| lab.event(event)));
+            let stations = lab.story(|story| model::lifecycle(id, story.until(now), |event| lab.event(event)));
             let appended = stations.into_iter().find(|station| station.what == "appended")?;
             Some((format!("Why is there a record {}?", id.offset), appended.event))
         }
@@ -163,9 +163,9 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
     let mut chain = vec![start];
     while let Some(event) = chain.last()
-        && chain.len() < LONGEST
+        && chain.len() < MAX_CHAIN_LENGTH
     {
-        let cause = behind(lab, event, partition).or_else(|| lab.event(event.cause?));
+        let cause = indirect_cause(lab, event, partition).or_else(|| lab.event(event.cause?));
         match cause {
             Some(cause) if chain.iter().all(|known| known.id != cause.id) => chain.push(cause),
             _ => break,
@@ -176,7 +176,7 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
 
 /// Returns the cause of an event that no single frame triggered: the decision behind a metadata commit, the fault
 /// behind a fencing, or the election behind a loss or truncation.
-fn behind(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
+fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
     let before = |wanted: &dyn Fn(&Event) -> bool| {
         lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())
     };
@@ -190,7 +190,7 @@ fn behind(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Optio
             })
         }
         EventKind::BrokerFenced { broker, .. } => {
-            let befell = lab.story(|story| story.befell(*broker, event.at).cloned());
+            let befell = lab.story(|story| story.outage_cause(*broker, event.at).cloned());
             befell.or_else(|| {
                 before(&|e| matches!(&e.kind, EventKind::LinkCut { a, b, .. } if a == broker || b == broker))
             })

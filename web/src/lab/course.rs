@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use lab_core::{
-    goal::{Evidence, Learner, Mishap},
+    goal::{Evidence, Learner, ProcessingAnomaly},
     id::TopicPartition,
     seam::Time,
     view::ClusterView,
@@ -13,12 +13,12 @@ use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables};
 
 use super::{
     Lab, State,
-    asked::{Asked, Offered},
+    question::{ActiveQuestion, Offered},
     steps::{StepView, Stepper},
 };
 use crate::{
     backend::Backend,
-    memory::{Left, Memory, Taken},
+    memory::{LessonProgress, Memory, SavedPosition},
 };
 
 /// A lesson and the learner's progress in it.
@@ -26,7 +26,7 @@ pub struct Course {
     pub lesson: Rc<Lesson>,
     pub progress: Progress,
     /// The question on screen.
-    pub asked: Option<Asked>,
+    pub asked: Option<ActiveQuestion>,
     begin: ClusterView,
     /// The index of the first event that counts.
     from: u64,
@@ -38,11 +38,11 @@ pub struct Course {
     /// The number of questions asked, which gives each its own seed.
     pub(super) count: u64,
     /// The progress last saved to storage; `None` if the lesson only supplies an interview question.
-    remembered: Option<Taken>,
+    remembered: Option<LessonProgress>,
     /// The number of actions taken when all goals were met.
     passed_with: Option<usize>,
     /// The position last saved to storage.
-    left: Left,
+    left: SavedPosition,
     pub(super) stepper: Stepper,
 }
 
@@ -59,13 +59,13 @@ pub struct CourseView {
     pub passed: bool,
     /// The number of actions taken to pass, and the lesson's par.
     pub acts: Option<(usize, usize)>,
-    pub asked: Option<Asked>,
+    pub asked: Option<ActiveQuestion>,
     /// The lesson's questions, once all goals are met.
     pub questions: Vec<Offered>,
     /// The partition that the step is about.
     pub about: Option<TopicPartition>,
     /// The records to mark as lost or duplicated. Empty in an incident, where the learner has to find them.
-    pub mishaps: Rc<[Mishap]>,
+    pub mishaps: Rc<[ProcessingAnomaly]>,
     pub variables: Variables,
     pub showing: bool,
     pub scene: StepView,
@@ -73,25 +73,29 @@ pub struct CourseView {
 
 impl Course {
     pub fn new(lesson: Lesson, backend: &Backend) -> Self {
-        let start = Left { step_name: lesson.steps.first().map(|step| step.name.clone()), ..Left::default() };
+        let start =
+            SavedPosition { step_name: lesson.steps.first().map(|step| step.name.clone()), ..SavedPosition::default() };
         Self::resume(lesson, backend, backend.view(), start)
     }
 
     /// Resumes a lesson at a saved position. `backend` is the cluster at that position, and `begin` is its view at the
     /// start of the lesson.
-    pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: Left) -> Self {
+    pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
         course.progress.step = course.lesson.resumed_step(left.step, left.step_name.as_deref());
         course.progress.evidence.learner = Learner { stepped: left.stepped, answers: left.answers.clone() };
         course.progress.passed = left.passed;
-        course.stepper =
-            Stepper::resume(course.progress.step, backend.now(), left.session.is_empty() || backend.acts() == Some(0));
+        course.stepper = Stepper::resume(
+            course.progress.step,
+            backend.now(),
+            left.session.is_empty() || backend.action_count() == Some(0),
+        );
         course.left = left;
         // Catch up on events first, because a question is about the cluster's current state.
-        course.take_in(backend, &backend.view());
+        course.observe_own_run(backend, &backend.view());
         course.predict(backend);
-        course.remember();
+        course.save_progress();
         course
     }
 
@@ -108,20 +112,20 @@ impl Course {
             count: 0,
             remembered: None,
             passed_with: None,
-            left: Left::default(),
+            left: SavedPosition::default(),
             stepper: Stepper::default(),
         }
     }
 
     /// Saves the position for the next page load. A demonstrated answer is not saved.
-    pub(super) fn leave_here(&mut self, backend: &Backend) {
+    pub(super) fn save_position(&mut self, backend: &Backend) {
         if backend.original().is_some() {
             // A run with a changed setting is not saved either.
             return;
         }
         let (Some(session), None, Some(_)) = (backend.session(), self.back_to, self.remembered) else { return };
         let learner = &self.progress.evidence.learner;
-        let left = Left {
+        let left = SavedPosition {
             lesson: self.lesson.name.clone(),
             session,
             step: self.progress.step,
@@ -148,10 +152,10 @@ impl Course {
     }
 
     /// Saves the lesson's progress to storage.
-    fn remember(&mut self) {
-        let few_acts = self.passed_with.is_some_and(|acts| acts <= self.lesson.most_acts());
+    fn save_progress(&mut self) {
+        let few_acts = self.passed_with.is_some_and(|acts| acts <= self.lesson.max_actions());
         let passed = self.progress.passed && (few_acts || !self.lesson.boss);
-        let taken = Taken { step: self.progress.step, passed };
+        let taken = LessonProgress { step: self.progress.step, passed };
         if self.remembered != Some(taken) {
             self.remembered = Some(taken);
             Memory::lesson(&self.lesson.name, taken);
@@ -174,15 +178,15 @@ impl Course {
     /// Processes the events since the last call.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
         if self.back_to.is_some() {
-            return self.take_in_aside(backend, view);
+            return self.observe_demonstration(backend, view);
         }
         self.aside = None;
-        self.take_in(backend, view);
-        self.keep_true(backend, playing);
+        self.observe_own_run(backend, view);
+        self.revalidate_question(backend, playing);
     }
 
     /// Observes a demonstration branch. It meets no goals, but its records are marked like those of the learner's run.
-    fn take_in_aside(&mut self, backend: &Backend, view: &ClusterView) {
+    fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
         let (_, evidence) = self.aside.get_or_insert_with(|| {
@@ -194,7 +198,7 @@ impl Course {
         evidence.observe(view, &backend.events_since(evidence.seen() as usize));
     }
 
-    fn take_in(&mut self, backend: &Backend, view: &ClusterView) {
+    fn observe_own_run(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         if branch != self.branch {
             // The branch changed: read the events again from the start, but keep the learner's answers.
@@ -202,7 +206,7 @@ impl Course {
             let (learner, step, passed) =
                 (self.progress.evidence.learner.clone(), self.progress.step, self.progress.passed);
             self.progress = Progress::begin(&self.lesson, &self.begin);
-            self.from = self.begin.events.min(first_parted(backend));
+            self.from = self.begin.events.min(events_before_first_fork(backend));
             self.progress.evidence.rewind(&self.begin, self.from);
             self.progress.evidence.learner = learner;
             (self.progress.step, self.progress.passed) = (step, passed);
@@ -215,10 +219,10 @@ impl Course {
         let events = backend.events_since(seen as usize);
         self.progress.observe(&self.lesson, view, &events);
         if self.progress.passed && self.passed_with.is_none() {
-            self.passed_with = backend.acts();
+            self.passed_with = backend.action_count();
         }
         if self.remembered.is_some() {
-            self.remember();
+            self.save_progress();
         }
     }
 
@@ -245,7 +249,7 @@ impl Course {
             asked: self.asked.clone(),
             questions: if progress.passed { self.questions(backend) } else { Vec::new() },
             about: progress.about(lesson),
-            mishaps: if lesson.boss { Rc::default() } else { evidence.mishaps().into() },
+            mishaps: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
             variables,
             showing: self.back_to.is_some(),
         }
@@ -254,7 +258,7 @@ impl Course {
 
 /// Returns the number of events before the current branch's earliest fork. A learner can rewind to before the lesson's
 /// start and act there.
-fn first_parted(backend: &Backend) -> u64 {
+fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));
     let mut seen = u64::MAX;

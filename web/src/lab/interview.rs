@@ -6,12 +6,12 @@ use lab_core::id::TopicPartition;
 use lab_lessons::{
     LIST, Scene, StepKind,
     answers::{self, Answer as ModelAnswer},
-    interview::{self, Item, Turn, Wish},
+    interview::{self, InterviewOptions, Item, Turn},
     lessons,
 };
 use wasm_bindgen_futures::spawn_local;
 
-use super::{Asked, Lab, State, course::Course, opening};
+use super::{ActiveQuestion, Lab, State, course::Course, opening};
 use crate::{
     backend::{Backend, Sim},
     library, luck,
@@ -49,7 +49,7 @@ pub enum Place {
         topic: String,
         /// What a follow-up changes.
         says: Option<String>,
-        asked: Box<Asked>,
+        asked: Box<ActiveQuestion>,
         sure: Option<bool>,
         /// The answer is being played on the cluster.
         showing: bool,
@@ -62,9 +62,9 @@ pub enum Place {
 }
 
 impl Interview {
-    fn keep(&self) {
+    fn save(&self) {
         if self.is_kept {
-            Memory::sit(Some(self.sitting.clone()));
+            Memory::save_sitting(Some(self.sitting.clone()));
         }
     }
 
@@ -110,7 +110,7 @@ impl Interview {
         Memory::answered(answer.clone());
         self.sitting.answers.push(answer);
         self.sitting.record(Outcome { given, points: vec![(String::new(), right)], was_sure: sure, ..outcome });
-        self.keep();
+        self.save();
     }
 
     /// The open question on screen.
@@ -162,7 +162,7 @@ fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let says = sitting.item()?.says.as_ref().map(|says| format!("{says} ")).unwrap_or_default();
     let step = course.lesson.steps.iter().find(|step| step.kind == StepKind::Predict(question.name.clone()));
     let explained =
-        |option: &lab_lessons::quiz::Offer| format!("{}. {}", option.text.trim_end_matches('.'), option.why);
+        |option: &lab_lessons::quiz::AnswerOption| format!("{}. {}", option.text.trim_end_matches('.'), option.why);
     Some(Outcome {
         question: says + &question.stem,
         expected: right.into_iter().map(explained).collect(),
@@ -175,24 +175,24 @@ fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
 
 impl Lab {
     /// Downloads the questions of the chosen modules, then begins.
-    pub(crate) fn begin_interview(&self, wish: Wish, has_clock: bool) {
+    pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {
             let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
             library::fetch(wanted.map(|entry| entry.name)).await;
             library::fetch_answers().await;
-            let wish = Wish { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
+            let wish = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
             let rounds = interview::select(&lessons(), answers::all(), &wish);
             let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * wish.minutes as f64));
             if rounds.is_empty() {
                 let trouble = "No questions are available. Select more topics, or check your connection and try again.";
                 return lab.edit_interview(|interview| interview.trouble = Some(trouble.into()));
             }
-            lab.sit(Sitting { rounds, level: wish.level, clock, ..Sitting::default() }, true);
+            lab.start_sitting(Sitting { rounds, level: wish.level, clock, ..Sitting::default() }, true);
         });
     }
 
-    fn sit(&self, sitting: Sitting, is_kept: bool) {
+    fn start_sitting(&self, sitting: Sitting, is_kept: bool) {
         self.change(|state| {
             state.interview = Some(Interview { sitting, is_kept, ..Interview::default() });
             open(state);
@@ -201,13 +201,13 @@ impl Lab {
 
     /// Opens the stored interview or its result, or else the setup form.
     pub(super) fn resume_interview(&self) {
-        let Some(mut sitting) = Memory::load().sitting else { return self.sit(Sitting::default(), false) };
+        let Some(mut sitting) = Memory::load().sitting else { return self.start_sitting(Sitting::default(), false) };
         sitting.upgrade();
         // A computed question cannot be answered twice.
         if sitting.item().is_some() && sitting.outcome().is_some() {
             sitting.advance(true);
         }
-        self.sit(sitting, true);
+        self.start_sitting(sitting, true);
     }
 
     /// Asks only the question `LESSON/NAME` and its follow-up.
@@ -218,7 +218,7 @@ impl Lab {
         let template =
             lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
         let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
-        self.sit(Sitting { rounds, level: template.level.clone(), ..Sitting::default() }, false);
+        self.start_sitting(Sitting { rounds, level: template.level.clone(), ..Sitting::default() }, false);
         Ok(())
     }
 
@@ -227,12 +227,12 @@ impl Lab {
         self.change(|state| {
             if let Some(interview) = &mut state.interview {
                 edit(interview);
-                interview.keep();
+                interview.save();
             }
         });
     }
 
-    pub fn say_sure(&self, sure: bool) {
+    pub fn set_confidence(&self, sure: bool) {
         self.edit_interview(|interview| {
             if interview.sitting.outcome().is_none() {
                 interview.sure = Some(sure);
@@ -301,7 +301,7 @@ impl Lab {
 fn open(state: &mut State) {
     let Some(interview) = &mut state.interview else { return };
     (interview.sure, interview.trouble, state.course, state.playing) = (None, None, None, false);
-    interview.keep();
+    interview.save();
     let Some(item) = interview.sitting.item().cloned() else { return };
     let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
         let (session, progress) = interview::prepare(&lesson, &item)?;

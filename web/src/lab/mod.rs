@@ -1,14 +1,14 @@
 //! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
 
-mod asked;
-mod awaited;
+mod baseline;
 mod course;
 mod draft;
-mod ghost;
 mod interview;
 mod mystery;
 mod open;
+mod question;
 mod replay;
+mod run_until;
 mod sandbox;
 mod steps;
 mod time;
@@ -23,20 +23,20 @@ use lab_core::{
     id::EventId,
     seam::Time,
     trace::Event,
-    view::{Action, ClusterView, Typed},
+    view::{Action, ClusterView, TerminalCommand},
 };
 use lab_lessons::{Lesson, Progress};
 use yew::Callback;
 
-pub use asked::{Asked, Offered, Waits};
-use awaited::Awaited;
-pub use awaited::is_wait;
+pub use baseline::Baseline;
 use course::Course;
 pub use course::CourseView;
-pub use ghost::Ghost;
 use interview::Interview;
 pub use interview::{InterviewView, Place};
 pub use mystery::{Fault, Mystery};
+pub use question::{ActiveQuestion, Offered, QuestionDelay};
+use run_until::RunTarget;
+pub use run_until::is_wait;
 
 pub use self::replay::replay;
 use self::steps::Parked;
@@ -46,7 +46,7 @@ use crate::{
     memory::{Memory, run},
     model, pace,
     scene::Subject,
-    story::Story,
+    story::EventHistory,
 };
 
 /// The state that the page renders at one instant.
@@ -72,7 +72,7 @@ pub struct Snapshot {
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
     /// The baseline run that the current run is a variation of.
-    pub ghost: Option<Rc<Ghost>>,
+    pub ghost: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
     /// The reason why the cluster cannot be rewound, if it cannot.
@@ -84,7 +84,7 @@ pub struct Snapshot {
     /// Requests made while paused, which take effect once time advances.
     pub waits: Vec<String>,
     /// The console's latest Kafka tool command and its output.
-    pub typed: Option<Rc<Typed>>,
+    pub typed: Option<Rc<TerminalCommand>>,
     /// Whether playback paused itself because the cluster was idle.
     pub idle: bool,
     /// Whether the user has produced a record.
@@ -107,8 +107,8 @@ struct State {
     busy_at: Time,
     idle_at: Option<Time>,
     from: Time,
-    story: Story,
-    ghost: Option<Rc<Ghost>>,
+    story: EventHistory,
+    ghost: Option<Rc<Baseline>>,
     jumps: u64,
     /// Whether the user has produced a record.
     produced: bool,
@@ -117,8 +117,8 @@ struct State {
     /// Whether playback is running only until a tool that was started while paused has finished.
     for_tool: bool,
     /// The condition or time that the simulation is fast-forwarding to.
-    awaited: Option<Awaited>,
-    typed: Option<Rc<Typed>>,
+    awaited: Option<RunTarget>,
+    typed: Option<Rc<TerminalCommand>>,
     course: Option<Course>,
     /// The current interview. Its questions are asked through `course`.
     interview: Option<Interview>,
@@ -163,7 +163,7 @@ impl State {
     }
 
     /// Saves a Sandbox run to session storage. Lessons, interviews and hidden faults are not saved here.
-    fn keep(&mut self) {
+    fn save_run(&mut self) {
         let now = self.backend.now();
         // During playback, saving once per simulated second is enough.
         if self.playing && now.ms_since(self.kept_at) <= 1000 {
@@ -178,7 +178,7 @@ impl State {
         let is_free = self.course.is_none() && self.interview.is_none() && self.mystery.is_none();
         let Some(session) = self.backend.session().filter(|_| is_free) else { return };
         if *kept != session {
-            run::keep(address, &session, self.backend.head());
+            run::save(address, &session, self.backend.head());
             *kept = session;
         }
     }
@@ -192,7 +192,7 @@ impl State {
         self.attention_until = self.backend.now().plus_ms(pace::ATTENTION_MS);
         self.jumps += 1;
         self.produced |= matches!(action, Action::Produce { .. });
-        self.wish(action);
+        self.note_pending_request(action);
         self.course.iter_mut().for_each(Course::note_action);
         Ok(())
     }
@@ -205,12 +205,12 @@ impl State {
         let has_ended = course.complete_step(view.at, self.playing, is_flying);
         self.playing &= self.awaited.is_some() || !has_ended;
         if !self.playing {
-            course.leave_here(&self.backend);
+            course.save_position(&self.backend);
         }
     }
 
     /// Records an action that needs simulated time to take effect. Does nothing on a live cluster.
-    fn wish(&mut self, action: &Action) {
+    fn note_pending_request(&mut self, action: &Action) {
         if self.backend.seed().is_none() {
             return;
         }
@@ -224,7 +224,7 @@ impl State {
     /// Starts the pending lesson once the live cluster has the topics and clients that it needs.
     fn begin_live_lesson(&mut self) -> Result<(), String> {
         let Backend::Live(live) = &self.backend else { return Ok(()) };
-        let Some(begun) = self.to_come.as_ref().and(live.lesson_begun()) else { return Ok(()) };
+        let Some(begun) = self.to_come.as_ref().and(live.lesson_setup_result()) else { return Ok(()) };
         let Some(lesson) = self.to_come.take() else { return Ok(()) };
         begun?;
         let view = self.backend.view();
@@ -240,7 +240,7 @@ impl State {
 
 /// A notification for the user.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Said {
+pub struct Notification {
     pub text: String,
     /// Whether it reports a rejection or an error.
     pub is_trouble: bool,
@@ -251,7 +251,7 @@ pub struct Said {
 struct Inner {
     state: RefCell<State>,
     publish: RefCell<Callback<Rc<Snapshot>>>,
-    say: RefCell<Callback<Said>>,
+    say: RefCell<Callback<Notification>>,
     /// Set while a live message is handled, to publish once.
     pending: Cell<bool>,
     is_heard: Cell<bool>,
@@ -282,7 +282,7 @@ impl Lab {
             busy_at: Time::ZERO,
             idle_at: None,
             produced: false,
-            story: Story::default(),
+            story: EventHistory::default(),
             ghost: None,
             jumps: 0,
             wishes: (Time::ZERO, Vec::new()),
@@ -309,29 +309,29 @@ impl Lab {
         }))
     }
 
-    pub fn listen(&self, publish: Callback<Rc<Snapshot>>, say: Callback<Said>) {
+    pub fn listen(&self, publish: Callback<Rc<Snapshot>>, say: Callback<Notification>) {
         *self.0.publish.borrow_mut() = publish;
         *self.0.say.borrow_mut() = say;
         self.0.is_heard.set(true);
-        self.report_trouble();
+        self.report_problems();
     }
 
     /// Shows an error notification.
-    pub fn say(&self, text: impl Into<String>) {
-        self.emit(Said { text: text.into(), is_trouble: true, link: None });
+    pub fn notify_error(&self, text: impl Into<String>) {
+        self.emit(Notification { text: text.into(), is_trouble: true, link: None });
     }
 
     /// Shows an informational notification.
-    pub fn tell(&self, text: impl Into<String>) {
-        self.emit(Said { text: text.into(), is_trouble: false, link: None });
+    pub fn notify(&self, text: impl Into<String>) {
+        self.emit(Notification { text: text.into(), is_trouble: false, link: None });
     }
 
     pub fn show_link(&self, link: String) {
-        self.emit(Said { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
+        self.emit(Notification { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
     }
 
     /// Reports a simulation that has just halted, and progress that the browser does not store.
-    fn report_trouble(&self) {
+    fn report_problems(&self) {
         let (halt, has_course) = {
             let state = &mut *self.0.state.borrow_mut();
             let halt = state.backend.halted();
@@ -339,11 +339,11 @@ impl Lab {
             (halt.filter(|_| is_new), state.course.is_some())
         };
         if let Some(message) = halt.or_else(|| has_course.then(Memory::warn_if_unsaved).flatten()) {
-            self.say(message);
+            self.notify_error(message);
         }
     }
 
-    fn emit(&self, said: Said) {
+    fn emit(&self, said: Notification) {
         let say = self.0.say.borrow().clone();
         say.emit(said);
     }
@@ -366,7 +366,7 @@ impl Lab {
         }
         let view = Rc::new(view);
         state.follow_lesson(&view);
-        state.keep();
+        state.save_run();
         let typed = state.backend.typed();
         if state.typed.as_deref() != typed.as_ref() {
             state.typed = typed.map(Rc::new);
@@ -391,11 +391,11 @@ impl Lab {
             story: state.story.version,
             position: (state.story.until(now).len(), state.story.all().len()),
             branches: Rc::new(branches),
-            ghost: state.ghost(),
+            ghost: state.baseline(),
             seed: state.backend.seed(),
             live: state.backend.live(),
-            no_rewind: state.backend.cannot(Ability::Rewind),
-            no_faults: state.backend.cannot(Ability::Faults),
+            no_rewind: state.backend.unavailable_reason(Ability::Rewind),
+            no_faults: state.backend.unavailable_reason(Ability::Faults),
             jumps: state.jumps,
             waits: if state.playing || state.wishes.0 != now { Vec::new() } else { state.wishes.1.clone() },
             typed: state.typed.clone(),
@@ -413,7 +413,7 @@ impl Lab {
         publish.emit(snapshot);
         // A notification would be lost if the page were not listening yet.
         if self.0.is_heard.get() {
-            self.report_trouble();
+            self.report_problems();
         }
     }
 
@@ -431,7 +431,7 @@ impl Lab {
 
     // Queries.
 
-    pub fn story<T>(&self, read: impl FnOnce(&Story) -> T) -> T {
+    pub fn story<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
         read(&self.0.state.borrow().story)
     }
 
@@ -445,7 +445,7 @@ impl Lab {
 
     pub fn frame(&self, id: EventId) -> Result<Bytes, String> {
         let state = self.0.state.borrow();
-        match state.backend.cannot(Ability::Bytes) {
+        match state.backend.unavailable_reason(Ability::Bytes) {
             Some(why) => Err(why),
             None => state.backend.frame(id).ok_or_else(|| "the bytes of this frame are no longer retained".into()),
         }
@@ -479,9 +479,9 @@ impl Lab {
     }
 
     /// Like [`Self::act`], but shows an error as a notification.
-    pub fn wish(&self, action: &Action) {
+    pub fn act_or_notify(&self, action: &Action) {
         if let Err(error) = self.act(action) {
-            self.say(error);
+            self.notify_error(error);
         }
     }
 
@@ -495,11 +495,11 @@ impl Lab {
     }
 
     pub fn no_faults(&self) -> Option<String> {
-        self.0.state.borrow().backend.cannot(Ability::Faults)
+        self.0.state.borrow().backend.unavailable_reason(Ability::Faults)
     }
 
     pub fn no_rewind(&self) -> Option<String> {
-        self.0.state.borrow().backend.cannot(Ability::Rewind)
+        self.0.state.borrow().backend.unavailable_reason(Ability::Rewind)
     }
 }
 

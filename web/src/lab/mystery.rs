@@ -8,7 +8,7 @@ use lab_core::{
 };
 
 use super::{Lab, State};
-use crate::luck::draw;
+use crate::luck::random_index;
 
 /// The latency that a slow network adds in each direction.
 const SLOW_MS: u64 = 700;
@@ -85,7 +85,7 @@ impl Mystery {
 }
 
 impl State {
-    fn mend(&mut self) {
+    fn clear_hidden_fault(&mut self) {
         if let Some(mystery) = self.mystery.take() {
             // Errors are ignored because the user may already have removed the fault.
             let _ = self.backend.act(&Action::Resume { node: mystery.broker });
@@ -99,15 +99,15 @@ impl Lab {
     /// Injects a random fault into a running broker and resumes playback.
     pub fn break_something(&self) {
         let trouble = self.change(|state| {
-            state.mend();
+            state.clear_hidden_fault();
             let view = state.backend.view();
             let running = view.nodes.iter().filter(|node| node.kind != NodeKind::Controller);
             let running: Vec<_> =
                 running.filter(|node| node.process == ProcessState::Alive).map(|node| node.id).collect();
-            let Some(broker) = running.get(draw(running.len())).copied() else {
+            let Some(broker) = running.get(random_index(running.len())).copied() else {
                 return Some("No broker is running. Start one before injecting a fault.");
             };
-            let fault = Fault::ALL[draw(Fault::ALL.len())];
+            let fault = Fault::ALL[random_index(Fault::ALL.len())];
             state.mystery = Some(Mystery { broker, fault, at: state.backend.now(), named: None, missed: None });
             for action in fault.actions(broker, &view) {
                 if state.backend.act(&action).is_err() {
@@ -122,7 +122,7 @@ impl Lab {
             None
         });
         if let Some(why) = trouble {
-            self.say(why);
+            self.notify_error(why);
         }
     }
 

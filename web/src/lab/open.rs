@@ -8,7 +8,7 @@ use super::{Lab, course::Course};
 use crate::{
     backend::{Backend, Live, Sim},
     home,
-    memory::Left,
+    memory::SavedPosition,
     route::SANDBOX,
 };
 
@@ -44,7 +44,7 @@ impl Lab {
                     return (lab, None);
                 }
                 match lab_lessons::lesson(&name).and_then(|lesson| Ok((Sim::lesson(&lesson)?, lesson))) {
-                    Ok((sim, lesson)) => return (Self::take(Backend::Sim(Box::new(sim)), lesson), None),
+                    Ok((sim, lesson)) => return (Self::start_lesson(Backend::Sim(Box::new(sim)), lesson), None),
                     Err(why) => {
                         (sandbox(), Some(format!("This lesson cannot be opened: {why}. Opened the sandbox instead.")))
                     }
@@ -98,8 +98,8 @@ impl Lab {
 
     /// Resumes a lesson at its saved position, unless the lesson has changed since.
     fn resume(name: &str) -> Option<Self> {
-        let (left, lesson) = (Left::load(name)?, lab_lessons::lesson(name).ok()?);
-        let (sim, begin) = Sim::left(&lesson, &left.session)?;
+        let (left, lesson) = (SavedPosition::load(name)?, lab_lessons::lesson(name).ok()?);
+        let (sim, begin) = Sim::resume(&lesson, &left.session)?;
         let backend = Backend::Sim(Box::new(sim));
         let course = Course::resume(lesson, &backend, begin, left);
         let lab = Self::new(backend);
@@ -122,7 +122,12 @@ impl Lab {
             _ if lesson.boss => Self::open(&address),
             Err(why) => (Self::open(&address).0, Some(format!("This step cannot be opened: {why}."))),
             Ok((backend, begin)) => {
-                let course = Course::resume(lesson, &backend, begin, Left { step_name: Some(step), ..Left::default() });
+                let course = Course::resume(
+                    lesson,
+                    &backend,
+                    begin,
+                    SavedPosition { step_name: Some(step), ..SavedPosition::default() },
+                );
                 let lab = Self::new(backend);
                 lab.0.state.borrow_mut().course = Some(course);
                 (lab, None)
@@ -131,7 +136,7 @@ impl Lab {
     }
 
     /// Starts a lesson from the beginning.
-    fn take(backend: Backend, lesson: Lesson) -> Self {
+    fn start_lesson(backend: Backend, lesson: Lesson) -> Self {
         let course = Course::new(lesson, &backend);
         let lab = Self::new(backend);
         lab.0.state.borrow_mut().course = Some(course);
@@ -157,21 +162,21 @@ impl Lab {
 
     fn live_changed(&self) {
         let refused = match &mut self.0.state.borrow_mut().backend {
-            Backend::Live(live) => live.take_refused(),
+            Backend::Live(live) => live.take_rejections(),
             Backend::Sim(_) => Vec::new(),
         };
         for error in refused {
-            self.say(error);
+            self.notify_error(error);
         }
         if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
-            self.say(format!("The lesson cannot run on this cluster: {why}"));
+            self.notify_error(format!("The lesson cannot run on this cluster: {why}"));
         }
         // Coalesce a burst of messages into one render.
         if !self.0.pending.replace(true) {
             let lab = self.clone();
             gloo::timers::callback::Timeout::new(50, move || {
                 lab.0.pending.set(false);
-                lab.change(super::State::run_due_actions).unwrap_or_else(|why| lab.say(why));
+                lab.change(super::State::run_due_actions).unwrap_or_else(|why| lab.notify_error(why));
             })
             .forget();
         }

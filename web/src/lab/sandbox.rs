@@ -46,7 +46,7 @@ impl Lab {
     pub(crate) fn restart_at(&self, address: &str) {
         self.0.state.borrow_mut().kept = None;
         CURRENT.take();
-        run::forget(address);
+        run::remove(address);
         run::set_current(address);
         let location = gloo::utils::window().location();
         if location.hash().is_ok_and(|hash| hash.trim_start_matches('#') == address) {
@@ -79,7 +79,7 @@ impl Lab {
         let in_memory = CURRENT.with_borrow(Clone::clone);
         let in_memory = in_memory.filter(|lab| lab.workspace().address.as_deref() == Some(address));
         let stored = || {
-            let (session, head) = run::kept(address)?;
+            let (session, head) = run::load(address)?;
             let mut sim = Sim::from_link(&session).ok()?;
             sim.restore_head(head);
             Some(Self::of_run(sim, address))
@@ -88,7 +88,7 @@ impl Lab {
     }
 
     fn start_run(address: &str) -> Result<(Self, Option<String>), String> {
-        run::forget(address);
+        run::remove(address);
         let (sim, warning) = match address.split_once('=') {
             Some(("s", link)) => {
                 (Sim::from_link(link).map_err(|error| format!("This link cannot be opened: {error}"))?, None)

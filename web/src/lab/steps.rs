@@ -219,7 +219,7 @@ impl Lab {
             state.resume();
             state.run_due_actions()
         });
-        result.unwrap_or_else(|why| self.say(why));
+        result.unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Performs an offer's semicolon-separated lines and resumes playback.
@@ -236,7 +236,7 @@ impl Lab {
         self.change(State::resume);
         if let Err(why) = self.act(action) {
             self.change(|state| state.playing = was_playing);
-            self.say(why);
+            self.notify_error(why);
         }
     }
 
@@ -258,7 +258,7 @@ impl Lab {
             state.story.clear();
             Ok::<(), String>(())
         });
-        result.unwrap_or_else(|why| self.say(why));
+        result.unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Plays a run of the what-if comparison on the scene, from the lesson's start.
@@ -266,7 +266,7 @@ impl Lab {
         self.back_to_my_run();
         let Some(lesson) = self.lesson() else { return };
         match Sim::session(&Session { cursor: lesson.begins_at, ..session.clone() }) {
-            Err(why) => self.say(format!("This run cannot be shown: {why}")),
+            Err(why) => self.notify_error(format!("This run cannot be shown: {why}")),
             Ok(sim) => self.change(|state| {
                 let backend = std::mem::replace(&mut state.backend, Backend::Sim(Box::new(sim)));
                 state.parked = Some(Parked { backend, run, until: session.cursor });

@@ -6,7 +6,7 @@ use lab_core::{
     view::Action,
 };
 
-use super::{Lab, State, awaited};
+use super::{Lab, State, run_until};
 use crate::{
     backend::Step,
     model,
@@ -15,12 +15,12 @@ use crate::{
 };
 
 /// The maximum number of instants that a step skips to find one with a visible change.
-const PASSED_OVER: usize = 100;
+const MAX_SKIPPED_INSTANTS: usize = 100;
 /// The maximum simulated time skipped while waiting for a tool to finish. The limit is lower during playback.
-const ANSWERED_MS: u64 = 1000;
-const ANSWERED_PLAYING_MS: u64 = 100;
+const TOOL_WAIT_MS: u64 = 1000;
+const TOOL_WAIT_PLAYING_MS: u64 = 100;
 /// An upper bound on the number of events at one instant.
-const AT_ONCE: usize = 200;
+const MAX_EVENTS_PER_INSTANT: usize = 200;
 
 impl State {
     pub(super) fn waiting_speed(&self) -> f64 {
@@ -48,10 +48,10 @@ impl State {
     /// Steps to the next or previous visible event.
     fn step(&mut self, step: Step) -> Option<Event> {
         let mut found = None;
-        for _ in 0..PASSED_OVER {
+        for _ in 0..MAX_SKIPPED_INSTANTS {
             found = self.backend.step(step, self.background);
             let now = self.backend.now();
-            let newest = self.backend.events_since(self.backend.event_count().saturating_sub(AT_ONCE));
+            let newest = self.backend.events_since(self.backend.event_count().saturating_sub(MAX_EVENTS_PER_INSTANT));
             let mut here = newest.iter().filter(|event| event.at == now && !event.kind.is_background());
             if found.is_none() || self.background || here.any(model::is_seen) {
                 break;
@@ -69,7 +69,7 @@ impl Lab {
             return;
         }
         let is_replaying = self.0.state.borrow().is_replaying();
-        if self.run_awaited(if is_replaying { awaited::REPLAY_FRAME_MS } else { awaited::FRAME_MS }) {
+        if self.run_awaited(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
             return;
         }
         let result = self.change(|state| {
@@ -90,13 +90,13 @@ impl Lab {
             let now = state.backend.now();
             if new.iter().any(|event| !event.kind.is_background()) {
                 state.busy_at = now;
-            } else if now.ms_since(state.busy_at) > pace::IDLE_MS && model::is_settled(&state.backend.view()) {
+            } else if now.ms_since(state.busy_at) > pace::IDLE_MS && model::is_quiescent(&state.backend.view()) {
                 // Pause when the cluster is idle, since there is nothing left to watch.
                 (state.playing, state.idle_at) = (false, Some(now));
             }
             result
         });
-        result.unwrap_or_else(|why| self.say(why));
+        result.unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Sets the scene whose hops slow time down, or returns to the pace of the Sandbox's stage.
@@ -112,7 +112,7 @@ impl Lab {
                 return;
             }
             let now = state.backend.now();
-            let most = now.plus_ms(if state.playing { ANSWERED_PLAYING_MS } else { ANSWERED_MS });
+            let most = now.plus_ms(if state.playing { TOOL_WAIT_PLAYING_MS } else { TOOL_WAIT_MS });
             while state.backend.typed().is_some_and(|typed| typed.runs) && state.backend.now() < most {
                 if state.backend.halted().is_some() {
                     return;
@@ -128,7 +128,7 @@ impl Lab {
 
     pub fn play(&self, playing: bool) {
         if let Some(why) = self.no_rewind() {
-            return self.say(why);
+            return self.notify_error(why);
         }
         self.change(|state| {
             // Play cannot resume a halted simulation, so the reason is shown again.
@@ -146,7 +146,7 @@ impl Lab {
 
     pub fn seek(&self, to: Time) {
         if let Some(why) = self.no_rewind() {
-            return self.say(why);
+            return self.notify_error(why);
         }
         self.change(|state| {
             let to = to.min(state.backend.head());
@@ -159,7 +159,7 @@ impl Lab {
 
     pub fn step(&self, step: Step) {
         if let Some(why) = self.no_rewind() {
-            return self.say(why);
+            return self.notify_error(why);
         }
         let found = self.change(|state| {
             state.playing = false;
@@ -171,9 +171,9 @@ impl Lab {
         });
         let halt = self.0.state.borrow().backend.halted();
         if let Some(halt) = halt {
-            self.say(halt);
+            self.notify_error(halt);
         } else if found.is_none() {
-            self.say(match step {
+            self.notify_error(match step {
                 Step::Next | Step::NextInteresting => "Nothing more happens in the next 30 seconds of simulated time.",
                 Step::Previous | Step::PreviousInteresting => "There is no earlier event.",
             });
@@ -207,7 +207,7 @@ impl Lab {
             }
             result
         }) {
-            self.say(error);
+            self.notify_error(error);
         }
     }
 
@@ -218,7 +218,7 @@ impl Lab {
             state.story.clear();
             state.backend.switch(branch)
         }) {
-            self.say(error);
+            self.notify_error(error);
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     lab::{Lab, Snapshot},
     model, pace,
     settings::Settings,
-    ui::{Choose, Dialog},
+    ui::{Dialog, UiAction},
 };
 
 /// Whether the tour describes this cluster: a live one, or the default scenario unless it was shared or has grown.
@@ -42,7 +42,7 @@ pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(boo
         Callback::from(move |open: bool| {
             is_open.set(open);
             if has_tour {
-                choose.dispatch(Choose::Settings(Settings { tour_closed: !open, ..Settings::load() }));
+                choose.dispatch(UiAction::Settings(Settings { tour_closed: !open, ..Settings::load() }));
             }
         })
     };
@@ -97,7 +97,7 @@ pub(super) fn LearnMore() -> Html {
     let choose = use_choose();
     let link = |dialog: Dialog, text: &'static str| {
         let choose = choose.clone();
-        let onclick = Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(dialog))));
+        let onclick = Callback::from(move |_| choose.dispatch(UiAction::Dialog(Some(dialog))));
         html! { <button {onclick}><Icon name="chevron" class="xs" />{ text }</button> }
     };
     html! {

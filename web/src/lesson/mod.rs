@@ -14,7 +14,7 @@ use crate::{
     context::{use_choose, use_lab},
     lab::Snapshot,
     settings::Settings,
-    ui::{Choose, Tab},
+    ui::{Tab, UiAction},
 };
 pub(crate) use guide::use_guide;
 use tour::{STEPS, done, missing_topic, perform};
@@ -56,7 +56,7 @@ fn Tour(props: &LessonProps) -> Html {
     let go = |to: usize| {
         let (choose, settings) = (choose.clone(), props.settings.clone());
         Callback::from(move |_: MouseEvent| {
-            choose.dispatch(Choose::Settings(Settings { tour_step: to.min(STEPS.len() - 1), ..settings.clone() }));
+            choose.dispatch(UiAction::Settings(Settings { tour_step: to.min(STEPS.len() - 1), ..settings.clone() }));
         })
     };
     let act = {

@@ -10,7 +10,7 @@ use lab_core::{
 use crate::{
     lab::{Lab, Snapshot},
     model,
-    ui::{Choose, Tab, UiDispatcher},
+    ui::{Tab, UiAction, UiDispatcher},
 };
 
 pub struct TourStep {
@@ -121,14 +121,14 @@ pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: 
     match step {
         0 | 2 if !live => lab.play(true),
         1 => {
-            lab.wish(&Action::Kill { node: NodeId(1) });
+            lab.act_or_notify(&Action::Kill { node: NodeId(1) });
             if !live {
                 lab.play(true);
             }
         }
-        3 => choose.dispatch(Choose::Tab(Tab::Why)),
+        3 => choose.dispatch(UiAction::Tab(Tab::Why)),
         4 if back => {
-            lab.wish(&Action::Stop { node: NodeId(1) });
+            lab.act_or_notify(&Action::Stop { node: NodeId(1) });
             lab.play(true);
         }
         4 if !live => {
@@ -139,18 +139,20 @@ pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: 
                     lab.play(false);
                     lab.seek(lab_core::seam::Time(at.0.saturating_sub(1000)));
                 }
-                None => lab.say("Nothing has been killed on this branch yet, so there is no kill to rewind to."),
+                None => {
+                    lab.notify_error("Nothing has been killed on this branch yet, so there is no kill to rewind to.")
+                }
             }
         }
         5 => {
             let partitions = lab.view().headline().iter().filter(|h| h.partition.name.topic == "orders").count();
             if partitions > 0 {
-                choose.dispatch(Choose::Large(TopicPartition::new(
+                choose.dispatch(UiAction::Large(TopicPartition::new(
                     "orders",
                     partition_for_key(b"you", partitions) as i32,
                 )));
             }
-            lab.wish(&Action::Produce {
+            lab.act_or_notify(&Action::Produce {
                 producer: None,
                 topic: "orders".into(),
                 partition: None,

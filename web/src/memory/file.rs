@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{CHANGED, Memory, Unreadable, read::paths};
 
 /// The file format version. Other versions are rejected, since misreading them could corrupt existing progress.
-const FORM: u32 = 1;
+const FORMAT_VERSION: u32 = 1;
 
 #[derive(Serialize)]
 struct File {
@@ -23,7 +23,7 @@ struct Mark {
 
 impl Memory {
     pub fn to_file(&self) -> String {
-        let file = File { kafka_lab_progress: FORM, memory: self.clone() };
+        let file = File { kafka_lab_progress: FORMAT_VERSION, memory: self.clone() };
         serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
     }
 
@@ -34,10 +34,10 @@ impl Memory {
             serde_json::from_str(text).map_err(|why| format!("it is not a Kafka Lab progress file ({why})"))?;
         match mark.kafka_lab_progress {
             None => return Err("it is not a Kafka Lab progress file".into()),
-            Some(FORM) => {}
+            Some(FORMAT_VERSION) => {}
             Some(form) => {
                 return Err(format!(
-                    "it has format version {form}, but this page reads version {FORM}: reload the page to update it"
+                    "it has format version {form}, but this page reads version {FORMAT_VERSION}: reload the page to update it"
                 ));
             }
         }
@@ -59,9 +59,9 @@ impl Memory {
             let _ = window.dispatch_event(&changed);
         }
         if unreadable.is_empty() {
-            return Ok(memory.says());
+            return Ok(memory.summary());
         }
-        Ok(format!("{}. Skipped as unreadable or beyond the limits: {}", memory.says(), paths(&unreadable)))
+        Ok(format!("{}. Skipped as unreadable or beyond the limits: {}", memory.summary(), paths(&unreadable)))
     }
 }
 
@@ -70,7 +70,7 @@ mod tests {
     use wasm_bindgen_test::wasm_bindgen_test as test;
 
     use super::*;
-    use crate::memory::{Answer, Left, Taken};
+    use crate::memory::{Answer, LessonProgress, SavedPosition};
 
     fn answer(at_ms: f64) -> Answer {
         let text = |text: &str| text.to_owned();
@@ -78,25 +78,25 @@ mod tests {
         Answer { at_ms, lesson, quiz, concept, level, follow: false, right: true, sure: false }
     }
 
-    fn memory(lesson: &str, taken: Taken, at_ms: f64) -> Memory {
-        let left = Left { at_ms, lesson: lesson.into(), ..Left::default() };
+    fn memory(lesson: &str, taken: LessonProgress, at_ms: f64) -> Memory {
+        let left = SavedPosition { at_ms, lesson: lesson.into(), ..SavedPosition::default() };
         let places = [(lesson.into(), left)].into();
         Memory { lessons: [(lesson.into(), taken)].into(), answers: vec![answer(at_ms)], places, ..Memory::default() }
     }
 
     #[test]
     fn a_file_brings_back_what_was_written() {
-        let memory = memory("keys", Taken { step: 2, passed: true }, 5.0);
+        let memory = memory("keys", LessonProgress { step: 2, passed: true }, 5.0);
         assert_eq!(Memory::from_file(&memory.to_file()), Ok((memory, Vec::new())));
     }
 
     #[test]
     fn what_is_known_here_stays() {
-        let mut here = memory("keys", Taken { step: 3, passed: false }, 9.0);
-        let there = memory("keys", Taken { step: 1, passed: true }, 5.0);
+        let mut here = memory("keys", LessonProgress { step: 3, passed: false }, 9.0);
+        let there = memory("keys", LessonProgress { step: 1, passed: true }, 5.0);
         here.add(there.clone());
         here.add(there);
-        assert_eq!(here.lessons["keys"], Taken { step: 3, passed: true });
+        assert_eq!(here.lessons["keys"], LessonProgress { step: 3, passed: true });
         assert_eq!(here.answers.iter().map(|a| a.at_ms).collect::<Vec<_>>(), [5.0, 9.0]);
         assert_eq!(here.places["keys"].at_ms, 9.0);
     }

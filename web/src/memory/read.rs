@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 
-use super::{Answer, Left, Memory, Sitting, Taken, Unreadable};
+use super::{Answer, LessonProgress, Memory, SavedPosition, Sitting, Unreadable};
 use crate::lenient::{Object, Raw, parse, salvage};
 
 /// The start of the year 2200. Scheduling adds up to a century to a time, and panics near the end of the calendar.
@@ -98,7 +98,7 @@ fn is_valid_time(at_ms: f64) -> bool {
     (0.0..=LATEST_MS).contains(&at_ms)
 }
 
-fn is_valid_taken(taken: &Taken) -> bool {
+fn is_valid_taken(taken: &LessonProgress) -> bool {
     taken.step <= MAX_COUNT
 }
 
@@ -106,7 +106,7 @@ fn is_valid_answer(answer: &Answer) -> bool {
     is_valid_time(answer.at_ms)
 }
 
-fn is_valid_place(left: &Left) -> bool {
+fn is_valid_place(left: &SavedPosition) -> bool {
     is_valid_time(left.at_ms) && left.step <= MAX_COUNT && (0..=MAX_STEPPED).contains(&left.stepped)
 }
 

@@ -15,18 +15,18 @@ use crate::{
 const CURRENT: &str = "kafka-lab.current-run";
 
 /// Stores a session and how far it was played.
-pub fn keep(address: &str, session: &str, head: Time) {
+pub fn save(address: &str, session: &str, head: Time) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
 }
 
 /// The stored session, and how far it was played.
-pub fn kept(address: &str) -> Option<(String, Time)> {
+pub fn load(address: &str) -> Option<(String, Time)> {
     let kept: String = parse(&Storage::Session.get(&key(address))?)?;
     let (head, session) = kept.split_once(' ')?;
     Some((session.into(), Time(head.parse().ok()?)))
 }
 
-pub fn forget(address: &str) {
+pub fn remove(address: &str) {
     Storage::Session.remove(&key(address));
 }
 

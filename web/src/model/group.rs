@@ -24,7 +24,7 @@ pub struct Group {
     pub coordinator: Option<NodeId>,
     pub members: Vec<Member>,
     /// Partitions that are assigned or have a committed offset, but that no member is reading.
-    pub unread: Vec<Share>,
+    pub unread: Vec<PartitionProgress>,
     /// A stopped consumer that could be started to join. Not known for a live cluster.
     pub spare: Option<NodeId>,
 }
@@ -42,14 +42,14 @@ pub struct Member {
     pub processing_ms: u64,
     /// Whether the member is the group leader, which computes the assignment.
     pub leads: bool,
-    pub shares: Vec<Share>,
+    pub shares: Vec<PartitionProgress>,
     /// The member's status text, such as `leaving` or `joined, waiting for the others`.
     pub words: String,
 }
 
 /// A partition that a group reads, and the group's progress in it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Share {
+pub struct PartitionProgress {
     pub partition: TopicPartition,
     /// -1 if unknown.
     pub position: i64,
@@ -60,7 +60,7 @@ pub struct Share {
     pub words: String,
 }
 
-impl Share {
+impl PartitionProgress {
     /// The lag from the committed offset, as Kafka's tools compute it. `None` without a committed offset.
     pub fn lag(&self) -> Option<i64> {
         (self.committed >= 0).then(|| (self.high_watermark - self.committed).max(0))
@@ -73,7 +73,7 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
     let mut ids: Vec<&str> = running.filter_map(|c| c.group_id.as_deref()).collect();
     ids.extend(coordinated.iter().map(|group| group.id.as_str()));
-    ids.sort_by_key(|id| place(view, id));
+    ids.sort_by_key(|id| sort_key(view, id));
     ids.dedup();
     let high_watermarks = view.headline().into_iter().map(|h| (h.partition.name, h.high_watermark)).collect();
     let of = |id| {
@@ -84,7 +84,7 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
 }
 
 /// The sort key of a group: the position of its first consumer, so that a new group does not reorder the others.
-fn place<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
+fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     let first = view.consumers().position(|c| c.group_id.as_deref() == Some(id));
     (first.unwrap_or(usize::MAX), id)
 }
@@ -92,7 +92,7 @@ fn place<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
 /// Returns the id and generation of the first group.
 pub fn first(view: &ClusterView) -> Option<(String, i32)> {
     let groups = view.groups();
-    let first = groups.iter().min_by_key(|group| place(view, &group.id))?;
+    let first = groups.iter().min_by_key(|group| sort_key(view, &group.id))?;
     Some((first.id.clone(), first.generation))
 }
 
@@ -116,7 +116,7 @@ impl Reader<'_> {
         // A running consumer that is not a member yet is shown as joining.
         let known = |c: &&ConsumerView| members.iter().any(|member| member.consumer == Some(c.id));
         let coming = self.view.consumers().filter(mine).filter(|c| c.process != ProcessState::Down && !c.foreign);
-        let coming: Vec<Member> = coming.filter(|c| !known(c)).map(|c| self.coming(c)).collect();
+        let coming: Vec<Member> = coming.filter(|c| !known(c)).map(|c| self.non_member(c)).collect();
         members.extend(coming);
         members.sort_by(|a, b| a.name.cmp(&b.name));
         // Two clients may have the same name.
@@ -141,7 +141,7 @@ impl Reader<'_> {
         let unread = self.unread(&members);
         let shares = members.iter().flat_map(|member| &member.shares).chain(&unread);
         Group {
-            step: self.step(id, state),
+            step: self.rebalance_status(id, state),
             lag: lag(shares),
             unread,
             spare: self.view.consumers().filter(mine).find(|c| c.process == ProcessState::Down).map(|c| c.id),
@@ -179,7 +179,7 @@ impl Reader<'_> {
         let has_not_heard = shares.is_empty() && !member.partitions.is_empty();
         let shares = shares.iter().map(|p| {
             let partition = p.name.clone();
-            let words = if gone { self.unread_words(&partition) } else { String::new() };
+            let words = if gone { self.unread_status(&partition) } else { String::new() };
             self.share(partition, p.position, words)
         });
         let session = || {
@@ -214,7 +214,7 @@ impl Reader<'_> {
     }
 
     /// Builds the member for a running consumer that has not joined yet or has been evicted.
-    fn coming(&self, consumer: &ConsumerView) -> Member {
+    fn non_member(&self, consumer: &ConsumerView) -> Member {
         let out =
             if self.group.is_some() && consumer.process == ProcessState::Alive { "evicted, still reading" } else { "" };
         let share = |p: &lab_core::view::PositionView| self.share(p.name.clone(), p.position, out.into());
@@ -238,9 +238,9 @@ impl Reader<'_> {
         }
     }
 
-    fn share(&self, partition: TopicPartition, position: i64, words: String) -> Share {
+    fn share(&self, partition: TopicPartition, position: i64, words: String) -> PartitionProgress {
         let committed = self.group.and_then(|group| group.committed.iter().find(|(p, _)| *p == partition));
-        Share {
+        PartitionProgress {
             position,
             committed: committed.map_or(-1, |(_, offset)| *offset),
             high_watermark: self.high_watermarks.get(&partition).copied().unwrap_or(-1),
@@ -250,7 +250,7 @@ impl Reader<'_> {
     }
 
     /// Returns the partitions that are assigned or have a committed offset, but that no member is reading.
-    fn unread(&self, members: &[Member]) -> Vec<Share> {
+    fn unread(&self, members: &[Member]) -> Vec<PartitionProgress> {
         let Some(group) = self.group else { return Vec::new() };
         let given = group.members.iter().flat_map(|m| &m.partitions);
         let mut all: BTreeSet<TopicPartition> = given.map(|p| p.name.clone()).collect();
@@ -259,14 +259,14 @@ impl Reader<'_> {
             all.remove(&share.partition);
         }
         let share = |partition: TopicPartition| {
-            let words = self.unread_words(&partition);
+            let words = self.unread_status(&partition);
             self.share(partition, -1, words)
         };
         all.into_iter().map(share).collect()
     }
 
     /// Returns how long a partition has been unread, since it was revoked or its consumer stopped.
-    fn unread_words(&self, partition: &TopicPartition) -> String {
+    fn unread_status(&self, partition: &TopicPartition) -> String {
         let ours = |group: &String, partitions: &[TopicPartition]| {
             self.group.is_none_or(|own| own.id == *group) && partitions.contains(partition)
         };
@@ -286,11 +286,12 @@ impl Reader<'_> {
     }
 
     /// Describes the current phase of a rebalance.
-    fn step(&self, id: &str, state: GroupState) -> String {
-        let begun = || self.began(id).map(|at| format!(", {}", seconds(self.view.at.ms_since(at)))).unwrap_or_default();
+    fn rebalance_status(&self, id: &str, state: GroupState) -> String {
+        let begun =
+            || self.phase_start(id).map(|at| format!(", {}", seconds(self.view.at.ms_since(at)))).unwrap_or_default();
         let Some(group) = self.group else {
             // A group that never started has not needed a coordinator.
-            return self.began(id).map_or_else(String::new, |_| "coordinator unavailable".into());
+            return self.phase_start(id).map_or_else(String::new, |_| "coordinator unavailable".into());
         };
         match state {
             GroupState::PreparingRebalance => {
@@ -313,7 +314,7 @@ impl Reader<'_> {
     }
 
     /// Returns the start time of the group's current phase.
-    fn began(&self, id: &str) -> Option<Time> {
+    fn phase_start(&self, id: &str) -> Option<Time> {
         self.events.iter().rev().find_map(|event| match &event.kind {
             EventKind::RebalanceStarted { group, .. } | EventKind::GenerationBegan { group, .. } if group == id => {
                 Some(event.at)
@@ -324,8 +325,8 @@ impl Reader<'_> {
 }
 
 /// Returns the total lag of the partitions that have a committed offset.
-pub fn lag<'a>(shares: impl IntoIterator<Item = &'a Share>) -> Option<i64> {
-    shares.into_iter().filter_map(Share::lag).reduce(|a, b| a + b)
+pub fn lag<'a>(shares: impl IntoIterator<Item = &'a PartitionProgress>) -> Option<i64> {
+    shares.into_iter().filter_map(PartitionProgress::lag).reduce(|a, b| a + b)
 }
 
 fn ends(kind: &EventKind) -> bool {

@@ -37,14 +37,14 @@ impl Record {
             holders(view, &id),
         ];
         let transaction = record.transaction;
-        lines.extend(transaction_words(transaction).map(str::to_owned));
+        lines.extend(transaction_description(transaction).map(str::to_owned));
         let key = record.key.clone();
         Self { offset: record.offset, epoch: record.epoch, key, transaction, tells: lines.join("\n") }
     }
 }
 
 /// Describes a record's role in a transaction, if it has one.
-pub fn transaction_words(of: InTransaction) -> Option<&'static str> {
+pub fn transaction_description(of: InTransaction) -> Option<&'static str> {
     Some(match of {
         InTransaction::None => return None,
         InTransaction::Open => "its transaction is open",

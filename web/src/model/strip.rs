@@ -5,7 +5,7 @@ use lab_core::{
     view::{ClusterView, Headline, InTransaction, ProcessState, RecordView, ReplicaView},
 };
 
-use super::{Record, brokers, isr_words, key::KeyStyle, reassign};
+use super::{Record, brokers, isr_label, key::KeyStyle, reassign};
 
 /// The most records that any strip draws.
 const MAX_DRAWN: usize = 32;
@@ -93,7 +93,7 @@ pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: u
     let working = view.consumers().filter(|c| c.process != ProcessState::Down).filter_map(|c| c.working_on.as_ref());
     let p = &headline.partition;
     let isr = match role {
-        Role::Leader => isr_words(p),
+        Role::Leader => isr_label(p),
         Role::InSync => "in sync".into(),
         Role::Out if down && leads => "leader, down".into(),
         Role::Out if r.is_leader && !down => "stale leader".into(),

@@ -2,7 +2,7 @@
 
 use lab_core::view::{ProcessState, ProducerView, TransactionPhase, TransactionView};
 
-pub fn phase_words(phase: TransactionPhase) -> &'static str {
+pub fn phase_label(phase: TransactionPhase) -> &'static str {
     match phase {
         TransactionPhase::None => "none open",
         TransactionPhase::Open => "open",
@@ -13,17 +13,17 @@ pub fn phase_words(phase: TransactionPhase) -> &'static str {
 }
 
 /// Returns a label such as `shop: open, epoch 3, producer 0`, or `None` for a non-transactional producer.
-pub fn transactional_words(producer: &ProducerView) -> Option<String> {
+pub fn transactional_label(producer: &ProducerView) -> Option<String> {
     let id = producer.transactional_id.as_ref()?;
     let who = match producer.producer_id {
         ..0 => "no producer id yet".to_owned(),
         known => format!("epoch {}, producer {known}", producer.producer_epoch),
     };
-    let phase = if producer.process == ProcessState::Down { "down" } else { phase_words(producer.transaction) };
+    let phase = if producer.process == ProcessState::Down { "down" } else { phase_label(producer.transaction) };
     Some(format!("{id}: {phase}, {who}"))
 }
 
 /// Returns a label such as `shop Ongoing`.
-pub fn state_words(transaction: &TransactionView) -> String {
+pub fn state_label(transaction: &TransactionView) -> String {
     format!("{} {}", transaction.transactional_id, transaction.state)
 }

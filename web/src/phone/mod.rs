@@ -20,12 +20,12 @@ use crate::{
     model,
     shell::TopBar,
     stage::{
-        Acts, Caption, Editing, Legend, Mirror, ProduceForm, StatusRow, Symbols,
+        Caption, Editing, Legend, Mirror, ProcessButtons, ProduceForm, StatusRow, Symbols,
         groups::{GroupCard, use_groups},
         links, slow_button,
     },
     timeline::TransportButtons,
-    ui::{Choose, Dialog, Sheet, Ui},
+    ui::{Dialog, Sheet, Ui, UiAction},
 };
 use nodes::{Nodes, Quorum};
 use partition::Partition;
@@ -89,8 +89,8 @@ fn clients(view: &ClusterView) -> Html {
         html! {
             <p key={p.id.0} class="small mid sb-client" role="group" aria-label={format!("Producer {}", p.name)}>
                 <Icon name="producer" /><b>{ &p.name }</b>
-                <span style="flex:1;min-width:0">{ model::transactional_words(p).unwrap_or_else(|| counts(p)) }</span>
-                <Acts node={p.id} {kind} process={p.process} narrow=true />
+                <span style="flex:1;min-width:0">{ model::transactional_label(p).unwrap_or_else(|| counts(p)) }</span>
+                <ProcessButtons node={p.id} {kind} process={p.process} narrow=true />
             </p>
         }
     });
@@ -133,7 +133,7 @@ fn More(props: &MoreProps) -> Html {
             lab.switch(branch);
         }
     });
-    let compare = use_click(|| Choose::Dialog(Some(Dialog::Compare)));
+    let compare = use_click(|| UiAction::Dialog(Some(Dialog::Compare)));
     html! {
         <div class="strip-row">
             <button class="btn" aria-pressed={if shown { "true" } else { "false" }} onclick={background}>{ "Background traffic" }</button>
@@ -157,7 +157,7 @@ fn Bottom(props: &PhoneProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let tab = |sheet: Sheet, name: &'static str| {
         let choose = choose.clone();
-        let onclick = Callback::from(move |_| choose.dispatch(Choose::Sheet(sheet)));
+        let onclick = Callback::from(move |_| choose.dispatch(UiAction::Sheet(sheet)));
         let on = ui.sheet == sheet;
         html! { <button role="tab" aria-selected={if on { "true" } else { "false" }} tabindex={if on { "0" } else { "-1" }} {onclick}>{ name }</button> }
     };
@@ -172,7 +172,7 @@ fn Bottom(props: &PhoneProps) -> Html {
     }
     let pull = {
         let (choose, up) = (choose.clone(), !ui.sheet_up);
-        Callback::from(move |_| choose.dispatch(Choose::SheetUp(up)))
+        Callback::from(move |_| choose.dispatch(UiAction::SheetUp(up)))
     };
     html! {
         <section class={classes!("sheet", ui.sheet_up.then_some("up"))} aria-label="Panels">

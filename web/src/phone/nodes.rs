@@ -8,8 +8,8 @@ use yew::prelude::*;
 use crate::{
     model::{self, rack::Rack},
     stage::{
-        Acts, AddBroker, RackGroup,
-        controllers::{HexMark, description, epoch, hex, words},
+        AddBroker, ProcessButtons, RackGroup,
+        controllers::{HexMark, description, epoch, hex, quorum_description},
     },
 };
 
@@ -23,7 +23,7 @@ pub fn Quorum(props: &NodesProps) -> Html {
     let view = &props.view;
     let metadata = view.active_controller().and_then(|n| n.controller.as_ref()).map(|c| c.high_watermark);
     html! {
-        <section class="quorum" role="group" aria-label="Controllers" aria-description={words(view)}>
+        <section class="quorum" role="group" aria-label="Controllers" aria-description={quorum_description(view)}>
             { for model::controllers(view).map(|node| html! { <HexMark key={node.id.0} hex={hex(view, node)} picked=false width=38.0 /> }) }
             <span class="push" data-word="quorum epoch">{ "quorum epoch " }<b>{ epoch(view) }</b></span>
             if let Some(offset) = metadata { <span>{ "meta " }<b>{ offset }</b></span> }
@@ -60,9 +60,9 @@ fn broker(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> Html {
     };
     html! {
         <section key={node.id.0} class={classes!("node", condition)} role="group" aria-label={format!("Broker {}", node.id)}
-            aria-description={model::broker_words(view, node, headlines)} data-node={node.id.to_string()} data-state={condition}>
+            aria-description={model::broker_description(view, node, headlines)} data-node={node.id.to_string()} data-state={condition}>
             <p class="small"><b>{ format!("B{}", node.id) }</b>{ format!(" {condition}{note}") }</p>
-            <span class="acts"><Acts node={node.id} kind="broker" process={node.process} /></span>
+            <span class="acts"><ProcessButtons node={node.id} kind="broker" process={node.process} /></span>
         </section>
     }
 }
@@ -73,7 +73,7 @@ fn controller(view: &ClusterView, node: &NodeView) -> Html {
         <section key={format!("c{}", node.id)} class="node" role="group" aria-label={format!("Controller {}", node.id)}
             aria-description={description(&hex)} data-node={node.id.to_string()} data-state={hex.role}>
             <p class="small"><b>{ format!("C{}", node.id) }</b>{ format!(" {}", hex.role) }</p>
-            <span class="acts"><Acts node={node.id} kind="controller" process={node.process} /></span>
+            <span class="acts"><ProcessButtons node={node.id} kind="controller" process={node.process} /></span>
         </section>
     }
 }

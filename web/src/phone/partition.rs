@@ -13,7 +13,7 @@ use crate::{
     icon::Crown,
     model::{self, Role, Strip},
     stage::{log::Log, move_button, size::Size, strip::LogStrip},
-    ui::{Choose, Selection},
+    ui::{Selection, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -32,7 +32,7 @@ pub fn Partition(props: &PartitionProps) -> Html {
     let name = h.partition.name.clone();
     let pick = {
         let name = name.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Partition(name.clone()))))
+        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Partition(name.clone()))))
     };
     let records = if props.big { Size::PHONE.cells() as usize } else { 0 };
     let under = (h.partition.isr.len() as i32) < h.partition.min_insync_replicas;
@@ -41,7 +41,7 @@ pub fn Partition(props: &PartitionProps) -> Html {
             <header>
                 <button class="pick" onclick={pick} aria-label={format!("Inspect {name}")}>{ name.to_string() }</button>
                 if props.big { <span data-word="leader epoch" class={classes!("badge", if h.partition.leader < 0 { "fault" } else { "lead" })}>{ format!("epoch {}", h.partition.leader_epoch) }</span> }
-                <span class="end"><span data-word="in-sync replicas" class={under.then_some("warn")}>{ model::isr_words(&h.partition) }</span><span data-word="high watermark">{ "HW " }<b>{ if h.high_watermark < 0 { "–".to_owned() } else { h.high_watermark.to_string() } }</b></span></span>
+                <span class="end"><span data-word="in-sync replicas" class={under.then_some("warn")}>{ model::isr_label(&h.partition) }</span><span data-word="high watermark">{ "HW " }<b>{ if h.high_watermark < 0 { "–".to_owned() } else { h.high_watermark.to_string() } }</b></span></span>
             </header>
             { for h.partition.replicas.iter().filter_map(|id| Some(row(view, *id, &model::strip(view, h, *id, records)?, props.big))) }
             if props.big { { props.children.clone() } }

@@ -18,7 +18,7 @@ pub(super) fn Cause(props: &CauseProps) -> Html {
     let chosen = use_state(|| None::<usize>);
     let Question { stem, options, .. } = &props.question;
     let right = chosen.map(|i| options[i].right);
-    let option = |(i, option): (usize, &lab_lessons::quiz::Offer)| {
+    let option = |(i, option): (usize, &lab_lessons::quiz::AnswerOption)| {
         let onchange = {
             let chosen = chosen.clone();
             Callback::from(move |_: Event| chosen.set(Some(i)))

@@ -1,6 +1,6 @@
 //! Single-choice and multiple-choice options.
 
-use lab_lessons::{Kind, quiz::Offer};
+use lab_lessons::{Kind, quiz::AnswerOption};
 use yew::prelude::*;
 
 use super::AnswerProps;
@@ -25,7 +25,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
             <label key={option.name.clone() + &option.text} {class}>
                 <input type={if several { "checkbox" } else { "radio" }} name="answer" checked={chosen} disabled={asked.locked} {onchange} />
                 <span class="what">{ filled(&option.text) }</span>
-                if asked.locked { { reason(option, told(question.kind, option.right, chosen, question.source.is_none())) } }
+                if asked.locked { { reason(option, verdict_label(question.kind, option.right, chosen, question.source.is_none())) } }
             </label>
         }
     });
@@ -38,7 +38,7 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
 }
 
 /// Returns the verdict label of an option. `is_computed` is whether the answer came from a simulation.
-fn told(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
+fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
     match (right, chosen) {
         (true, false) if kind.takes_several() => "Correct, but you did not select it",
         (true, _) if kind.takes_several() => "Correct answer",
@@ -51,6 +51,6 @@ fn told(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static st
 }
 
 /// Renders the verdict label and the explanation below an option, once the answer is locked in.
-pub(super) fn reason(option: &Offer, told: &str) -> Html {
+pub(super) fn reason(option: &AnswerOption, told: &str) -> Html {
     html! { <><span class="verdict">{ told.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
 }

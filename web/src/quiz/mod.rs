@@ -20,13 +20,13 @@ pub use offered::Questions;
 
 use crate::{
     context::{use_choose, use_lab},
-    lab::Asked,
-    ui::Choose,
+    lab::ActiveQuestion,
+    ui::UiAction,
 };
 
 #[derive(Properties, PartialEq)]
 pub struct QuestionFormProps {
-    pub asked: Asked,
+    pub asked: ActiveQuestion,
     /// `Some` if the form also asks for the learner's confidence, as in an interview. Contains the answer once it is
     /// given.
     #[prop_or_default]
@@ -39,7 +39,7 @@ pub struct QuestionFormProps {
 /// The props of every answer component.
 #[derive(Properties, PartialEq)]
 struct AnswerProps {
-    asked: Asked,
+    asked: ActiveQuestion,
     question: Question,
 }
 
@@ -50,7 +50,7 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     let next = use_node_ref();
     use_focus_after(asked.locked && !props.is_framed, &next);
     use_subject(asked);
-    let lock_in = use_seen_once_chosen(asked);
+    let lock_in = use_scroll_to_lock_in(asked);
     let focus = use_focus_soon();
     let question = match &asked.question {
         Ok(question) => question.clone(),
@@ -106,7 +106,7 @@ fn printed_line(line: &str) -> Html {
 
 /// Scrolls "Lock in" into view after a single-choice answer, because a long question can hide it.
 #[hook]
-fn use_seen_once_chosen(asked: &Asked) -> NodeRef {
+fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     let button = use_node_ref();
     let kind = asked.question.as_ref().map(|question| question.kind);
     let chosen = kind.is_ok_and(|kind| matches!(kind, Kind::One | Kind::Stage) && asked.draft.reply(kind).is_some());
@@ -136,11 +136,11 @@ fn use_focus_after(locked: bool, next: &NodeRef) {
 
 /// Enlarges the partition that the question is about.
 #[hook]
-fn use_subject(asked: &Asked) {
+fn use_subject(asked: &ActiveQuestion) {
     let choose = use_choose();
     use_effect_with((asked.about.clone(), asked.name.clone(), asked.of), move |(about, ..)| {
         if let Some(partition) = about {
-            choose.dispatch(Choose::Large(partition.clone()));
+            choose.dispatch(UiAction::Large(partition.clone()));
         }
     });
 }
@@ -230,7 +230,7 @@ fn Sure(props: &SureProps) -> Html {
             <legend>{ "How sure are you?" }</legend>
             { for [(true, "Sure"), (false, "Not sure")].into_iter().map(|(value, name)| {
                 let lab = lab.clone();
-                let onchange = Callback::from(move |_: Event| lab.say_sure(value));
+                let onchange = Callback::from(move |_: Event| lab.set_confidence(value));
                 html! { <label key={name} class="option"><input type="radio" name="sure" checked={props.sure == Some(value)} {onchange} /><span class="what">{ name }</span></label> }
             }) }
         </fieldset>

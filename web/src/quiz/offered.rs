@@ -5,7 +5,7 @@ use yew::prelude::*;
 use super::use_focus_soon;
 use crate::{
     context::use_lab,
-    lab::{Lab, Offered, Waits},
+    lab::{Lab, Offered, QuestionDelay},
 };
 
 /// Asks the question and focuses it, since it may be out of view.
@@ -17,7 +17,7 @@ fn ask(lab: &Lab, name: &str, focus: &Callback<String>) {
 #[derive(Properties, PartialEq)]
 pub(super) struct WaitingProps {
     pub name: String,
-    pub waits: Waits,
+    pub waits: QuestionDelay,
     pub focus: Callback<String>,
 }
 

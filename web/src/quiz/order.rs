@@ -1,6 +1,6 @@
 //! An ordering question. Each event has two buttons that move it, so it works with a mouse, touch and the keyboard.
 
-use lab_lessons::quiz::Offer;
+use lab_lessons::quiz::AnswerOption;
 use yew::prelude::*;
 
 use super::{AnswerProps, choices::reason, use_focus_soon};
@@ -55,7 +55,7 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
 }
 
 /// Renders a move button. At either end of the list it is only `aria-disabled`, so that it can keep the focus.
-fn arrow(option: &Offer, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
+fn arrow(option: &AnswerOption, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {
         <button type="button" class="btn low move" data-move={format!("{}-{way}", option.name)} aria-disabled={(!can).then_some("true")}

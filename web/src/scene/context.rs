@@ -3,7 +3,7 @@
 use std::{cell::OnceCell, collections::BTreeMap};
 
 use lab_core::{
-    goal::Mishap,
+    goal::ProcessingAnomaly,
     id::{NodeId, TopicPartition},
     trace::{Event, EventKind},
     view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
@@ -37,7 +37,7 @@ pub(super) struct Cx<'a> {
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
     /// Records that a group skipped or processed twice.
-    pub mishaps: &'a [Mishap],
+    pub mishaps: &'a [ProcessingAnomaly],
     pub has_motion: bool,
     pub lab: &'a Lab,
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,

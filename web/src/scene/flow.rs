@@ -155,7 +155,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
             <div class={classes!("sc-buffer", cx.lit("buffer"))} data-part="buffer">
                 <small>{ if waiting == 0 { "Buffer: empty".to_owned() } else { format!("Buffer: {}", count(waiting as usize, "record")) } }</small>
                 { for shown }
-                if waiting == 0 { { producers::trouble(&producers) } }
+                if waiting == 0 { { producers::send_errors(&producers) } }
             </div>
         </>
     };

@@ -38,14 +38,14 @@ struct Piece {
 
 /// The positions of segments and records.
 #[derive(Default)]
-struct Shelf {
+struct SegmentLayout {
     pieces: Vec<Piece>,
     /// Record slots by offset, including the next free one.
     slots: BTreeMap<i64, Rect>,
     bottom: f64,
 }
 
-impl Shelf {
+impl SegmentLayout {
     /// Fills lines from left to right. A segment starts a new line unless it fits on the current one.
     fn new(log: &ReplicaView, area: Rect, (width, height): (f64, f64)) -> Self {
         let (line, per_line) =
@@ -92,7 +92,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         cx.height - top - 2.0 * link - header - inset - readers,
     );
     let sizes = [(82.0, 62.0), (60.0, 52.0), (38.0, 34.0), (26.0, 28.0)];
-    let shelves = sizes.into_iter().map(|size| Shelf::new(log, area, size));
+    let shelves = sizes.into_iter().map(|size| SegmentLayout::new(log, area, size));
     let Some(shelf) = shelves.reduce(|larger, smaller| if larger.bottom <= area.bottom() { larger } else { smaller })
     else {
         return 0.0;
@@ -126,7 +126,7 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     row.bottom()
 }
 
-fn consumers(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, frame: Rect, row: Rect) {
+fn consumers(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect, row: Rect) {
     let mut consumers = widgets::consumers_of(cx, &log.name.topic);
     consumers.truncate(cx.pick(4, 3));
     for (index, view) in consumers.iter().enumerate() {
@@ -189,7 +189,7 @@ fn policy(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, card: Rect) {
     );
 }
 
-fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, frame: Rect) {
+fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let hidden =
         log.tail.first().is_some_and(|first| log.tail.len() >= RecordView::KEPT && first.offset > log.log_start_offset);
     let heading = html! {
@@ -247,7 +247,7 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, 
 }
 
 /// The last stable offset and the high watermark, where they are not at the end of the log.
-fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, frame: Rect) {
+fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let stable = ("last-stable-offset", "Last stable offset", log.last_stable_offset, log.high_watermark, false);
     for (part, name, offset, next_limit, is_below) in
         [stable, ("high-watermark", "High watermark", log.high_watermark, log.log_end_offset, true)]
@@ -267,7 +267,7 @@ fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, fr
 }
 
 /// The committed offset of the first group that has one, if the step highlights it.
-fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Shelf, frame: Rect) {
+fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let groups = cx.highlight("committed-offset").map(|_| cx.view.groups()).unwrap_or_default();
     let Some((_, offset)) = groups.iter().flat_map(|group| &group.committed).find(|(name, _)| *name == log.name) else {
         return;

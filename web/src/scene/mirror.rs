@@ -9,7 +9,7 @@ use crate::model;
 
 /// The accessible name and description of a broker's card.
 pub(super) fn broker(cx: &Cx<'_>, node: &NodeView) -> (String, String) {
-    (format!("Broker {}", node.id), model::broker_words(cx.view, node, &cx.headlines))
+    (format!("Broker {}", node.id), model::broker_description(cx.view, node, &cx.headlines))
 }
 
 pub(super) fn mirror(cx: &Cx<'_>, drawn: &[NodeId]) -> Html {
@@ -18,7 +18,7 @@ pub(super) fn mirror(cx: &Cx<'_>, drawn: &[NodeId]) -> Html {
         html! { <section key={name.clone()} role="group" aria-label={name} aria-description={words.clone()}>{ words }</section> }
     });
     let partitions = cx.headlines.iter().map(|h| {
-        let (name, words) = (format!("Partition {}", h.partition.name), model::partition_words(h));
+        let (name, words) = (format!("Partition {}", h.partition.name), model::partition_description(h));
         html! {
             <section key={name.clone()} role="group" aria-label={name} aria-description={words.clone()}
                 data-leader={h.partition.leader.to_string()} data-leader-epoch={h.partition.leader_epoch.to_string()}

@@ -9,7 +9,7 @@ use super::context::Cx;
 const MAX_ROWS: usize = 3;
 
 /// The sends that have failed or are being retried, with the latest error.
-pub(super) fn trouble(producers: &[&ProducerView]) -> Html {
+pub(super) fn send_errors(producers: &[&ProducerView]) -> Html {
     let failed: u64 = producers.iter().map(|producer| producer.failed).sum();
     let is_retrying =
         |producer: &&&ProducerView| producer.batches.iter().any(|it| it.attempts > u32::from(it.in_flight));

@@ -8,7 +8,7 @@ use super::geometry::Rect;
 use crate::{
     context::use_choose,
     model::{RecordId, key::KeyStyle},
-    ui::{Choose, Selection},
+    ui::{Selection, UiAction},
 };
 
 /// Longer keys and values never fit.
@@ -72,7 +72,7 @@ impl Chip {
     }
 
     /// Returns the chip's accessible description.
-    fn words(&self) -> String {
+    fn description(&self) -> String {
         let key = self.key.as_ref().map_or_else(|| "no key".to_owned(), |key| format!("key {key}"));
         let state = match self.look {
             Look::Control => return format!("{} marker", self.value),
@@ -185,8 +185,8 @@ pub(super) fn Placed(props: &PlacedProps) -> Html {
     let Some(id) = id.clone() else {
         return html! { <span {class} {style} data-part={part}>{ chip.content(shape, &key, false) }</span> };
     };
-    let label = format!("Offset {}: {}", id.offset, chip.words());
-    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Select(Selection::Record(id.clone()))));
+    let label = format!("Offset {}: {}", id.offset, chip.description());
+    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Select(Selection::Record(id.clone()))));
     html! {
         <button {class} {style} {onclick} data-part={part} title={label.clone()} tabindex={if *is_tab_stop { "0" } else { "-1" }}>
             <span class="hide">{ label }</span>{ chip.content(shape, &key, true) }

@@ -18,7 +18,7 @@ use crate::{
     lab::Snapshot,
     settings::{Settings, Theme},
     stage::{MoveForm, ProcessingForm},
-    ui::{Choose, Dialog, Ui},
+    ui::{Dialog, Ui, UiAction},
     words,
 };
 
@@ -48,10 +48,10 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
     }
     let ontab = {
         let panel = panel.clone();
-        Callback::from(move |event: KeyboardEvent| keep_inside(&event, &panel))
+        Callback::from(move |event: KeyboardEvent| trap_focus(&event, &panel))
     };
     let Some(dialog) = props.ui.dialog else { return Html::default() };
-    let close = Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Dialog(None)));
+    let close = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dialog(None)));
     let inside = Callback::from(|event: MouseEvent| event.stop_propagation());
     let (title, body) = match dialog {
         Dialog::Build => ("Build a cluster", html! { <Builder seed={props.snapshot.seed.unwrap_or(1)} /> }),
@@ -81,7 +81,7 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
 }
 
 /// Traps the Tab key's focus inside the dialog.
-fn keep_inside(event: &KeyboardEvent, panel: &NodeRef) {
+fn trap_focus(event: &KeyboardEvent, panel: &NodeRef) {
     let stops = panel
         .cast::<HtmlElement>()
         .and_then(|p| p.query_selector_all("button, input, select, textarea, summary, a").ok());
@@ -126,12 +126,12 @@ fn SettingsForm(props: &SettingsProps) -> Html {
         Callback::from(move |event: Event| {
             let mut settings = settings.clone();
             change(&mut settings, event.target_unchecked_into::<HtmlInputElement>().checked());
-            choose.dispatch(Choose::Settings(settings));
+            choose.dispatch(UiAction::Settings(settings));
         })
     };
     let theme = |theme: Theme| {
         let (choose, settings) = (choose.clone(), props.settings.clone());
-        Callback::from(move |_| choose.dispatch(Choose::Settings(Settings { theme, ..settings.clone() })))
+        Callback::from(move |_| choose.dispatch(UiAction::Settings(Settings { theme, ..settings.clone() })))
     };
     html! {
         <>

@@ -11,7 +11,7 @@ use crate::{
     lab::Snapshot,
     model::health::{Health, Level},
     pace,
-    ui::{Choose, Selection, Tab},
+    ui::{Selection, Tab, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -47,8 +47,8 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
     let note = props.note.as_ref().filter(|_| health.level == Level::Healthy);
     let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
     let why = Callback::from(move |_: MouseEvent| {
-        choose.dispatch(Choose::Select(Selection::Partition(partition.clone())));
-        choose.dispatch(Choose::Tab(Tab::Why));
+        choose.dispatch(UiAction::Select(Selection::Partition(partition.clone())));
+        choose.dispatch(UiAction::Tab(Tab::Why));
     });
     html! {
         <div class={classes!("ui-health", class)}>

@@ -3,17 +3,17 @@
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use crate::lab::Said;
+use crate::lab::Notification;
 
 #[derive(Properties, PartialEq)]
 pub struct MessageProps {
-    pub said: Said,
+    pub said: Notification,
     pub dismiss: Callback<MouseEvent>,
 }
 
 #[component]
 pub fn Message(props: &MessageProps) -> Html {
-    let Said { text, is_trouble, link } = &props.said;
+    let Notification { text, is_trouble, link } = &props.said;
     let shown = use_node_ref();
     {
         let shown = shown.clone();

@@ -2,9 +2,9 @@
 
 mod announcer;
 mod dialogs;
-mod elsewhere;
 mod health;
 mod message;
+mod other_tab;
 mod progress;
 mod reset;
 mod topbar;
@@ -12,9 +12,9 @@ mod word;
 
 pub use announcer::Announcer;
 pub use dialogs::Dialogs;
-pub use elsewhere::OneTab;
 pub(crate) use health::HealthLine;
 pub use message::Message;
+pub use other_tab::OneTab;
 pub use topbar::TopBar;
 pub(crate) use topbar::share;
 pub use word::WordCard;

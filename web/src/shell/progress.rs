@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::memory::{Memory, use_memory};
 
 /// Maximum size of an imported file. No browser stores more than this.
-const MOST_BYTES: f64 = 5e6;
+const MAX_BYTES: f64 = 5e6;
 const NAME: &str = "kafka-lab-progress.json";
 
 #[component]
@@ -25,7 +25,7 @@ pub fn Progress() -> Html {
             spawn_local(async move {
                 let name = file.name();
                 let read =
-                    if file.size() > MOST_BYTES { Err("it is larger than 5 MB".into()) } else { read(&file).await };
+                    if file.size() > MAX_BYTES { Err("it is larger than 5 MB".into()) } else { read(&file).await };
                 said.set(Some(match read.and_then(|text| Memory::import(&text)) {
                     Ok(says) => format!("Added. Your progress is now: {says}."),
                     Err(why) => format!("{name} was not imported: {why}. Nothing has changed."),
@@ -42,7 +42,7 @@ pub fn Progress() -> Html {
     html! {
         <>
             <h2>{ "Your progress" }</h2>
-            <p class="small">{ format!("{}. {kept}", memory.says()) }</p>
+            <p class="small">{ format!("{}. {kept}", memory.summary()) }</p>
             if !memory.unreadable.is_empty() {
                 <p class="small">{ "Some stored entries could not be read. The saved file lists them under \"unreadable\"." }</p>
             }

@@ -11,7 +11,7 @@ use crate::{
     lab::{Lab, Snapshot},
     route::Section,
     site::SiteHeader,
-    ui::{Choose, Dialog},
+    ui::{Dialog, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -31,7 +31,7 @@ pub fn TopBar(props: &TopBarProps) -> Html {
     let section = Section::Sandbox;
     let open = |dialog: Dialog| {
         let choose = choose.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Dialog(Some(dialog))))
+        Callback::from(move |_| choose.dispatch(UiAction::Dialog(Some(dialog))))
     };
     let has_run = lab.workspace().address.is_some();
     let primary = html! {
@@ -90,7 +90,7 @@ fn lessons_nav(snapshot: &Snapshot) -> Html {
 pub(crate) fn share(lab: &Lab) {
     let fragment = match lab.share() {
         Ok(fragment) => fragment,
-        Err(why) => return lab.say(why),
+        Err(why) => return lab.notify_error(why),
     };
     let Some(window) = web_sys::window() else { return };
     let page = window.location().href().unwrap_or_default();
@@ -100,7 +100,7 @@ pub(crate) fn share(lab: &Lab) {
         // Outside a secure context, as on plain http from another machine, `navigator.clipboard` is undefined.
         let clipboard = window.navigator().clipboard();
         if !clipboard.is_undefined() && JsFuture::from(clipboard.write_text(&address)).await.is_ok() {
-            lab.tell("Copied a link to this moment. It holds the scenario, the seed and all your actions.");
+            lab.notify("Copied a link to this moment. It holds the scenario, the seed and all your actions.");
         } else {
             lab.show_link(address);
         }

@@ -9,7 +9,7 @@ use yew::prelude::*;
 use crate::{
     context::{use_click, use_lab},
     site::{ArticleList, Chapter, aliases},
-    ui::Choose,
+    ui::UiAction,
 };
 
 /// The card's width, which must match the stylesheet.
@@ -18,7 +18,7 @@ const WIDTH: f64 = 280.0;
 const HEIGHT: f64 = 130.0;
 
 #[derive(Clone, PartialEq)]
-struct Explained {
+struct Tooltip {
     name: AttrValue,
     /// The term's aliases.
     also: AttrValue,
@@ -28,7 +28,7 @@ struct Explained {
 
 #[component]
 pub fn WordCard() -> Html {
-    let explained = use_state_eq(|| None::<Explained>);
+    let explained = use_state_eq(|| None::<Tooltip>);
     {
         let set = explained.setter();
         use_effect_with((), move |()| {
@@ -39,7 +39,7 @@ pub fn WordCard() -> Html {
                     let is_escape = event.dyn_ref::<KeyboardEvent>().is_some_and(|event| event.key() == "Escape");
                     // Other keys leave the card open, so that the user can keep stepping while reading.
                     if is_escape || event.type_() != "keydown" {
-                        set.set(if is_escape { None } else { at(event) });
+                        set.set(if is_escape { None } else { tooltip_for(event) });
                     }
                 })
             };
@@ -59,7 +59,7 @@ pub fn WordCard() -> Html {
 
 /// Returns the tooltip for the event's target, with its position: a glossary term, or the element's own `data-tells`
 /// text.
-fn at(event: &Event) -> Option<Explained> {
+fn tooltip_for(event: &Event) -> Option<Tooltip> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {
         Some(text) => {
@@ -81,7 +81,7 @@ fn at(event: &Event) -> Option<Explained> {
     } else {
         format!("bottom:{:.0}px", height - place.top() + 4.0)
     };
-    Some(Explained { name, also, means, style: format!("left:{left:.0}px;{upright}").into() })
+    Some(Tooltip { name, also, means, style: format!("left:{left:.0}px;{upright}").into() })
 }
 
 /// The body of the glossary dialog: every term in alphabetical order, or only those on the stage.
@@ -98,7 +98,7 @@ pub fn Glossary() -> Html {
         move |_: Event| is_limited.set(!*is_limited)
     });
     // A link to the lesson that is already open changes no address, so it has to close the dialog itself.
-    let on_follow = use_click(|| Choose::Dialog(None));
+    let on_follow = use_click(|| UiAction::Dialog(None));
     html! {
         <>
             if !drawn.is_empty() {

@@ -4,7 +4,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::search::SearchField;
-use crate::{context::Handles, icon::Glyph, route::Section, settings::Settings, ui::Choose};
+use crate::{context::Handles, icon::Glyph, route::Section, settings::Settings, ui::UiAction};
 
 const LINKS: [(Section, &str, &str); 4] = [
     (Section::Course, "Course", "#course"),
@@ -69,7 +69,7 @@ fn ThemeButton() -> Html {
         settings.store();
         settings.apply();
         if let Some(handles) = &handles {
-            handles.choose.dispatch(Choose::Settings(settings));
+            handles.choose.dispatch(UiAction::Settings(settings));
         }
         redraw.force_update();
     });

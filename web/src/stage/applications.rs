@@ -4,7 +4,7 @@
 use lab_core::view::{ApplicationView, ProcessState};
 use yew::prelude::*;
 
-use super::Acts;
+use super::ProcessButtons;
 use crate::{icon::Icon, model};
 
 /// Height of an application's card, including the gap above it.
@@ -19,9 +19,9 @@ pub struct ApplicationProps {
 pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     let a = &props.application;
     let name = &a.consumer.name;
-    let phase = model::phase_words(a.producer.transaction);
+    let phase = model::phase_label(a.producer.transaction);
     let is_fenced = a.producer.transaction == lab_core::view::TransactionPhase::Fenced;
-    let who = model::transactional_words(&a.producer).unwrap_or_else(|| "no transactions".into());
+    let who = model::transactional_label(&a.producer).unwrap_or_else(|| "no transactions".into());
     let promise = if a.exactly_once { "exactly once" } else { "at least once" };
     let ends = format!("this run: {} committed, {} aborted", a.committed, a.aborted);
     let payments = effects(a);
@@ -35,7 +35,7 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
                 <span class="badge line" data-word="exactly once">{ promise }</span>
                 if a.exactly_once { <span class={classes!("badge", if is_fenced { "fault" } else { "line" })} data-word={if is_fenced { "fenced" } else { "transaction" }}>{ phase }</span> }
                 if down { <span class="badge fault">{ "DOWN" }</span> }
-                <span class="push"></span><Acts node={a.consumer.id} kind="application" process={a.consumer.process} narrow=true />
+                <span class="push"></span><ProcessButtons node={a.consumer.id} kind="application" process={a.consumer.process} narrow=true />
             </header>
             <p class="micro dim fact"><span data-word="transactional id" title={who.clone()}>{ &who }</span><span class="push">{ ends }</span></p>
             <p class="micro fact" data-word="outside effect" title="Kafka's transactions cover only Kafka: an external side effect is repeated when the application reprocesses a record">{ payments }</p>

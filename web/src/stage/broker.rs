@@ -11,7 +11,7 @@ use lab_core::{
 use yew::prelude::*;
 
 use super::{
-    Acts,
+    ProcessButtons,
     edit::use_editing,
     geometry::Density,
     log::Log,
@@ -24,7 +24,7 @@ use crate::{
     icon::{Crown, Icon},
     lab::Lab,
     model::{self, Condition, Role, Strip},
-    ui::{Choose, Layout, Selection, UiDispatcher},
+    ui::{Layout, Selection, UiAction, UiDispatcher},
 };
 
 /// The data needed to render a broker.
@@ -63,7 +63,7 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
         process: node.process,
         condition,
         fenced: model::fenced(view, node.id),
-        description: model::broker_words(view, node, headlines),
+        description: model::broker_description(view, node, headlines),
         more: held.saturating_sub(strips.len()),
         strips,
         picked_partition: shown.picked.clone(),
@@ -73,8 +73,8 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
         unfolded: shown.unfolded,
         flat: shown.flat,
         coordinates: model::group::coordinated_by(view, node.id),
-        transactions: node.broker.iter().flat_map(|broker| &broker.transactions).map(model::state_words).collect(),
-        foot: if foot.is_empty() { standing(node, headlines) } else { foot },
+        transactions: node.broker.iter().flat_map(|broker| &broker.transactions).map(model::state_label).collect(),
+        foot: if foot.is_empty() { healthy_footer(node, headlines) } else { foot },
     }
 }
 
@@ -105,10 +105,10 @@ impl Shown {
 }
 
 /// Maximum number of partitions on a card. More are shown in the Fleet matrix.
-pub const MOST: usize = 12;
+pub const MAX_PARTITIONS: usize = 12;
 
 /// Returns a healthy broker's footer: its delayed Produce requests, or else how many partitions it leads.
-fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
+fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
     let mut waiting = broker.parked.iter().filter(|parked| parked.starts_with("Produce"));
@@ -125,11 +125,11 @@ fn standing(node: &NodeView, headlines: &[Headline]) -> AttrValue {
 }
 
 /// Returns the footer of each unhealthy broker, built from the events, such as "killed 12.431, fenced 20.904".
-pub fn feet(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
+pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
     let unwell = model::brokers(view).filter(|(node, _)| model::condition(view, node) != Condition::Alive);
     lab.story(|story| {
         let words = |id: NodeId| {
-            let befell = story.befell(id, now);
+            let befell = story.outage_cause(id, now);
             let fenced = story.until(now).iter().rev().find(|event| {
                 matches!(event.kind, EventKind::BrokerFenced { broker, .. } if broker == id)
                     && befell.is_none_or(|befell| befell.at <= event.at)
@@ -166,7 +166,7 @@ pub fn Broker(props: &BrokerProps) -> Html {
     let card = &props.card;
     let pick = {
         let (choose, id) = (choose.clone(), card.id);
-        Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Node(id))))
+        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Node(id))))
     };
     let (style, is_narrow, can_move) = (props.style.clone(), props.is_narrow, use_editing().moves_replicas);
     let class = classes!(
@@ -182,9 +182,9 @@ pub fn Broker(props: &BrokerProps) -> Html {
             <header>
                 { ring(card.condition) }
                 <button class="name" onclick={pick} aria-label={format!("Inspect broker {}", card.id)}>{ format!("Broker {}", card.id) }</button>
-                { sign(card) }
+                { state_badges(card) }
                 <span class="end">
-                    if card.process != ProcessState::Down { <Acts node={card.id} kind="broker" process={card.process} narrow={card.fenced} /> }
+                    if card.process != ProcessState::Down { <ProcessButtons node={card.id} kind="broker" process={card.process} narrow={card.fenced} /> }
                 </span>
             </header>
             <div role="group" aria-label={format!("Replicas on broker {}", card.id)} data-roving="vertical">
@@ -210,7 +210,7 @@ pub fn Broker(props: &BrokerProps) -> Html {
                 }
                 { more(card, &choose) }
                 if card.process == ProcessState::Down {
-                    <span class="push"><Acts node={card.id} kind="broker" process={card.process} /></span>
+                    <span class="push"><ProcessButtons node={card.id} kind="broker" process={card.process} /></span>
                 }
             </div>
         </section>
@@ -231,10 +231,10 @@ fn more(card: &Card, choose: &UiDispatcher) -> Html {
     if card.more == 0 && !card.unfolded {
         return Html::default();
     }
-    let in_matrix = card.more + card.strips.len() > MOST;
+    let in_matrix = card.more + card.strips.len() > MAX_PARTITIONS;
     let (choose, unfolded) = (choose.clone(), card.unfolded);
     let onclick = Callback::from(move |_| {
-        choose.dispatch(if in_matrix { Choose::Layout(Layout::Fleet) } else { Choose::Unfold(!unfolded) });
+        choose.dispatch(if in_matrix { UiAction::Layout(Layout::Fleet) } else { UiAction::Unfold(!unfolded) });
     });
     let (mark, name) = match card.more {
         0 => ("−".to_owned(), format!("Show fewer partitions of broker {}", card.id)),
@@ -267,7 +267,7 @@ pub fn ring(condition: Condition) -> Html {
 }
 
 /// Renders the state as text badges, so that no state is conveyed by colour or pattern alone.
-fn sign(card: &Card) -> Html {
+fn state_badges(card: &Card) -> Html {
     html! {
         <>
             { match card.condition {
@@ -299,7 +299,7 @@ fn Replica(props: &ReplicaProps) -> Html {
     let strip = &props.strip;
     let onclick = {
         let (choose, partition) = (choose.clone(), strip.partition.clone());
-        Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Partition(partition.clone()))))
+        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Partition(partition.clone()))))
     };
     let name: Rc<str> = strip.partition.to_string().into();
     let class = classes!(

@@ -10,7 +10,7 @@ use crate::{
     context::{use_choose, use_lab},
     lab::Snapshot,
     model,
-    ui::Choose,
+    ui::UiAction,
 };
 
 #[derive(Properties, PartialEq)]
@@ -28,11 +28,11 @@ pub fn Caption(props: &CaptionProps) -> Html {
     let view = &props.snapshot.view;
     let tells = |event: &Event| event.at >= props.snapshot.acts_from || !event.kind.is_action();
     let event = lab.story(|story| story.caption(props.snapshot.now, tells).cloned());
-    let forgotten = lab.story(|story| story.has_forgotten(props.snapshot.now));
+    let forgotten = lab.story(|story| story.is_pruned_until(props.snapshot.now));
     let words = event.map(|event| {
         let why = {
             let id = event.id;
-            Callback::from(move |_| choose.dispatch(Choose::Why(id)))
+            Callback::from(move |_| choose.dispatch(UiAction::Why(id)))
         };
         let chip = match &event.kind {
             EventKind::Sent(frame) => html! {
@@ -55,7 +55,7 @@ pub fn Caption(props: &CaptionProps) -> Html {
         };
         html! {
             <>
-                <span class="words" role="status"><b>{ "Requested: " }</b>{ model::together(&props.snapshot.waits) }{ ". This completes when the simulation runs." }</span>
+                <span class="words" role="status"><b>{ "Requested: " }</b>{ model::summarize(&props.snapshot.waits) }{ ". This completes when the simulation runs." }</span>
                 <button class="btn low" onclick={run}>{ "Run simulation" }</button>
             </>
         }

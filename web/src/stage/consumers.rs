@@ -6,7 +6,7 @@ use lab_core::{
 };
 use yew::prelude::*;
 
-use super::{Acts, geometry::CLIENTS_HEIGHT, slow_button};
+use super::{ProcessButtons, geometry::CLIENTS_HEIGHT, slow_button};
 use crate::{context::use_lab, icon::Icon};
 
 #[derive(Properties, PartialEq)]
@@ -62,7 +62,7 @@ fn Another(props: &AnotherProps) -> Html {
         return Html::default();
     }
     let like = props.like;
-    let onclick = Callback::from(move |_: MouseEvent| lab.wish(&Action::AnotherConsumer { like }));
+    let onclick = Callback::from(move |_: MouseEvent| lab.act_or_notify(&Action::AnotherConsumer { like }));
     html! {
         <button class="act" {onclick} aria-label="Add a consumer" title="Start another consumer of the same partitions"><Icon name="plus" class="s" /></button>
     }
@@ -73,7 +73,7 @@ fn rows(consumer: &ConsumerView) -> Html {
         html! {
             <tr key={p.name.to_string()}>
                 <td style="width:52px">if i == 0 { <span class="who"><Icon name="consumer" />{ &consumer.name }{ slow_button(consumer) }
-                    if consumer.process == ProcessState::Down { <Acts node={consumer.id} kind="consumer" process={consumer.process} /> }</span> }</td>
+                    if consumer.process == ProcessState::Down { <ProcessButtons node={consumer.id} kind="consumer" process={consumer.process} /> }</span> }</td>
                 <td class="n">if i == 0 { { consumer.read } }</td>
                 <td style="padding-left:10px;white-space:nowrap">{ p.name.to_string() }</td>
                 <td class="n" data-word="position">{ p.position }</td>

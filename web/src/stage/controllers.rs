@@ -10,14 +10,14 @@ use lab_core::{
 use yew::prelude::*;
 
 use super::{
-    Acts,
+    ProcessButtons,
     geometry::{CONTROLLERS_HEIGHT, TOP},
     metadata::MetadataLog,
 };
 use crate::{
     context::use_choose,
     model,
-    ui::{Choose, Selection},
+    ui::{Selection, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -34,11 +34,11 @@ pub fn Controllers(props: &ControllersProps) -> Html {
     let style = format!("left:0;top:{TOP}px;width:{}px;height:{CONTROLLERS_HEIGHT}px", props.width);
     let log_left = super::geometry::HEX_LEFT + super::geometry::HEX_PITCH * voters.max(3) as f64 + 12.0;
     html! {
-        <section class="card" role="group" aria-label="Controllers" aria-description={words(view)} {style}>
+        <section class="card" role="group" aria-label="Controllers" aria-description={quorum_description(view)} {style}>
             <div style="position:absolute;left:14px;top:10px;width:122px">
                 <h3 data-word="controller">{ "Controllers" }</h3>
                 <p class="small mid" style="margin-top:3px" data-word="quorum epoch">{ "quorum epoch " }<b style="color:var(--ink)">{ epoch(view) }</b></p>
-                if let Some(cut) = apart(view) { <p class="micro warn" title="These controllers cannot reach each other">{ cut }</p> } else { <p class="micro dim">{ standing(view) }</p> }
+                if let Some(cut) = cut_links(view) { <p class="micro warn" title="These controllers cannot reach each other">{ cut }</p> } else { <p class="micro dim">{ quorum_status(view) }</p> }
             </div>
             <div class="hexes">
                 { for model::controllers(view).map(|node| html! {
@@ -56,14 +56,14 @@ pub fn epoch(view: &ClusterView) -> i32 {
 }
 
 /// Lists the cut links between voters, such as `cut: 102–104`, because their lines are hidden behind the cards.
-fn apart(view: &ClusterView) -> Option<String> {
+fn cut_links(view: &ClusterView) -> Option<String> {
     let is_voter = |id| model::controllers(view).any(|node| node.id == id);
     let cut = view.links.iter().filter(|link| link.cut && is_voter(link.a) && is_voter(link.b));
     let pairs: Vec<String> = cut.map(|link| format!("{}–{}", link.a, link.b)).collect();
     (!pairs.is_empty()).then(|| format!("cut: {}", pairs.join(", ")))
 }
 
-fn standing(view: &ClusterView) -> String {
+fn quorum_status(view: &ClusterView) -> String {
     let up = model::controllers(view).filter(|n| n.process == ProcessState::Alive).count();
     let all = model::controllers(view).count();
     match view.active_controller().filter(|n| n.process == ProcessState::Alive) {
@@ -74,11 +74,11 @@ fn standing(view: &ClusterView) -> String {
     }
 }
 
-pub fn words(view: &ClusterView) -> String {
+pub fn quorum_description(view: &ClusterView) -> String {
     let active = view.active_controller().filter(|n| n.process == ProcessState::Alive);
     let active = active.map_or_else(|| "no active controller".into(), |n| format!("active controller {}", n.id));
-    let cut = apart(view).map_or_else(String::new, |cut| format!(", {cut}"));
-    format!("{active}, quorum epoch {}, {}{cut}", epoch(view), standing(view))
+    let cut = cut_links(view).map_or_else(String::new, |cut| format!(", {cut}"));
+    format!("{active}, quorum epoch {}, {}{cut}", epoch(view), quorum_status(view))
 }
 
 /// The data needed to render a controller.
@@ -119,7 +119,7 @@ fn Hex(props: &HexProps) -> Html {
     let hex = &props.hex;
     let pick = {
         let id = hex.id;
-        Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Node(id))))
+        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Node(id))))
     };
     html! {
         <div class="hexnode" role="group" aria-label={format!("Controller {}", hex.id)} aria-description={description(hex)}
@@ -127,7 +127,7 @@ fn Hex(props: &HexProps) -> Html {
             <HexMark hex={hex.clone()} picked={props.picked} width=44.0 />
             <button class="pick" onclick={pick} aria-label={format!("Inspect controller {}", hex.id)} />
             <span class="role" aria-hidden="true">{ hex.role }</span>
-            <span class="acts"><Acts node={hex.id} kind="controller" process={hex.process} /></span>
+            <span class="acts"><ProcessButtons node={hex.id} kind="controller" process={hex.process} /></span>
         </div>
     }
 }

@@ -13,7 +13,7 @@ use crate::{
     icon::Icon,
     lab::Snapshot,
     model,
-    ui::{Choose, Dialog, Layout},
+    ui::{Dialog, Layout, UiAction},
 };
 
 /// The most brokers that the Brokers layout shows without scrolling on a 1440 px screen.
@@ -55,10 +55,10 @@ pub(crate) fn AddBroker(props: &AddBrokerProps) -> Html {
     let action = Action::AddBroker { rack: props.rack.clone() };
     let onclick = Callback::from(move |_: MouseEvent| {
         if let Err(error) = lab.act(&action) {
-            return lab.say(error);
+            return lab.notify_error(error);
         }
         if model::brokers(&lab.view()).count() > MAX_BROKER_CARDS {
-            choose.dispatch(Choose::Layout(Layout::Fleet));
+            choose.dispatch(UiAction::Layout(Layout::Fleet));
         }
         // The broker registers with the controller only while time runs.
         lab.play(true);
@@ -86,7 +86,7 @@ pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
     if !use_editing().changes_simulation {
         return Html::default();
     }
-    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Dialog(Some(Dialog::Slow(consumer)))));
+    let onclick = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dialog(Some(Dialog::Slow(consumer)))));
     let title = format!("Processing time: {} ms per record", props.processing_ms);
     html! {
         <button class={classes!("act", "sb-slow", (props.processing_ms > 0).then_some("is-slow"))} aria-haspopup="dialog"
@@ -119,8 +119,8 @@ pub(crate) fn ProcessingForm(props: &ProcessingFormProps) -> Html {
             // The browser has already checked that the value is a whole number within the limits.
             let Some(ms) = field.cast::<HtmlInputElement>().map(|field| field.value_as_number() as u64) else { return };
             match lab.act(&Action::TellConsumer { consumer, command: ConsumerCommand::Processing { ms } }) {
-                Ok(()) => choose.dispatch(Choose::Dialog(None)),
-                Err(error) => lab.say(error),
+                Ok(()) => choose.dispatch(UiAction::Dialog(None)),
+                Err(error) => lab.notify_error(error),
             }
         })
     };

@@ -10,7 +10,7 @@ use lab_core::{
 use yew::prelude::*;
 
 use super::{
-    Acts,
+    ProcessButtons,
     broker::ring,
     consumers::lag,
     edit::{Editing, use_editing},
@@ -28,11 +28,11 @@ use crate::{
     lab::Snapshot,
     model::{
         self, Condition, Role,
-        group::{Group, Share},
+        group::{Group, PartitionProgress},
         rack::Rack,
         reassign,
     },
-    ui::{Choose, Selection, Ui},
+    ui::{Selection, Ui, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -121,7 +121,7 @@ pub fn Fleet(props: &FleetProps) -> Html {
             { links(view) }
             <section class="card" style="padding:8px 12px 10px">
                 <div class="matrix" role="group" aria-label="Replicas: one row per broker, one column per partition" data-roving="grid">
-                    <Heads names={names.clone()} {picked} short={short(view, &headlines)} />
+                    <Heads names={names.clone()} {picked} short={severities(view, &headlines)} />
                     { for racks.iter().map(rack) }
                     { lags(view, &groups, &names) }
                 </div>
@@ -166,7 +166,7 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
             process: node.process,
             condition: model::condition(view, node),
             fenced: model::fenced(view, node.id),
-            description: model::broker_words(view, node, headlines),
+            description: model::broker_description(view, node, headlines),
             leads: headlines.iter().filter(|h| h.partition.leader == node.id.0).count(),
             holds: cells.iter().flatten().count(),
             cells,
@@ -178,7 +178,7 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
 
 /// Returns each partition's severity: 0 if healthy, 1 if under-replicated, and 2 if below the minimum ISR or without a
 /// live leader.
-fn short(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
+fn severities(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
     let lives = |leader| view.node(NodeId(leader)).is_some_and(|node| node.process != ProcessState::Down);
     let degree = |h: &Headline| {
         let p = &h.partition;
@@ -196,7 +196,7 @@ struct HeadsProps {
 }
 
 /// Whether this column starts a new topic.
-fn begins(names: &[TopicPartition], column: usize) -> bool {
+fn starts_topic(names: &[TopicPartition], column: usize) -> bool {
     column > 0 && names[column - 1].topic != names[column].topic
 }
 
@@ -214,7 +214,7 @@ fn Heads(props: &HeadsProps) -> Html {
         <div class="line heads">
             <span class="who dim">{ "partition" }</span>
             { for props.names.iter().zip(&props.short).enumerate().map(|(i, (name, short))| {
-                let class = classes!("cell", (props.picked == Some(i)).then_some("picked"), begins(&props.names, i).then_some("begins"));
+                let class = classes!("cell", (props.picked == Some(i)).then_some("picked"), starts_topic(&props.names, i).then_some("begins"));
                 html! { <span key={i} {class}>{ name.partition }{ match short { 0 => "", 1 => "▾", _ => "!" } }</span> }
             }) }
         </div>
@@ -237,18 +237,18 @@ fn Row(props: &RowProps) -> Html {
     let (line, editing) = (&props.line, use_editing());
     let pick = {
         let (choose, id) = (choose.clone(), line.id);
-        Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Select(Selection::Node(id))))
+        Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Select(Selection::Node(id))))
     };
     let condition = line.condition.word();
     let cells = line.cells.iter().enumerate().map(|(i, cell)| {
-        let picked = classes!((props.picked == Some(i)).then_some("picked"), begins(&props.names, i).then_some("begins"));
+        let picked = classes!((props.picked == Some(i)).then_some("picked"), starts_topic(&props.names, i).then_some("begins"));
         let Some(cell) = cell else { return html! { <span key={i} class={classes!("cell", "none", picked)}></span> } };
         let name = props.names[i].clone();
         let label = format!("{name} on broker {}, {}", line.id, cell.word());
         let handle = (editing.moves_replicas && props.movable[i]).then(|| name.to_string());
         let (choose, row) = (choose.clone(), line.row);
         let onclick = Callback::from(move |_: MouseEvent| {
-            choose.dispatch(Choose::Select(Selection::Partition(name.clone())));
+            choose.dispatch(UiAction::Select(Selection::Partition(name.clone())));
         });
         // The first cell is the matrix's only tab stop. Arrow keys reach the others.
         let tabindex = if row == 0 && line.cells[..i].iter().all(Option::is_none) { "0" } else { "-1" };
@@ -266,7 +266,7 @@ fn Row(props: &RowProps) -> Html {
                 if line.fenced { <span class="badge line">{ "FENCED" }</span> }
                 else if line.condition != Condition::Alive { <span class="badge fault">{ condition.to_uppercase() }</span> }
                 <span class="push"></span>
-                <Acts node={line.id} kind="broker" process={line.process} />
+                <ProcessButtons node={line.id} kind="broker" process={line.process} />
             </span>
             { for cells }
             <span class="micro dim count">{ if line.holds == 0 { "no replicas".to_owned() } else { format!("leads {} of {}", line.leads, line.holds) } }</span>
@@ -282,7 +282,7 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
         let alone = alone.iter().flat_map(|c| &c.positions);
         let alone = alone.filter(|p| p.name == *name).map(lag);
         let read = groups.iter().flat_map(|g| g.members.iter().flat_map(|m| &m.shares).chain(&g.unread));
-        alone.chain(read.filter(|share| share.partition == *name).filter_map(Share::lag)).sum()
+        alone.chain(read.filter(|share| share.partition == *name).filter_map(PartitionProgress::lag)).sum()
     };
     let lags: Vec<i64> = names.iter().map(of).collect();
     let most = lags.iter().copied().max().unwrap_or(0).max(10) as f64;
@@ -292,7 +292,7 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
             <span class="who dim">{ format!("consumer lag {total}") }</span>
             { for lags.iter().enumerate().map(|(i, lag)| {
                 let height = (*lag as f64 / most * 20.0).ceil();
-                html! { <span key={i} class={classes!("cell", begins(names, i).then_some("begins"))}><i style={format!("height:{height}px")}></i></span> }
+                html! { <span key={i} class={classes!("cell", starts_topic(names, i).then_some("begins"))}><i style={format!("height:{height}px")}></i></span> }
             }) }
         </div>
     }
@@ -333,7 +333,7 @@ fn strips(view: &ClusterView, h: &Headline, editing: Editing) -> Html {
     html! {
         <section class="card" style="padding-bottom:6px">
             <div class="row"><h3>{ h.partition.name.to_string() }</h3>
-                <span class="micro dim push">{ format!("{}, epoch {}", model::isr_words(&h.partition), h.partition.leader_epoch) }</span></div>
+                <span class="micro dim push">{ format!("{}, epoch {}", model::isr_label(&h.partition), h.partition.leader_epoch) }</span></div>
             { for strips.map(|strip| html! {
                 <div key={strip.broker.0} class="rowed micro" data-node={strip.broker.to_string()} data-replica={drag_handle(&strip, editing)}>
                     <b>{ format!("broker {}", strip.broker) }</b><span class="mark">if strip.role == Role::Leader { <Crown /> }</span>

@@ -13,7 +13,7 @@ use super::{
     chip::Chip,
     geometry::{BROKERS_TOP, Geometry, Lane, path},
 };
-use crate::{context::use_choose, settings::less_motion, ui::Choose};
+use crate::{context::use_choose, settings::less_motion, ui::UiAction};
 
 /// Distance from the centre of a chip to its label. All lengths in this file are in pixels.
 const BESIDE: f64 = 24.0;
@@ -25,7 +25,7 @@ const CHIP: (f64, f64) = (26.0, 14.0);
 const BEFORE_CUT: f64 = 0.3;
 
 /// Maximum number of messages drawn. Above it, the newest of each kind represents all on its lane.
-const MOST: usize = 24;
+const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
 pub struct FlightsProps {
@@ -49,14 +49,14 @@ pub fn Flights(props: &FlightsProps) -> Html {
     let followed = flies.or(newest.map(|(_, event)| event));
     let hot = |frame: &FrameView| followed == Some(frame.event);
     let ways = shown.iter().map(|(frame, lane)| {
-        let (_, passed) = lane.at(share(frame, &props.view));
+        let (_, passed) = lane.at(progress(frame, &props.view));
         html! { <path class={classes!("lane", "gone", hot(frame).then_some("hot"))} d={path(&passed)} /> }
     });
-    let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(share(frame, &props.view)).0).collect();
+    let places: Vec<(f64, f64)> = shown.iter().map(|(frame, lane)| lane.at(progress(frame, &props.view)).0).collect();
     let seen = uncovered(&places, shown.iter().position(|(frame, _)| hot(frame)));
     let pick = |frame: &FrameView| {
         let (choose, event) = (choose.clone(), frame.event);
-        Callback::from(move |_| choose.dispatch(Choose::Frame(event)))
+        Callback::from(move |_| choose.dispatch(UiAction::Frame(event)))
     };
     let covered = (0..shown.len()).filter(|at| !seen.contains(at)).map(|at| {
         let (facts, (x, y)) = (&shown[at].0.facts, places[at]);
@@ -67,7 +67,7 @@ pub fn Flights(props: &FlightsProps) -> Html {
         let facts = &frame.facts;
         // There is no space for a label between controllers, so only the caption shows it.
         let words = (hot(frame) && y > BROKERS_TOP).then(|| short(&facts.label)).and_then(|words| {
-            let y = props.geometry.word_at(y + 4.0);
+            let y = props.geometry.label_y(y + 4.0);
             let right = free_side((x, y), &words, props.geometry.width, &places)?;
             let (x, anchor) = if right { (x + BESIDE, "t lane-say") } else { (x - BESIDE, "t lane-say to-end") };
             Some(html! { <text class={anchor} x={format!("{x:.1}")} y={format!("{y:.1}")}>{ words }</text> })
@@ -100,14 +100,14 @@ pub fn visible(view: &ClusterView, background: bool) -> impl Iterator<Item = &Fr
 
 /// Limits the messages to draw, and returns them with the number omitted.
 fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize) {
-    if all.len() <= MOST {
+    if all.len() <= MAX_CHIPS {
         return (all, 0);
     }
     let before = all.len();
     all.sort_by_key(|(frame, _)| Reverse((frame.sent_at, frame.event)));
     let mut seen = BTreeSet::new();
     all.retain(|(frame, _)| seen.insert((frame.facts.from, frame.facts.to, frame.facts.api_key, frame.facts.response)));
-    all.truncate(MOST);
+    all.truncate(MAX_CHIPS);
     let surplus = before - all.len();
     (all, surplus)
 }
@@ -138,7 +138,7 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
 
 /// Returns the fraction of its lane that a frame has travelled. With reduced motion, it is drawn at the end and the
 /// lane shows its path.
-fn share(frame: &FrameView, view: &ClusterView) -> f64 {
+fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
     let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
     let most = if view.links.iter().any(holds) { BEFORE_CUT } else { 1.0 };

@@ -71,15 +71,15 @@ pub struct Density {
 }
 
 /// Default number of replicas on a card.
-const USUAL: usize = 3;
+const DEFAULT_REPLICAS: usize = 3;
 
 /// Returns the densities from the most detailed to the most compact. Each shows at least `wanted` replicas per card,
 /// regardless of space.
 fn densities(wanted: usize) -> [Density; 6] {
-    let (replicas, lanes) = (wanted.max(USUAL), 94.0);
+    let (replicas, lanes) = (wanted.max(DEFAULT_REPLICAS), 94.0);
     [
-        Density { replicas, flat: wanted > USUAL, rows: false, lanes },
-        Density { replicas, flat: wanted > USUAL, rows: true, lanes },
+        Density { replicas, flat: wanted > DEFAULT_REPLICAS, rows: false, lanes },
+        Density { replicas, flat: wanted > DEFAULT_REPLICAS, rows: true, lanes },
         Density { replicas, flat: true, rows: true, lanes },
         // Shrink the lanes by the height that the first fork adds to the timeline, so that no partition is hidden.
         Density { replicas, flat: true, rows: true, lanes: 76.0 },
@@ -185,7 +185,7 @@ impl Geometry {
     }
 
     /// Returns the vertical position nearest to `y` at which a lane's label overlaps no card.
-    pub fn word_at(&self, y: f64) -> f64 {
+    pub fn label_y(&self, y: f64) -> f64 {
         y.clamp(self.brokers_bottom() + 14.0, self.clients_top() - 8.0)
     }
 

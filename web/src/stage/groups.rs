@@ -6,7 +6,7 @@ use std::rc::Rc;
 use lab_core::view::Action;
 use yew::prelude::*;
 
-use super::member::{MemberItem, cells, count, gone};
+use super::member::{MemberItem, cells, count, is_down_or_paused};
 use crate::{
     context::use_lab,
     icon::{Hotkey, Icon},
@@ -25,17 +25,17 @@ const FIRST: f64 = 24.0;
 const NEXT: f64 = 17.0;
 const END: f64 = 6.0;
 /// Width of a member's name in its row, and of each of its partitions.
-const WHO: f64 = 164.0;
-const SHARE: f64 = 98.0;
+const MEMBER_WIDTH: f64 = 164.0;
+const PARTITION_WIDTH: f64 = 98.0;
 /// Gap between two cards.
 pub const GAP: f64 = 8.0;
 
 /// Returns the height of a group's card at this width, including a line reserved for a rebalance.
 pub fn height(group: &Group, row: bool, width: f64) -> f64 {
-    let a_line = if row { ((width - WHO) / SHARE).floor().max(1.0) as usize } else { 1 };
+    let a_line = if row { ((width - MEMBER_WIDTH) / PARTITION_WIDTH).floor().max(1.0) as usize } else { 1 };
     let lines = |shares: usize| shares.div_ceil(a_line).saturating_sub(1) as f64 * NEXT;
     // A member that is down or paused needs a line for its session timeout.
-    let said = |m: &Member| if row && gone(m) && !m.shares.is_empty() { NEXT } else { 0.0 };
+    let said = |m: &Member| if row && is_down_or_paused(m) && !m.shares.is_empty() { NEXT } else { 0.0 };
     let rows: f64 = group.members.iter().map(|m| FIRST + lines(m.shares.len()) + said(m)).sum();
     let unread = if row { group.unread.len().div_ceil(2) } else { group.unread.len() } as f64 * NEXT;
     HEAD + STEP + if row { 0.0 } else { NAMES } + rows + unread + END
@@ -62,8 +62,10 @@ pub fn GroupCard(props: &GroupProps) -> Html {
     let group = &props.group;
     let calm = group.step.is_empty();
     let words = match group.coordinator {
-        Some(broker) if calm => format!("generation {}, coordinator broker {broker}", model::known(group.generation)),
-        Some(_) => format!("generation {}", model::known(group.generation)),
+        Some(broker) if calm => {
+            format!("generation {}, coordinator broker {broker}", model::number_or_unknown(group.generation))
+        }
+        Some(_) => format!("generation {}", model::number_or_unknown(group.generation)),
         None if calm => "no members yet".into(),
         None => String::new(),
     };
@@ -99,7 +101,8 @@ pub fn GroupCard(props: &GroupProps) -> Html {
 /// Returns the group's accessible description, such as `Stable, generation 7, coordinator broker 3, lag 5, 2 members,
 /// no consumer reads orders-1`.
 pub fn description(group: &Group) -> String {
-    let mut words = vec![group.state.name().to_owned(), format!("generation {}", model::known(group.generation))];
+    let mut words =
+        vec![group.state.name().to_owned(), format!("generation {}", model::number_or_unknown(group.generation))];
     words.extend(group.coordinator.map(|broker| format!("coordinator broker {broker}")));
     words.extend((!group.protocol.is_empty()).then(|| format!("assignor {}", group.protocol)));
     words.push(format!("lag {}", count(group.lag)));
@@ -144,10 +147,11 @@ fn Add(props: &AddProps) -> Html {
     let onclick = Callback::from(move |_| {
         // A lesson starts its consumers itself.
         if live && lab.lesson().is_none() {
-            return lab
-                .say(format!("On a real cluster, consumers are your own programs. To start another, run: {command}"));
+            return lab.notify_error(format!(
+                "On a real cluster, consumers are your own programs. To start another, run: {command}"
+            ));
         }
-        lab.wish(another.as_ref().unwrap_or(&Action::AddConsumer { consumer: None }));
+        lab.act_or_notify(another.as_ref().unwrap_or(&Action::AddConsumer { consumer: None }));
     });
     html! {
         <button class="btn low" aria-label={label} {title} {onclick} {disabled} data-press={props.first.then_some("Add consumer")}>

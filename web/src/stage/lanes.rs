@@ -114,7 +114,7 @@ pub fn Lanes(props: &LanesProps) -> Html {
             _ => ("Cut this link", Action::Cut { a: from, b: to, one_way: false }),
         };
         let lab = lab.clone();
-        let onclick = Callback::from(move |_: MouseEvent| lab.wish(&action));
+        let onclick = Callback::from(move |_: MouseEvent| lab.act_or_notify(&action));
         Some(html! {
             <g key={format!("{from}-{to}")}>
                 { draw(&lane, state) }
@@ -146,7 +146,7 @@ pub fn Delays(props: &LanesProps) -> Html {
         // Above a broker, the session label occupies the right side.
         let broker = props.sessions.iter().find(|(id, ..)| [from, to].contains(id)).filter(|_| y < BROKERS_TOP);
         let (x, y) = broker.map_or((x, y - 4.0), |(id, ..)| (props.geometry.session_x(*id) - 40.0, BROKERS_TOP - 11.0));
-        say_delay(&mut delays, x, y, ms);
+        place_delay_label(&mut delays, x, y, ms);
     }
     let say = |(x, y, ms): (f64, f64, u64)| {
         html! { <text class="t w to-mid lane-say" x={x.to_string()} y={y.to_string()}>{ format!("+{ms} ms") }</text> }
@@ -155,7 +155,7 @@ pub fn Delays(props: &LanesProps) -> Html {
 }
 
 /// Adds a delay label. Adjacent links with the same delay share a label, and a different delay goes below.
-fn say_delay(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
+fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()
     };

@@ -7,7 +7,7 @@ use super::strip::{aborted_mark, mishap_mark};
 use crate::{
     context::{use_click, use_marked},
     model,
-    ui::{Choose, Dialog},
+    ui::{Dialog, UiAction},
 };
 
 const REPLICATED: &str = "replicated\nA filled record is below the high watermark: every in-sync replica has it, so consumers may read it. Its colour stands for its key.";
@@ -46,7 +46,7 @@ pub(crate) struct LegendProps {
 
 #[component]
 pub(crate) fn Legend(props: &LegendProps) -> Html {
-    let open_glossary = use_click(|| Choose::Dialog(Some(Dialog::Words)));
+    let open_glossary = use_click(|| UiAction::Dialog(Some(Dialog::Words)));
     let (symbols, mishaps) = (props.symbols, use_marked().mishaps);
     let mishap = |is_done_again: bool, text: &'static str| {
         html! {

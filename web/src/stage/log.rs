@@ -1,13 +1,13 @@
 //! An interactive log strip: hovering over a record describes it, and selecting it shows its journey.
 
-use lab_core::goal::Mishap;
+use lab_core::goal::ProcessingAnomaly;
 use yew::prelude::*;
 
 use super::{size::Size, strip::LogStrip};
 use crate::{
     context::{Marked, use_choose, use_marked},
-    model::{Record, RecordId, Strip, transaction_words},
-    ui::{Choose, Selection},
+    model::{Record, RecordId, Strip, transaction_description},
+    ui::{Selection, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -33,7 +33,8 @@ pub fn Log(props: &LogProps) -> Html {
             size.top,
             size.height
         );
-        let transaction = transaction_words(record.transaction).map(|words| format!(", {words}")).unwrap_or_default();
+        let transaction =
+            transaction_description(record.transaction).map(|words| format!(", {words}")).unwrap_or_default();
         let (mut name, mut tells) =
             (format!("{} on broker {}{transaction}", id.name(), strip.broker), record.tells.clone());
         let mishaps = mishaps.iter().filter(|it| it.offset == record.offset && it.partition == strip.partition);
@@ -45,7 +46,7 @@ pub fn Log(props: &LogProps) -> Html {
         let is_picked = picked.as_ref() == Some(&id);
         let onclick = {
             let choose = choose.clone();
-            Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Record(id.clone()))))
+            Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Record(id.clone()))))
         };
         // Each log has one tab stop, at its last record.
         let tabindex = if record.offset + 1 == strip.log_end { "0" } else { "-1" };
@@ -64,7 +65,7 @@ pub fn Log(props: &LogProps) -> Html {
     }
 }
 
-fn mishap_words(mishap: &Mishap) -> String {
+fn mishap_words(mishap: &ProcessingAnomaly) -> String {
     let what = if mishap.is_done_again { "processed it twice" } else { "committed its offset without processing it" };
     format!("group {} {what}", mishap.group)
 }

@@ -9,8 +9,8 @@ use super::edit::SlowConsumer;
 use crate::{
     context::{use_choose, use_lab},
     icon::Icon,
-    model::group::{Member, Share, lag},
-    ui::{Choose, Selection},
+    model::group::{Member, PartitionProgress, lag},
+    ui::{Selection, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -22,12 +22,12 @@ pub struct MemberProps {
 #[component]
 pub fn MemberItem(props: &MemberProps) -> Html {
     let member = &props.member;
-    let class = classes!("member", gone(member).then_some("gone"));
+    let class = classes!("member", is_down_or_paused(member).then_some("gone"));
     let who = html! {
         <span class="who"><Pattern name={member.name.clone()} /><span class="of" title={member.name.clone()}>{ &member.name }</span>
             if member.leads { <span class="badge" data-word="group leader" title="The group leader: it assigns partitions to all members">{ "leader" }</span> }</span>
     };
-    let buttons = html! { <Acts member={member.clone()} /> };
+    let buttons = html! { <MemberButtons member={member.clone()} /> };
     let body = if props.row {
         let reads = member.shares.iter().map(|share| html! {
             <span key={share.partition.to_string()} class={classes!("micro", "share", (!share.words.is_empty()).then_some("warn"))} title={numbers(share)}>
@@ -37,7 +37,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     } else if member.shares.is_empty() {
         html! { <div class="line first">{ who }<span class="say-more">{ &member.words }</span>{ buttons }</div> }
     } else {
-        let line = |(i, share): (usize, &Share)| {
+        let line = |(i, share): (usize, &PartitionProgress)| {
             html! {
                 <div key={share.partition.to_string()} class={classes!("line", (i == 0).then_some("first"))}>
                     if i == 0 { { who.clone() } } else { <span></span> }
@@ -49,7 +49,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
         html! { <>{ for member.shares.iter().enumerate().map(line) }</> }
     };
     html! {
-        <li {class} aria-label={format!("Consumer {}", member.name)} aria-description={told(member)} title={member.words.clone()}
+        <li {class} aria-label={format!("Consumer {}", member.name)} aria-description={member_description(member)} title={member.words.clone()}
             data-node={member.consumer.map(|id| id.to_string())} data-partitions={list(&member.shares)}>{ body }</li>
     }
 }
@@ -64,16 +64,16 @@ fn committed(member: &Member) -> Html {
     }
 }
 
-pub fn gone(member: &Member) -> bool {
+pub fn is_down_or_paused(member: &Member) -> bool {
     matches!(member.process, ProcessState::Down | ProcessState::Paused)
 }
 
-fn list(shares: &[Share]) -> String {
+fn list(shares: &[PartitionProgress]) -> String {
     shares.iter().map(|share| share.partition.to_string()).collect::<Vec<_>>().join(",")
 }
 
 /// Returns the member's accessible description, such as `reads orders-0, orders-1, lag 4`.
-pub fn told(member: &Member) -> String {
+pub fn member_description(member: &Member) -> String {
     let lag = count(lag(&member.shares));
     let reads =
         (!member.shares.is_empty()).then(|| format!("reads {}, lag {lag}", list(&member.shares).replace(',', ", ")));
@@ -83,7 +83,7 @@ pub fn told(member: &Member) -> String {
 }
 
 /// Renders a partition's cells: its offsets, and a gauge from the committed offset to the high watermark.
-pub fn cells(share: &Share, reader: &str) -> Html {
+pub fn cells(share: &PartitionProgress, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
         <>
@@ -99,7 +99,7 @@ pub fn cells(share: &Share, reader: &str) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct PartitionNameProps {
-    share: Share,
+    share: PartitionProgress,
 }
 
 #[component]
@@ -107,13 +107,13 @@ fn PartitionName(props: &PartitionNameProps) -> Html {
     let choose = use_choose();
     let partition = props.share.partition.clone();
     let name = partition.to_string();
-    let onclick = Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Partition(partition.clone()))));
+    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Partition(partition.clone()))));
     // This is for the pointer only. Keyboard users select the partition on its log strip.
     html! { <span class="pick" {onclick}>{ name }</span> }
 }
 
 /// `orders-0: lag 4, committed offset 38, position 41`
-fn numbers(share: &Share) -> String {
+fn numbers(share: &PartitionProgress) -> String {
     let known = |word: &str, offset: i64| if offset < 0 { String::new() } else { format!(", {word} {offset}") };
     let words = if share.words.is_empty() { String::new() } else { format!(", {}", share.words) };
     let (committed, position) = (known("committed offset", share.committed), known("position", share.position));
@@ -126,7 +126,7 @@ pub fn count(lag: Option<i64>) -> String {
 }
 
 /// Renders only the lag shading, from the committed offset to the high watermark.
-fn little_gauge(share: &Share) -> Html {
+fn little_gauge(share: &PartitionProgress) -> Html {
     const RIGHT: f64 = 22.0;
     let stub = RIGHT - share.lag().unwrap_or(0).clamp(0, 8) as f64 * 2.5;
     html! {
@@ -140,7 +140,7 @@ fn little_gauge(share: &Share) -> Html {
 
 /// Renders a gauge: the stub is the committed offset, the pin the position, the flag the high watermark, and the
 /// shading the lag.
-fn gauge(share: &Share) -> Html {
+fn gauge(share: &PartitionProgress) -> Html {
     const RECORDS: i64 = 6;
     const RIGHT: f64 = 104.0;
     let at = |offset: i64| RIGHT - (share.high_watermark - offset).clamp(0, RECORDS) as f64 * 16.0;
@@ -159,13 +159,13 @@ fn gauge(share: &Share) -> Html {
 }
 
 #[derive(Properties, PartialEq)]
-struct ActsProps {
+struct MemberButtonsProps {
     member: Member,
 }
 
 /// The buttons that control a member's process. An external client has none.
 #[component]
-fn Acts(props: &ActsProps) -> Html {
+fn MemberButtons(props: &MemberButtonsProps) -> Html {
     let lab = use_lab();
     let member = &props.member;
     let Some(consumer) = member.consumer.filter(|_| !member.is_application) else {
@@ -181,7 +181,7 @@ fn Acts(props: &ActsProps) -> Html {
             if let Some(add) = add.and_then(|add| add.dyn_into::<HtmlElement>().ok()) {
                 let _ = add.focus();
             }
-            lab.wish(&action);
+            lab.act_or_notify(&action);
         });
         let label = format!("{verb} consumer {}", member.name);
         html! { <button key={label.clone()} class={classes!("act", class)} aria-label={label} {title} {onclick}><Icon name={icon} class="s" /></button> }

@@ -100,7 +100,7 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
     let (dx, dw) = if committed { (0.0, 1.0) } else { (0.6, 2.2) };
     // Without keys, the elements are reused by position, which avoids garbage collection.
     html! {
-        <g data-tells={tells(record)}>
+        <g data-tells={tooltip(record)}>
             <rect {class} x={(x + dx).to_string()} y="32" width={(width - dw).to_string()} height="14" />
             if wide {
                 <text class={if committed { "t on to-mid" } else { "t b to-mid" }} x={(x + width / 2.0 - 0.5).to_string()} y="43">{ &record.mark }</text>
@@ -110,7 +110,7 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
 }
 
 /// Returns a record's tooltip, which also explains its letters.
-fn tells(record: &MetadataRecordView) -> String {
+fn tooltip(record: &MetadataRecordView) -> String {
     let what = if record.mark == "NO" {
         "NoOp: an empty record that advances the log while the cluster is idle"
     } else {

@@ -8,13 +8,13 @@ use yew::prelude::*;
 
 use super::{
     groups::{description, use_groups},
-    member::told,
+    member::member_description,
 };
 use crate::{
     context::use_choose,
     lab::Snapshot,
     model,
-    ui::{Choose, Selection},
+    ui::{Selection, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -44,7 +44,7 @@ pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;
     let headlines = model::headlines(view);
     let brokers = model::brokers(view).map(|(node, _)| {
-        let words = model::broker_words(view, node, &headlines);
+        let words = model::broker_description(view, node, &headlines);
         html! { <section key={node.id.0} role="group" aria-label={format!("Broker {}", node.id)} aria-description={words.clone()}><p>{ words }</p></section> }
     });
     let groups = use_groups(&props.snapshot);
@@ -56,7 +56,7 @@ pub fn WholeMirror(props: &WholeProps) -> Html {
                 <p>{ words }</p>
                 <ul aria-label={format!("Members of {}", group.id)}>
                     { for group.members.iter().map(|member| html! {
-                        <li key={member.name.clone()} aria-label={format!("Consumer {}", member.name)}>{ format!("{}: {}", member.name, told(member)) }</li>
+                        <li key={member.name.clone()} aria-label={format!("Consumer {}", member.name)}>{ format!("{}: {}", member.name, member_description(member)) }</li>
                     }) }
                 </ul>
             </section>
@@ -82,9 +82,9 @@ fn Partition(props: &PartitionProps) -> Html {
     let name = h.partition.name.clone();
     let onclick = {
         let name = name.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Partition(name.clone()))))
+        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Partition(name.clone()))))
     };
-    let words = model::partition_words(h);
+    let words = model::partition_description(h);
     html! {
         <section role="group" aria-label={format!("Partition {name}")} aria-description={words.clone()}
             data-leader={h.partition.leader.to_string()} data-leader-epoch={h.partition.leader_epoch.to_string()}

@@ -1,6 +1,5 @@
 //! The cluster diagram in its different layouts, and the same information as text for screen readers.
 
-mod acts;
 mod applications;
 mod broker;
 mod caption;
@@ -22,6 +21,7 @@ mod member;
 mod metadata;
 mod mirror;
 mod partitions;
+mod process_buttons;
 mod producers;
 mod rack;
 mod reassign;
@@ -39,12 +39,12 @@ use lab_core::{
 use lab_lessons::{SCENE_VERBS, Scene};
 use yew::prelude::*;
 
-pub use acts::Acts;
 pub use caption::Caption;
 pub(crate) use edit::{AddBroker, Editing, MAX_BROKER_CARDS, ProcessingForm, slow_button};
 pub(crate) use legend::{Legend, Symbols};
 pub use links::links;
 pub use mirror::{Mirror, WholeMirror};
+pub use process_buttons::ProcessButtons;
 pub use producers::ProduceForm;
 pub(crate) use rack::RackGroup;
 pub(crate) use reassign::{MoveForm, move_button};
@@ -57,7 +57,7 @@ use crate::{
     lab::Snapshot,
     model::{self, rack::Rack},
     scene::{SceneView, Subject},
-    ui::{Choose, Layout, Selection, Ui},
+    ui::{Layout, Selection, Ui, UiAction},
 };
 use applications::ApplicationCard;
 use broker::Broker;
@@ -88,11 +88,11 @@ pub fn Stage(props: &StageProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let onchange = Callback::from({
         let choose = choose.clone();
-        move |scene: Option<Scene>| choose.dispatch(Choose::Scene(scene))
+        move |scene: Option<Scene>| choose.dispatch(UiAction::Scene(scene))
     });
     let layout = |layout: Layout| {
         let choose = choose.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Layout(layout)))
+        Callback::from(move |_| choose.dispatch(UiAction::Layout(layout)))
     };
     let background = {
         let shown = snapshot.background;
@@ -104,7 +104,7 @@ pub fn Stage(props: &StageProps) -> Html {
         <main class="stage" id="cluster" tabindex="-1" aria-label="Cluster">
             <header>
                 <h2>{ "Cluster" }</h2>
-                <span class="small dim sb-summary">{ model::up_words(&snapshot.view) }</span>
+                <span class="small dim sb-summary">{ model::nodes_up_summary(&snapshot.view) }</span>
                 if let Some(live) = &snapshot.live {
                     <span class="badge lead">{ if live.connected { "live" } else { "live, not connected" } }</span>
                 }
@@ -155,11 +155,11 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     let groups = use_groups(snapshot);
     let sessions = lanes::sessions(view);
     let headlines = model::headlines(view);
-    let wanted = if ui.unfolded { headlines.len().min(broker::MOST) } else { 1 };
+    let wanted = if ui.unfolded { headlines.len().min(broker::MAX_PARTITIONS) } else { 1 };
     let geometry = Rc::new(Geometry::new(view, &groups, props.room, wanted));
     let lanes = LanesProps { geometry: geometry.clone(), lanes: lanes::connections(view), sessions };
     let lab = use_lab();
-    let feet = broker::feet(view, &lab, snapshot.now);
+    let feet = broker::fault_footers(view, &lab, snapshot.now);
     let alone = model::without_group(view);
     let picked = match ui.selection {
         Selection::Event(event) => Some(event),

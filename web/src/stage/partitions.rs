@@ -9,7 +9,7 @@ use lab_core::{
 use yew::prelude::*;
 
 use super::{
-    Acts, ProduceForm,
+    ProcessButtons, ProduceForm,
     chip::Chip,
     consumers::lag,
     controllers::{self, HexMark},
@@ -28,7 +28,7 @@ use crate::{
     icon::{Crown, Icon},
     lab::Snapshot,
     model::{self, Role, Strip, rack::Rack},
-    ui::{Choose, Selection, Ui},
+    ui::{Selection, Ui, UiAction},
 };
 
 #[derive(Properties, PartialEq)]
@@ -71,10 +71,10 @@ fn other_brokers(view: &ClusterView, headlines: &[Headline], picked: &Headline) 
         };
         html! {
             <section key={node.id.0} class="card row" role="group" aria-label={format!("Broker {}", node.id)}
-                aria-description={model::broker_words(view, node, headlines)} data-node={node.id.to_string()}>
+                aria-description={model::broker_description(view, node, headlines)} data-node={node.id.to_string()}>
                 <b>{ format!("Broker {}", node.id) }</b>
                 <span class="micro dim">{ format!("{}, {held}", model::condition(view, node).word()) }</span>
-                <span class="push"><Acts node={node.id} kind="broker" process={node.process} /></span>
+                <span class="push"><ProcessButtons node={node.id} kind="broker" process={node.process} /></span>
             </section>
         }
     };
@@ -104,7 +104,7 @@ pub fn Quorum(props: &ViewProps) -> Html {
         _ => String::new(),
     };
     html! {
-        <section class="card row" role="group" aria-label="Controllers" aria-description={controllers::words(view)}>
+        <section class="card row" role="group" aria-label="Controllers" aria-description={controllers::quorum_description(view)}>
             <h3 data-word="controller">{ "Controllers" }</h3>
             { for model::controllers(view).map(|node| {
                 let hex = controllers::hex(view, node);
@@ -112,7 +112,7 @@ pub fn Quorum(props: &ViewProps) -> Html {
                     <span key={node.id.0} role="group" aria-label={format!("Controller {}", node.id)} aria-description={controllers::description(&hex)}
                         data-node={node.id.to_string()} data-state={hex.role} style="display:flex;align-items:center">
                         <HexMark hex={hex.clone()} picked=false width=36.0 />
-                        <Acts node={node.id} kind="controller" process={node.process} />
+                        <ProcessButtons node={node.id} kind="controller" process={node.process} />
                     </span>
                 }
             }) }
@@ -151,7 +151,7 @@ fn Stacked(props: &StackedProps) -> Html {
     let height = top + ROW * strips.len() as f64 + 4.0;
     let leader =
         if p.leader < 0 { "no leader".into() } else { format!("leader {}, epoch {}", p.leader, p.leader_epoch) };
-    let axis_words = match strips.iter().any(|(_, strip)| Size::KEYS.apart(strip)) {
+    let axis_words = match strips.iter().any(|(_, strip)| Size::KEYS.is_off_axis(strip)) {
         true => "a replica that is far behind is not on the offset axis",
         false => "all replicas share one offset axis; each keeps its own HW",
     };
@@ -162,7 +162,7 @@ fn Stacked(props: &StackedProps) -> Html {
                 if p.leader >= 0 { <Crown /> }
                 <h2>{ name.to_string() }</h2>
                 <span class={classes!("badge", if p.leader < 0 { "fault" } else { "lead" })}>{ leader }</span>
-                <span class={classes!("badge", ((p.isr.len() as i32) < p.min_insync_replicas).then_some("fault"))}>{ model::isr_words(p) }</span>
+                <span class={classes!("badge", ((p.isr.len() as i32) < p.min_insync_replicas).then_some("fault"))}>{ model::isr_label(p) }</span>
                 <span class="end micro" style="padding-right:6px">{ axis_words }</span>
             </header>
             <div style={format!("position:relative;height:{height}px")}>
@@ -291,7 +291,8 @@ fn replica(view: &ClusterView, strip: &Strip, order: usize, top: f64, editing: E
         Role::Out => "out of ISR".into(),
     };
     let fault = process == ProcessState::Down || strip.role == Role::Out;
-    let description = node.map(|node| model::broker_words(view, node, &model::headlines(view))).unwrap_or_default();
+    let description =
+        node.map(|node| model::broker_description(view, node, &model::headlines(view))).unwrap_or_default();
     html! {
         <div key={strip.broker.0} role="group" aria-label={format!("Broker {}", strip.broker)} aria-description={description}
             data-node={strip.broker.to_string()} data-replica={drag_handle(strip, editing)} style={format!("position:absolute;left:0;right:0;top:{top}px;height:{ROW}px")}>
@@ -299,7 +300,7 @@ fn replica(view: &ClusterView, strip: &Strip, order: usize, top: f64, editing: E
             <span style="position:absolute;left:40px;top:15px;display:flex;gap:5px;align-items:center" class="small"><b>{ format!("Broker {}", strip.broker) }</b>
                 if strip.role == Role::Leader { <Crown /> } if strip.was_leader { <Crown was=true /> }</span>
             <span class={classes!("micro", if fault { "warn" } else { "dim" })} style="position:absolute;left:40px;top:31px">{ state }</span>
-            <span style="position:absolute;left:34px;top:46px;display:flex"><Acts node={strip.broker} kind="broker" {process} /></span>
+            <span style="position:absolute;left:34px;top:46px;display:flex"><ProcessButtons node={strip.broker} kind="broker" {process} /></span>
             <div style={format!("position:absolute;left:{LEFT}px;top:0")}><Log strip={strip.clone()} size={Size::KEYS} /></div>
             <span class="sb-row-end">if let Some(state) = strip.reassignment { <span class="badge lead">{ state }</span> }{ move_button(strip) }</span>
         </div>
@@ -320,13 +321,13 @@ fn Little(props: &LittleProps) -> Html {
     let name = h.partition.name.clone();
     let pick = {
         let name = name.clone();
-        Callback::from(move |_| choose.dispatch(Choose::Select(Selection::Partition(name.clone()))))
+        Callback::from(move |_| choose.dispatch(UiAction::Select(Selection::Partition(name.clone()))))
     };
     let strips = h.partition.replicas.iter().filter_map(|id| model::strip(&props.view, h, *id, 0));
     html! {
         <section class="card" style="padding-bottom:6px">
             <div class="row"><button class="name" onclick={pick} aria-label={format!("Expand {name}")}>{ name.to_string() }</button>
-                <span class="micro dim push">{ format!("{}, epoch {}", model::isr_words(&h.partition), h.partition.leader_epoch) }</span></div>
+                <span class="micro dim push">{ format!("{}, epoch {}", model::isr_label(&h.partition), h.partition.leader_epoch) }</span></div>
             { for strips.map(|strip| html! {
                 <div key={strip.broker.0} style="display:flex;align-items:flex-start;gap:6px;height:25px;padding:0 12px" class="micro">
                     <b style="width:10px">{ strip.broker.0 }</b><span style="width:16px;padding-top:2px">if strip.role == Role::Leader { <Crown /> }</span>

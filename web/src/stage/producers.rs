@@ -5,7 +5,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::{
-    Acts,
+    ProcessButtons,
     geometry::{CLIENTS_HEIGHT, PRODUCERS_WIDTH},
 };
 use crate::{
@@ -49,9 +49,9 @@ pub fn Producers(props: &ProducersProps) -> Html {
                             <td><span class="who"><Icon name="producer" />{ &p.name }</span></td>
                             { number(p, p.acked) }{ number(p, p.waiting) }{ number(p, p.retries) }{ number(p, p.failed) }
                         </tr>
-                        if let Some(words) = model::transactional_words(p) {
+                        if let Some(words) = model::transactional_label(p) {
                             <tr class="transactional"><td colspan="5" class="micro dim">
-                                <span class="who"><span class="of plain" data-word="transactional id" title={words.clone()}>{ words.clone() }</span><Acts node={p.id} kind="producer" process={p.process} narrow=true /></span></td></tr>
+                                <span class="who"><span class="of plain" data-word="transactional id" title={words.clone()}>{ words.clone() }</span><ProcessButtons node={p.id} kind="producer" process={p.process} narrow=true /></span></td></tr>
                         }
                         </>
                     }) }
@@ -91,7 +91,13 @@ pub fn ProduceForm(props: &ProduceFormProps) -> Html {
                 said = format!("yours {}", sent.borrow());
             }
             let key = (!key.is_empty()).then_some(key);
-            lab.wish(&Action::Produce { producer: None, topic: topic.clone(), partition: None, key, value: said });
+            lab.act_or_notify(&Action::Produce {
+                producer: None,
+                topic: topic.clone(),
+                partition: None,
+                key,
+                value: said,
+            });
         })
     };
     html! {

@@ -78,8 +78,8 @@ fn PowerSwitch(props: &PowerSwitchProps) -> Html {
     };
     let label = format!("{text} rack {name}");
     let onclick = Callback::from(move |_: MouseEvent| match rack.is_off {
-        true => rack.nodes().into_iter().for_each(|node| lab.wish(&Action::Start { node })),
-        false => lab.wish(&Action::LoseRack { rack: name.clone() }),
+        true => rack.nodes().into_iter().for_each(|node| lab.act_or_notify(&Action::Start { node })),
+        false => lab.act_or_notify(&Action::LoseRack { rack: name.clone() }),
     });
     html! { <button class="act sb-power" aria-label={label} {title} {onclick}><Icon name="power" class="s" /><span>{ text }</span></button> }
 }

@@ -13,7 +13,7 @@ use crate::{
     context::{use_choose, use_lab},
     lab::Lab,
     model::{self, Condition, Strip, reassign},
-    ui::{Choose, Dialog},
+    ui::{Dialog, UiAction},
 };
 
 /// Requests the reassignment, and plays the simulation so that the move can be watched.
@@ -21,7 +21,7 @@ pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, t
     match lab.act(&reassign::action(partition, from, to)) {
         Ok(()) if lab.is_live() => {}
         Ok(()) => lab.play(true),
-        Err(error) => lab.say(error),
+        Err(error) => lab.notify_error(error),
     }
 }
 
@@ -49,8 +49,8 @@ fn MoveButton(props: &MoveButtonProps) -> Html {
     }
     let label = format!("Move {partition} from broker {from}");
     let onclick = Callback::from(move |_: MouseEvent| {
-        choose.dispatch(Choose::Large(partition.clone()));
-        choose.dispatch(Choose::Dialog(Some(Dialog::Move(from))));
+        choose.dispatch(UiAction::Large(partition.clone()));
+        choose.dispatch(UiAction::Dialog(Some(Dialog::Move(from))));
     });
     html! { <button class="sb-move" aria-label={label} aria-haspopup="dialog" {onclick}>{ "Move" }</button> }
 }
@@ -71,7 +71,7 @@ pub(crate) fn MoveForm(props: &MoveFormProps) -> Html {
     let button = |to: NodeId| {
         let (lab, choose, partition) = (lab.clone(), choose.clone(), partition.clone());
         let onclick = Callback::from(move |_: MouseEvent| {
-            choose.dispatch(Choose::Dialog(None));
+            choose.dispatch(UiAction::Dialog(None));
             move_replica(&lab, &partition, from, to);
         });
         html! { <li key={to.0}><button class="btn" {onclick}>{ format!("Move to broker {to}") }</button>{ details(view, to) }</li> }

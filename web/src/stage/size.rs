@@ -88,19 +88,19 @@ impl Size {
     }
 
     pub fn first(&self, strip: &Strip) -> i64 {
-        if self.apart(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
+        if self.is_off_axis(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
     /// Whether a replica is so far behind that its log end is off the shared axis. Its own last records are then drawn,
     /// with a break that shows its lag.
-    pub fn apart(&self, strip: &Strip) -> bool {
+    pub fn is_off_axis(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }
 
     /// Left edge of an offset's cell.
     pub fn x(&self, strip: &Strip, offset: i64) -> f64 {
         let first = self.first(strip);
-        let end = if self.apart(strip) { strip.log_end } else { strip.axis_end };
+        let end = if self.is_off_axis(strip) { strip.log_end } else { strip.axis_end };
         let widened = (end - self.wide).max(first);
         (offset.min(widened) - first) as f64 * self.pitch + (offset - widened).max(0) as f64 * self.wide_pitch
     }

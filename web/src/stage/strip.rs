@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use yew::prelude::*;
 
-use lab_core::{goal::Mishap, view::InTransaction};
+use lab_core::{goal::ProcessingAnomaly, view::InTransaction};
 
 use super::size::Size;
 use crate::{
@@ -36,15 +36,15 @@ pub fn LogStrip(props: &StripProps) -> Html {
                 { bands(strip, size) }
                 { records(strip, size, &mishaps) }
                 { transactions(strip, size) }
-                { words(strip, size, &mishaps) }
+                { record_labels(strip, size, &mishaps) }
                 { frame(strip, size) }
                 { segments(strip, size) }
-                { cut(strip, size) }
+                { truncated_records(strip, size) }
                 { flag(strip, size) }
                 { log_start(strip, size) }
                 { log_end(strip, size) }
                 { pins(strip, size) }
-                if size.apart(strip) { { gap(strip, size) } }
+                if size.is_off_axis(strip) { { gap(strip, size) } }
             </g>
         </svg>
     }
@@ -106,7 +106,7 @@ fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) ->
     fitting.min_by(|a, b| (a - start).abs().total_cmp(&(b - start).abs()))
 }
 
-fn records(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
+fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     let from = visible_start(strip, size);
     let solid_end = strip.high_watermark.clamp(from, strip.log_end.max(from));
     let (y, height) = (size.top + size.inset, size.height - 2.0 * size.inset);
@@ -217,7 +217,7 @@ fn transactions(strip: &Strip, size: Size) -> Html {
 }
 
 /// Draws the labels of the newest records.
-fn words(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
+fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     let from = visible_start(strip, size);
     let y = size.top + size.height / 2.0 + 4.0;
     let has_room = |record: &&Record| {
@@ -228,7 +228,7 @@ fn words(strip: &Strip, size: Size, mishaps: &[Mishap]) -> Html {
     let word = |record: &Record| {
         let counts = matches!(record.transaction, InTransaction::None | InTransaction::Committed);
         // The shared axis does not apply to a replica that is far behind.
-        let name = name(record, size.keys && !size.apart(strip));
+        let name = name(record, size.keys && !size.is_off_axis(strip));
         let is_long = name.chars().count() > 2;
         let squeezed = (name.chars().count() > 3).then(|| px(size.wide_pitch - 3.0));
         let is_marked = mishaps.iter().any(|it| it.offset == record.offset && it.partition == strip.partition);
@@ -289,7 +289,7 @@ fn segments(strip: &Strip, size: Size) -> Html {
 }
 
 /// Draws recently truncated records after the log end, struck through.
-fn cut(strip: &Strip, size: Size) -> Html {
+fn truncated_records(strip: &Strip, size: Size) -> Html {
     let Some((first, last)) = strip.cut else { return Html::default() };
     let count = (last - first + 1).clamp(1, 4);
     let start = size.x(strip, strip.log_end) + 3.0;
@@ -407,11 +407,11 @@ fn pin_x(strip: &Strip, size: Size, offset: i64) -> f64 {
 /// The names above the pins, each with the position of its middle.
 fn pin_names(strip: &Strip, size: Size) -> Vec<(f64, String)> {
     let pins = strip.pins.iter().filter(|_| size.top > 10.0 && !size.keys);
-    together(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
+    merge_close_names(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
 }
 
 /// Places consumer names above their pins. Names whose pins are too close are merged at their midpoint.
-fn together<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)> {
+fn merge_close_names<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)> {
     let mut pins: Vec<_> = pins.collect();
     pins.sort_by(|a, b| a.0.total_cmp(&b.0));
     let mut places: Vec<(f64, f64, String)> = Vec::new();
@@ -466,6 +466,6 @@ mod tests {
     #[test]
     fn names_of_readers_do_not_lie_over_each_other() {
         let pins = [(60.0, "A"), (20.0, "B"), (60.0, "F"), (28.0, "C"), (36.0, "D")];
-        assert_eq!(together(pins.into_iter()), [(28.0, "BCD".to_owned()), (60.0, "AF".to_owned())]);
+        assert_eq!(merge_close_names(pins.into_iter()), [(28.0, "BCD".to_owned()), (60.0, "AF".to_owned())]);
     }
 }

@@ -9,7 +9,7 @@ use crate::{
     backend::Branch,
     context::{use_choose, use_lab},
     icon::{Hotkey, Icon},
-    ui::{Choose, Dock},
+    ui::{Dock, UiAction},
 };
 
 const ROW: f64 = 24.0;
@@ -29,7 +29,7 @@ pub fn Branches(props: &BranchesProps) -> Html {
     if branches.len() < 2 {
         return Html::default();
     }
-    let compare = Callback::from(move |_: MouseEvent| choose.dispatch(Choose::Dock(Some(Dock::Compare))));
+    let compare = Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Dock(Some(Dock::Compare))));
     let height = ROW * branches.len() as f64;
     let rows = branches.iter().enumerate().map(|(i, branch)| {
         let onclick = {

@@ -14,7 +14,7 @@ use super::{
     LEFT,
     scale::{Scale, width},
 };
-use crate::{context::use_lab, lab::Ghost, model};
+use crate::{context::use_lab, lab::Baseline, model};
 
 #[derive(Properties, PartialEq)]
 pub struct MarksProps {
@@ -29,7 +29,7 @@ pub struct MarksProps {
     /// The group that has a row, and its generation at the playhead.
     pub group: Option<(String, i32)>,
     /// The baseline run that this run is compared with.
-    pub ghost: Option<Rc<Ghost>>,
+    pub ghost: Option<Rc<Baseline>>,
     /// Display names of the clients. Nodes are shown by id.
     pub clients: Vec<(NodeId, String)>,
     pub acts_from: Time,
@@ -74,7 +74,7 @@ pub fn Marks(props: &MarksProps) -> Html {
     lab.story(|story| {
         let events = story.all();
         let leading = leader(events, &props.partition, props.leader);
-        let since = begins(events, &props.partition, &leading);
+        let since = created_at(events, &props.partition, &leading);
         let folds = scale.folds.iter().map(|(from, to)| {
             let (a, b) = (scale.x(*from), scale.x(*to));
             html! {
@@ -97,10 +97,10 @@ pub fn Marks(props: &MarksProps) -> Html {
                         if i > 0 { <path class="thin" d={format!("M16 {}H{}", y - 12.5, props.width - 16.0)} /> }
                     </>
                 }) }
-                { you(scale.within(&events[events.partition_point(|event| event.at < props.acts_from)..]), scale, &props.clients) }
+                { actions_lane(scale.within(&events[events.partition_point(|event| event.at < props.acts_from)..]), scale, &props.clients) }
                 <g data-word="leader" pointer-events="none">{ spans(leading, scale, rows.leader, Some(&props.partition)) }</g>
                 <g data-word="in-sync replicas" pointer-events="none">{ spans(isr(events, &props.partition, &props.isr, since), scale, rows.isr, None) }</g>
-                if let Some(ghost) = &props.ghost { { behind(ghost, &props.partition, scale, rows) } }
+                if let Some(ghost) = &props.ghost { { baseline_lines(ghost, &props.partition, scale, rows) } }
                 if let Some((id, generation)) = &props.group { { group(events, scale, id, *generation, rows.group) } }
                 { clients(scale.within(events), scale, rows.clients - 6.0) }
                 <path class="thin2" d={format!("M{LEFT} 79.5H{}", scale.right())} />
@@ -112,21 +112,21 @@ pub fn Marks(props: &MarksProps) -> Html {
 
 /// A user action: its verb and its targets. The same action on several targets at one instant counts as one.
 #[derive(Clone)]
-struct Act {
+struct ActionMark {
     at: Time,
     verb: &'static str,
     whom: Vec<String>,
 }
 
-impl Act {
+impl ActionMark {
     /// Whether the action is a recovery or a command rather than a fault.
-    fn mends(&self) -> bool {
+    fn is_benign(&self) -> bool {
         ["started", "resumed", "healed", "disk free", ""].contains(&self.verb)
     }
 }
 
-fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
-    let mut acts: Vec<Act> = Vec::new();
+fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMark> {
+    let mut acts: Vec<ActionMark> = Vec::new();
     // Nodes that start at time zero were not started by the user.
     let is_done = |e: &&Event| e.kind.is_action() && (e.at > Time::ZERO || !matches!(e.kind, EventKind::Started));
     for event in events.iter().filter(is_done) {
@@ -158,7 +158,7 @@ fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
         };
         match acts.last_mut().filter(|last| (last.at, last.verb) == (event.at, verb)) {
             Some(last) => last.whom.push(whom),
-            None => acts.push(Act { at: event.at, verb, whom: vec![whom] }),
+            None => acts.push(ActionMark { at: event.at, verb, whom: vec![whom] }),
         }
     }
     acts
@@ -166,10 +166,10 @@ fn acts(events: &[Event], clients: &[(NodeId, String)]) -> Vec<Act> {
 
 /// Renders the actions lane: a cross for a fault, a dot for a recovery or a command. Actions with the same verb share a
 /// label when they are too close for separate ones.
-fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
-    let acts = acts(events, clients);
-    let word = |act: &Act| format!("{} {}", act.verb, act.whom.join(", ")).trim().to_owned();
-    let mut said: Vec<Act> = Vec::new();
+fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
+    let acts = action_marks(events, clients);
+    let word = |act: &ActionMark| format!("{} {}", act.verb, act.whom.join(", ")).trim().to_owned();
+    let mut said: Vec<ActionMark> = Vec::new();
     for act in &acts {
         match said.last_mut() {
             Some(last) if last.verb == act.verb && scale.x(act.at) < scale.x(last.at) + width(&word(last)) + 16.0 => {
@@ -198,11 +198,11 @@ fn you(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
         .collect();
     let marks = acts.iter().map(|act| {
         let x = scale.x(act.at);
-        let color = if act.mends() { "var(--ink-2)" } else { "var(--warn)" };
+        let color = if act.is_benign() { "var(--ink-2)" } else { "var(--warn)" };
         // Under another action's label there is only space for a short stroke.
         if taken.iter().any(|(from, to)| (*from..*to).contains(&x)) {
             html! { <path d={format!("M{x} 14v4.5")} stroke={color} stroke-width="2" fill="none" /> }
-        } else if act.mends() {
+        } else if act.is_benign() {
             html! { <circle cx={x.to_string()} cy="8" r="2.75" fill={color} /> }
         } else {
             html! { <path d={format!("M{} 4.5l7 7m0-7l-7 7", x - 3.5)} stroke={color} stroke-width="2" stroke-linecap="round" fill="none" /> }
@@ -246,7 +246,7 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&
 }
 
 /// Renders the leader and ISR of the baseline run as thin lines under those of this run.
-fn behind(ghost: &Ghost, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
+fn baseline_lines(ghost: &Baseline, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
     let headline = ghost.view.headline().into_iter().find(|h| h.partition.name == *partition);
     let Some(p) = headline.map(|h| h.partition) else { return Html::default() };
     let end = scale.right();
@@ -261,7 +261,7 @@ fn behind(ghost: &Ghost, partition: &TopicPartition, scale: &Scale, rows: Rows) 
     };
     html! {
         <>
-            { line(isr(&ghost.events(), partition, &Isr::of(&p), begins(&ghost.events(), partition, &leading)), rows.isr) }
+            { line(isr(&ghost.events(), partition, &Isr::of(&p), created_at(&ghost.events(), partition, &leading)), rows.isr) }
             { line(leading, rows.leader) }
         </>
     }
@@ -295,7 +295,7 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
 }
 
 /// Returns the time at which the partition was created, as far as the events show. Its lane starts there.
-fn begins(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
+fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
     let made = || events.iter().rfind(is_made).map(|event| event.at);
@@ -422,13 +422,13 @@ mod tests {
             &events,
             &name,
             &Isr::of(&p),
-            begins(&events, &name, &leader(&events, &name, (p.leader, p.leader_epoch))),
+            created_at(&events, &name, &leader(&events, &name, (p.leader, p.leader_epoch))),
         );
         let seconds: Vec<_> = spans.iter().map(|(at, _, kind)| (at.as_ms() / 1000, *kind == Kind::Ok)).collect();
         assert_eq!(seconds, [(15, true), (16, true), (17, false)]);
         // The same holds at the moment of creation, before any broker knows the partition.
         let made = events.iter().rposition(|event| matches!(event.kind, EventKind::TopicCreated { .. })).expect("shop");
         let leading = leader(&events[..=made], &name, (p.leader, 0));
-        assert_eq!((leading.len(), begins(&events[..=made], &name, &leading)), (0, events[made].at));
+        assert_eq!((leading.len(), created_at(&events[..=made], &name, &leading)), (0, events[made].at));
     }
 }

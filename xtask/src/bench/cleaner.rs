@@ -9,8 +9,8 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use super::{
-    cluster::{Cluster, Ours, create_topic, wait_port},
-    usage::{Figures, cpu_seconds, print_ratios, rss_mib},
+    cluster::{Cluster, LabCluster, create_topic, wait_port},
+    usage::{Metrics, cpu_seconds, print_ratios, rss_mib},
 };
 use crate::{
     lab,
@@ -20,19 +20,19 @@ use crate::{
 const TOPIC: &str = "compacted";
 const RECORDS: usize = 5_000_000;
 const KEYS: usize = 200_000;
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 /// A short backoff keeps the cleaner's idle time out of the measurement.
 const CONFIG: [(&str, &str); 2] = [("log.cleaner.backoff.ms", "100"), ("log.segment.bytes", "67108864")];
 
 pub fn cleaner(binary: &Path) -> Result<()> {
-    let ours = measure("kafka-lab", binary, &Ours::up_with(binary, 1, &CONFIG)?)?;
+    let ours = measure("kafka-lab", binary, &LabCluster::up_with(binary, 1, &CONFIG)?)?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
     let theirs = measure("Apache Kafka", binary, &Peer::up_with(&libs, 1, &CONFIG)?)?;
     print_ratios("cleaner", &ours, &theirs);
     Ok(())
 }
 
-fn measure(who: &str, binary: &Path, cluster: &impl Cluster) -> Result<Figures> {
+fn measure(who: &str, binary: &Path, cluster: &impl Cluster) -> Result<Metrics> {
     let bootstrap = cluster.bootstrap();
     wait_port(&bootstrap)?;
     create_topic(binary, &bootstrap, TOPIC, 1, 1)?;
@@ -47,11 +47,11 @@ fn measure(who: &str, binary: &Path, cluster: &impl Cluster) -> Result<Figures> 
     let (begun, cpu) = (Instant::now(), cpu_seconds(&pids));
     run(&["configs", "set", "--topic", TOPIC, "cleanup.policy=compact"])?;
     let mut peak = before;
-    let cleaned = lab::poll(PATIENCE, || {
+    let cleaned = lab::poll(TIMEOUT, || {
         peak = peak.max(rss_mib(&pids));
         checkpoint(cluster.dir()).then_some(())
     });
-    cleaned.with_context(|| format!("the log was not compacted within {} s", PATIENCE.as_secs()))?;
+    cleaned.with_context(|| format!("the log was not compacted within {} s", TIMEOUT.as_secs()))?;
     let seconds = begun.elapsed().as_secs_f64();
     let cpu_s = (cpu_seconds(&pids) - cpu) / mb * 1000.0;
     let mb_per_s = mb / seconds;

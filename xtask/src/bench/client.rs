@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::tools::say;
+use crate::tools::print_status;
 
 /// Compiles a client and returns its path. If compilation fails, prints the reason and returns `None`.
 pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
@@ -14,7 +14,9 @@ pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
     let sh = Shell::new()?;
     let compiled = cmd!(sh, "cc -O2 -o {output} {source} -lrdkafka -lpthread").quiet().ignore_stderr().run();
     if compiled.is_err() {
-        say(&format!("no librdkafka to compile {name}.c against (Debian: apt-get install librdkafka-dev): skipped"));
+        print_status(&format!(
+            "no librdkafka to compile {name}.c against (Debian: apt-get install librdkafka-dev): skipped"
+        ));
         return Ok(None);
     }
     Ok(Some(output))

@@ -17,14 +17,14 @@ use crate::{
 };
 
 /// A Kafka Lab cluster, stopped with SIGTERM when dropped.
-pub struct Ours {
+pub struct LabCluster {
     child: Child,
     dir: tempfile::TempDir,
     pub bootstrap: String,
     binary: PathBuf,
 }
 
-impl Ours {
+impl LabCluster {
     pub fn up(binary: &Path, nodes: usize) -> Result<Self> {
         Self::up_with(binary, nodes, &[])
     }
@@ -63,7 +63,7 @@ impl Ours {
     }
 
     /// Runs a control command, such as `kill 1`, against this cluster.
-    pub fn order(&self, words: &[&str]) -> Result<()> {
+    pub fn run_command(&self, words: &[&str]) -> Result<()> {
         let out = Command::new(&self.binary).args(words).arg("--dir").arg(self.dir.path()).output()?;
         ensure!(out.status.success(), "{}: {}", words.join(" "), String::from_utf8_lossy(&out.stderr));
         Ok(())
@@ -77,7 +77,7 @@ impl Ours {
     }
 }
 
-impl Drop for Ours {
+impl Drop for LabCluster {
     fn drop(&mut self) {
         let _ = Command::new("kill").arg(self.child.id().to_string()).status();
         let _ = self.child.wait();
@@ -94,7 +94,7 @@ pub trait Cluster {
     fn kill_and_start(&mut self) -> Result<()>;
 }
 
-impl Cluster for Ours {
+impl Cluster for LabCluster {
     fn bootstrap(&self) -> String {
         self.bootstrap.clone()
     }
@@ -108,8 +108,8 @@ impl Cluster for Ours {
     }
 
     fn kill_and_start(&mut self) -> Result<()> {
-        self.order(&["kill", "1"])?;
-        self.order(&["start", "1"])
+        self.run_command(&["kill", "1"])?;
+        self.run_command(&["start", "1"])
     }
 }
 

@@ -9,9 +9,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use super::{
-    cluster::{Cluster, Ours, wait_port},
+    cluster::{Cluster, LabCluster, wait_port},
     request::{call, connect},
-    usage::{Figures, cpu_seconds, print_ratios, rss_mib},
+    usage::{Metrics, cpu_seconds, print_ratios, rss_mib},
 };
 use crate::{
     lab,
@@ -21,29 +21,29 @@ use crate::{
 const IDS: usize = 10_000;
 /// Enough ids to cover all 50 partitions of `__transaction_state`.
 const FEW: usize = 500;
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// Settings for a single-node cluster.
 const CONFIG: [(&str, &str); 2] =
     [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
 
 pub fn coordinator(binary: &Path) -> Result<()> {
-    let ours = measure("kafka-lab", &mut Ours::up_with(binary, 1, &CONFIG)?)?;
+    let ours = measure("kafka-lab", &mut LabCluster::up_with(binary, 1, &CONFIG)?)?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
     let theirs = measure("Apache Kafka", &mut Peer::up_with(&libs, 1, &CONFIG)?)?;
     print_ratios("coordinator", &ours, &theirs);
     Ok(())
 }
 
-fn measure(who: &str, cluster: &mut impl Cluster) -> Result<Figures> {
+fn measure(who: &str, cluster: &mut impl Cluster) -> Result<Metrics> {
     let address = cluster.bootstrap();
     wait_port(&address)?;
-    answered(&address, FEW)?;
-    let (few_s, _) = back(cluster, FEW)?;
+    init_all(&address, FEW)?;
+    let (few_s, _) = measure_restart(cluster, FEW)?;
     let (begun, cpu) = (Instant::now(), cpu_seconds(&cluster.pids()?));
-    answered(&address, IDS)?;
+    init_all(&address, IDS)?;
     let rate = IDS as f64 / begun.elapsed().as_secs_f64();
     let cpu_ms = (cpu_seconds(&cluster.pids()?) - cpu) * 1000.0 / IDS as f64;
-    let (back_s, rss_mib) = back(cluster, FEW)?;
+    let (back_s, rss_mib) = measure_restart(cluster, FEW)?;
     println!(
         "{who}: {rate:.0} transactional ids a second one after another, {cpu_ms:.2} ms of broker CPU each; back after kill -9 \
          in {back_s:.1} s with {IDS} of them, {few_s:.1} s with {FEW}, then {rss_mib:.0} MiB of memory"
@@ -53,17 +53,17 @@ fn measure(who: &str, cluster: &mut impl Cluster) -> Result<Figures> {
 
 /// Kills and restarts the node. Returns the seconds until the coordinators serve `ids` ids, and the node's memory at
 /// that point.
-fn back(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)> {
+fn measure_restart(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)> {
     let begun = Instant::now();
     cluster.kill_and_start()?;
-    answered(&cluster.bootstrap(), ids)?;
+    init_all(&cluster.bootstrap(), ids)?;
     Ok((begun.elapsed().as_secs_f64(), rss_mib(&cluster.pids()?)))
 }
 
 /// Requests a producer id for each of `ids` transactional ids, retrying until all succeed.
-fn answered(address: &str, ids: usize) -> Result<()> {
+fn init_all(address: &str, ids: usize) -> Result<()> {
     let mut next = 0;
-    let done = lab::poll(PATIENCE, || {
+    let done = lab::poll(TIMEOUT, || {
         let mut stream = connect(address).ok()?;
         find(&mut stream).ok()?;
         while next < ids {
@@ -72,7 +72,7 @@ fn answered(address: &str, ids: usize) -> Result<()> {
         Some(())
     });
     done.with_context(|| {
-        format!("InitProducerId did not succeed for {ids} ids within {} s: {next} succeeded", PATIENCE.as_secs())
+        format!("InitProducerId did not succeed for {ids} ids within {} s: {next} succeeded", TIMEOUT.as_secs())
     })
 }
 

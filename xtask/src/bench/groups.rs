@@ -15,13 +15,13 @@ use anyhow::{Context, Result};
 
 use super::{
     client,
-    cluster::{Ours, create_topic, wait_port},
+    cluster::{LabCluster, create_topic, wait_port},
     usage::cpu_seconds,
 };
 use crate::{
     lab,
     peer::{self, Peer},
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 const NODES: usize = 3;
@@ -31,11 +31,11 @@ const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 const GROUPS: usize = 5;
 const MEMBERS: usize = 100;
 const REBALANCES: usize = 5;
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 pub fn groups(binary: &Path) -> Result<()> {
     let ours = {
-        let nodes = Ours::up_with(binary, NODES, &CONFIG)?;
+        let nodes = LabCluster::up_with(binary, NODES, &CONFIG)?;
         measure("kafka-lab", binary, &nodes.bootstrap, &nodes.pids()?)?
     };
     let Some(libs) = peer::jars()? else { return Ok(()) };
@@ -55,14 +55,14 @@ pub fn groups(binary: &Path) -> Result<()> {
 
 /// The measurements, all in seconds.
 #[derive(Default)]
-struct Figures {
+struct Metrics {
     silence: Option<f64>,
     seconds: Option<f64>,
     cpu: Option<f64>,
 }
 
-fn measure(who: &str, binary: &Path, bootstrap: &str, pids: &[u32]) -> Result<Figures> {
-    let mut figures = Figures { silence: silence(who, binary, bootstrap)?, ..Figures::default() };
+fn measure(who: &str, binary: &Path, bootstrap: &str, pids: &[u32]) -> Result<Metrics> {
+    let mut figures = Metrics { silence: failover_time(who, binary, bootstrap)?, ..Metrics::default() };
     if let Some(members) = client::compiled("members")? {
         let (seconds, cpu) = rebalances(who, binary, &members, bootstrap, pids)?;
         (figures.seconds, figures.cpu) = (Some(seconds), Some(cpu));
@@ -116,9 +116,9 @@ impl Reader {
 }
 
 /// Measures the median time from a member's crash until another member reads a record from its partitions.
-fn silence(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
+fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
     if tools::which("kcat").is_none() {
-        say("kcat not found: skipping the consumer failover benchmark");
+        print_status("kcat not found: skipping the consumer failover benchmark");
         return Ok(None);
     }
     let topic = "crash";
@@ -140,7 +140,7 @@ fn silence(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
     let groups: Vec<[Reader; 2]> = names.iter().map(start).collect::<Result<_>>()?;
     let mut crashes = Vec::new();
     for [first, second] in groups {
-        let lost = lab::poll(PATIENCE, || {
+        let lost = lab::poll(TIMEOUT, || {
             let (one, other) = (first.partitions(), second.partitions());
             (one.len() == 2 && other.len() == 2 && one.is_disjoint(&other)).then_some(one)
         });
@@ -156,7 +156,7 @@ fn silence(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
         .collect();
     for (crash, lost, survivor) in crashed {
         let taken_over = loop {
-            let left = PATIENCE.saturating_sub(crash.elapsed());
+            let left = TIMEOUT.saturating_sub(crash.elapsed());
             let (at, partition) =
                 survivor.read.recv_timeout(left).context("the surviving member did not take over the partitions")?;
             if at > crash && lost.contains(&partition) {
@@ -186,7 +186,7 @@ fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &
     let mut group = Process(command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
     let mut input = group.0.stdin.take().context("stdin is piped")?;
     let said = lines(group.0.stdout.take().context("stdout is piped")?);
-    let settled = || said.recv_timeout(PATIENCE).context("the group did not become stable");
+    let settled = || said.recv_timeout(TIMEOUT).context("the group did not become stable");
     settled()?;
     // The last members may still be joining.
     while said.recv_timeout(Duration::from_secs(10)).is_ok() {}

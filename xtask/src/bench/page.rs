@@ -8,13 +8,13 @@ use super::usage;
 use crate::{
     chromium::Chromium,
     lab,
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 /// Measures the simulator's speed in Chromium on the served page, and the page's frame time with a large cluster.
 pub fn chromium(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
-        say("chromium or chromedriver not found: skipping the browser benchmarks");
+        print_status("chromium or chromedriver not found: skipping the browser benchmarks");
         return Ok(());
     };
     let (server, address) = lab::serve(binary)?;
@@ -56,14 +56,14 @@ pub fn chromium(binary: &Path) -> Result<()> {
     drop(page);
     // A tab's memory varies by a few MiB between measurements.
     for _ in 0..3 {
-        an_hour(&Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?)?;
+        measure_long_run(&Chromium::open(&chromedriver, &format!("http://{address}/#sandbox"))?)?;
     }
     drop(server);
     Ok(())
 }
 
 /// Measures memory and frame time at the highest speed over one simulated hour of the sandbox.
-fn an_hour(page: &Chromium) -> Result<()> {
+fn measure_long_run(page: &Chromium) -> Result<()> {
     page.eval(FIRST_SCREEN)?;
     for minutes in [1, 10, 25, 60] {
         // Chromium's heap needs half a minute of playback to reach its steady size, and ten simulated minutes pass in

@@ -11,9 +11,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use super::{
-    cluster::{Cluster, Ours, wait_port},
+    cluster::{Cluster, LabCluster, wait_port},
     request::{call, connect},
-    usage::{Figures, cpu_seconds, print_ratios, rss_mib},
+    usage::{Metrics, cpu_seconds, print_ratios, rss_mib},
 };
 use crate::{
     lab,
@@ -22,11 +22,11 @@ use crate::{
 
 /// Partition count measured on Kafka Lab only: Apache Kafka exceeds the open file and memory map limits of this kind of
 /// machine.
-const ALONE: usize = 50_000;
+const LAB_ONLY_PARTITIONS: usize = 50_000;
 /// Maximum number of partitions per topic.
 const PER_TOPIC: usize = 1000;
 const IDLE: Duration = Duration::from_secs(10);
-const PATIENCE: Duration = Duration::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(900);
 
 /// 1,000 partitions on one node, and on three with three replicas each.
 pub fn partitions(binary: &Path) -> Result<()> {
@@ -35,7 +35,7 @@ pub fn partitions(binary: &Path) -> Result<()> {
 
 /// Runs the benchmark with larger partition counts. It takes half an hour, mostly for Apache Kafka.
 pub fn large(binary: &Path) -> Result<()> {
-    measure("kafka-lab", binary, &mut Ours::up(binary, 1)?, 1, ALONE)?;
+    measure("kafka-lab", binary, &mut LabCluster::up(binary, 1)?, 1, LAB_ONLY_PARTITIONS)?;
     compare(binary, 10_000)
 }
 
@@ -43,7 +43,7 @@ fn compare(binary: &Path, size: usize) -> Result<()> {
     println!("partitions: {}", load()?);
     let libs = peer::jars()?;
     for nodes in [1, 3] {
-        let ours = measure("kafka-lab", binary, &mut Ours::up(binary, nodes)?, nodes, size)?;
+        let ours = measure("kafka-lab", binary, &mut LabCluster::up(binary, nodes)?, nodes, size)?;
         let Some(libs) = &libs else { continue };
         let theirs = measure("Apache Kafka", binary, &mut Peer::up(libs, nodes)?, nodes, size)?;
         print_ratios(&format!("partitions: {size} on {nodes} node(s)"), &ours, &theirs);
@@ -51,16 +51,16 @@ fn compare(binary: &Path, size: usize) -> Result<()> {
     Ok(())
 }
 
-fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, size: usize) -> Result<Figures> {
+fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, size: usize) -> Result<Metrics> {
     let bootstrap = cluster.bootstrap();
     let addresses: Vec<&str> = bootstrap.split(',').collect();
     // The first node is the one that gets killed.
     let (first, last) = (addresses[0].to_owned(), addresses[addresses.len() - 1].to_owned());
     wait_port(&bootstrap)?;
     let pids = cluster.pids()?;
-    let registered = lab::poll(PATIENCE, || (metadata(&last).ok()?.brokers == nodes).then_some(()));
+    let registered = lab::poll(TIMEOUT, || (metadata(&last).ok()?.brokers == nodes).then_some(()));
     registered.context("not every broker came up")?;
-    rest(&pids);
+    wait_until_idle(&pids);
     let rss = rss_mib(&pids);
     let topics: Vec<(String, usize)> =
         (0..size.div_ceil(PER_TOPIC)).map(|i| (format!("many-{i}"), PER_TOPIC.min(size - i * PER_TOPIC))).collect();
@@ -68,11 +68,15 @@ fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, s
     let (begun, cpu) = (Instant::now(), cpu_seconds(&pids));
     for (topic, partitions) in &topics {
         let (partitions, factor) = (partitions.to_string(), nodes.to_string());
-        ask(binary, &bootstrap, &["create", topic, "--partitions", &partitions, "--replication-factor", &factor])?;
+        run_topics_command(
+            binary,
+            &bootstrap,
+            &["create", topic, "--partitions", &partitions, "--replication-factor", &factor],
+        )?;
     }
-    until(&last, size, nodes)?;
+    wait_for_partitions(&last, size, nodes)?;
     let create_s = begun.elapsed().as_secs_f64();
-    rest(&pids);
+    wait_until_idle(&pids);
     let create_cpu_s = cpu_seconds(&pids) - cpu;
 
     let cpu = cpu_seconds(&pids);
@@ -85,18 +89,18 @@ fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, s
     let begun = Instant::now();
     cluster.kill_and_start()?;
     // Query the restarted node itself: the others do not notice the crash until its broker session expires.
-    until(&first, size, nodes)?;
+    wait_for_partitions(&first, size, nodes)?;
     let back_s = begun.elapsed().as_secs_f64();
 
     let pids = cluster.pids()?;
-    rest(&pids);
+    wait_until_idle(&pids);
     let (begun, cpu) = (Instant::now(), cpu_seconds(&pids));
     for (topic, _) in &topics {
-        ask(binary, &bootstrap, &["delete", topic])?;
+        run_topics_command(binary, &bootstrap, &["delete", topic])?;
     }
-    until(&last, 0, nodes)?;
+    wait_for_partitions(&last, 0, nodes)?;
     let delete_s = begun.elapsed().as_secs_f64();
-    rest(&pids);
+    wait_until_idle(&pids);
     let delete_cpu_s = cpu_seconds(&pids) - cpu;
     println!(
         "{who}: {size} partitions on {nodes} node(s): created in {create_s:.1} s ({create_cpu_s:.1} s of CPU), idle \
@@ -117,7 +121,7 @@ fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, s
     ])
 }
 
-fn ask(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<()> {
+fn run_topics_command(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<()> {
     let first = bootstrap.split(',').next_back().unwrap_or(bootstrap);
     let out = Command::new(binary).arg("topics").args(words).args(["--bootstrap", first]).output()?;
     ensure!(out.status.success(), "topics {}: {}", words.join(" "), String::from_utf8_lossy(&out.stderr));
@@ -125,18 +129,18 @@ fn ask(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<()> {
 }
 
 /// Waits until exactly `partitions` partitions exist, each with a leader and all replicas in sync.
-fn until(address: &str, partitions: usize, factor: usize) -> Result<()> {
-    let done = lab::poll(PATIENCE, || {
+fn wait_for_partitions(address: &str, partitions: usize, factor: usize) -> Result<()> {
+    let done = lab::poll(TIMEOUT, || {
         let told = metadata(address).ok()?;
         (told.brokers == factor && told.whole == partitions && told.partitions == partitions).then_some(())
     });
     done.with_context(|| {
-        format!("did not reach {partitions} fully replicated partitions within {} s", PATIENCE.as_secs())
+        format!("did not reach {partitions} fully replicated partitions within {} s", TIMEOUT.as_secs())
     })
 }
 
 /// Waits until the processes are nearly idle for two seconds, or for at most a minute.
-fn rest(pids: &[u32]) {
+fn wait_until_idle(pids: &[u32]) {
     for _ in 0..30 {
         let before = cpu_seconds(pids);
         std::thread::sleep(Duration::from_secs(2));
@@ -147,7 +151,7 @@ fn rest(pids: &[u32]) {
 }
 
 #[derive(Default)]
-struct Told {
+struct MetadataSummary {
     brokers: usize,
     partitions: usize,
     /// Partitions with a leader and all replicas in sync.
@@ -161,10 +165,10 @@ fn timed_metadata(address: &str) -> Result<f64> {
 }
 
 /// Sends Metadata v1 and summarizes all non-internal topics.
-fn metadata(address: &str) -> Result<Told> {
+fn metadata(address: &str) -> Result<MetadataSummary> {
     let bytes = call(&mut connect(address)?, 3, 1, &[0xff; 4])?;
-    let mut answer = Answer(&bytes);
-    let mut told = Told { brokers: answer.count()?, ..Told::default() };
+    let mut answer = ResponseReader(&bytes);
+    let mut told = MetadataSummary { brokers: answer.count()?, ..MetadataSummary::default() };
     for _ in 0..told.brokers {
         answer.skip(4)?;
         answer.string()?;
@@ -192,9 +196,9 @@ fn metadata(address: &str) -> Result<Told> {
     Ok(told)
 }
 
-struct Answer<'a>(&'a [u8]);
+struct ResponseReader<'a>(&'a [u8]);
 
-impl<'a> Answer<'a> {
+impl<'a> ResponseReader<'a> {
     fn skip(&mut self, len: usize) -> Result<&'a [u8]> {
         let (head, rest) = self.0.split_at_checked(len).context("the response is truncated")?;
         self.0 = rest;

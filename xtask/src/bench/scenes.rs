@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::{
     chromium::Chromium,
     lab,
-    tools::{self, say},
+    tools::{self, print_status},
 };
 
 /// Each scene, with a lesson that shows it.
@@ -27,7 +27,7 @@ const TARGET_OPEN_MS: u64 = 300;
 
 pub fn scenes(binary: &Path) -> Result<()> {
     let (Some(chromedriver), Some(_)) = (tools::which("chromedriver"), tools::which("chromium")) else {
-        say("chromium or chromedriver not found: skipping the scene benchmarks");
+        print_status("chromium or chromedriver not found: skipping the scene benchmarks");
         return Ok(());
     };
     let (_server, address) = lab::serve(binary)?;

@@ -5,8 +5,8 @@ use std::{path::Path, process::Command, time::Instant};
 use anyhow::{Context, Result, ensure};
 
 use super::{
-    cluster::{Ours, create_topic, wait_port},
-    usage::{Figures, median, print_ratios, rss_mib},
+    cluster::{LabCluster, create_topic, wait_port},
+    usage::{Metrics, median, print_ratios, rss_mib},
 };
 use crate::{
     peer::{self, Peer},
@@ -25,7 +25,7 @@ pub fn startup(binary: &Path) -> Result<()> {
     tools::which("kcat").context("this benchmark needs kcat")?;
     let ours = measure("kafka-lab dev", || {
         let began = Instant::now();
-        let cluster = Ours::dev(binary, &["--topic", "orders"])?;
+        let cluster = LabCluster::dev(binary, &["--topic", "orders"])?;
         first_record(began, &cluster.bootstrap, &[cluster.process_id()])
     })?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
@@ -49,11 +49,11 @@ fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3
     Ok([ready, read, rss_mib(pids)])
 }
 
-fn measure(who: &str, run: impl Fn() -> Result<[f64; 3]>) -> Result<Figures> {
+fn measure(who: &str, run: impl Fn() -> Result<[f64; 3]>) -> Result<Metrics> {
     let runs = (0..RUNS).map(|_| run()).collect::<Result<Vec<_>>>()?;
     let names = ["topic ready, s", "first record read by a group, s", "memory, MiB"];
     let column = |index: usize| median(&runs.iter().map(|run| run[index]).collect::<Vec<_>>());
-    let figures: Figures = names.into_iter().enumerate().map(|(index, name)| (name, column(index))).collect();
+    let figures: Metrics = names.into_iter().enumerate().map(|(index, name)| (name, column(index))).collect();
     figures.iter().for_each(|(what, value)| println!("{who}: {what} {value:.3} (median of {RUNS})"));
     Ok(figures)
 }

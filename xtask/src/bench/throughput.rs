@@ -6,8 +6,8 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
 use super::{
-    cluster::{Ours, create_topic, wait_port},
-    usage::{Figures, cpu_seconds, median, print_ratios, rss_mib},
+    cluster::{LabCluster, create_topic, wait_port},
+    usage::{Metrics, cpu_seconds, median, print_ratios, rss_mib},
 };
 use crate::peer::{self, Peer};
 
@@ -19,7 +19,7 @@ const RECORDS: u32 = 3_000_000;
 pub fn throughput(binary: &Path, nodes: usize) -> Result<()> {
     let libs = peer::jars()?;
     let ours = {
-        let cluster = Ours::up(binary, nodes)?;
+        let cluster = LabCluster::up(binary, nodes)?;
         measure("kafka-lab", binary, libs.as_deref(), &cluster.bootstrap, &cluster.pids()?)?
     };
     let Some(libs) = libs else { return Ok(()) };
@@ -30,7 +30,7 @@ pub fn throughput(binary: &Path, nodes: usize) -> Result<()> {
     Ok(())
 }
 
-fn measure(who: &str, binary: &Path, libs: Option<&Path>, bootstrap: &str, pids: &[u32]) -> Result<Figures> {
+fn measure(who: &str, binary: &Path, libs: Option<&Path>, bootstrap: &str, pids: &[u32]) -> Result<Metrics> {
     let perf = |command: &str, topic: &str, records: u32| -> Result<Value> {
         let args = ["perf", command, topic, "--json", "--bootstrap", bootstrap, "--records", &records.to_string()];
         let output = Command::new(binary).args(args).output()?;

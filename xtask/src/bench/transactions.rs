@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{
     client,
-    cluster::{Ours, create_topic, wait_port},
+    cluster::{LabCluster, create_topic, wait_port},
     usage::cpu_seconds,
 };
 use crate::peer::{self, Peer};
@@ -22,7 +22,7 @@ const SECONDS: u32 = 10;
 pub fn transactions(binary: &Path) -> Result<()> {
     let Some(client) = client::compiled("transactions")? else { return Ok(()) };
     let ours = {
-        let cluster = Ours::up(binary, NODES)?;
+        let cluster = LabCluster::up(binary, NODES)?;
         measure("kafka-lab", binary, &client, &cluster.bootstrap, &cluster.pids()?)?
     };
     let Some(libs) = peer::jars()? else { return Ok(()) };
@@ -41,13 +41,13 @@ pub fn transactions(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-struct Figures {
+struct Metrics {
     rate: f64,
     cpu_ms: f64,
     p50_ms: f64,
 }
 
-fn measure(who: &str, binary: &Path, client: &Path, bootstrap: &str, pids: &[u32]) -> Result<Vec<Figures>> {
+fn measure(who: &str, binary: &Path, client: &Path, bootstrap: &str, pids: &[u32]) -> Result<Vec<Metrics>> {
     create_topic(binary, bootstrap, "bench", PARTITIONS, NODES)?;
     // Warm up the JVM before measuring.
     run(client, bootstrap, RECORDS[0])?;
@@ -65,7 +65,7 @@ fn measure(who: &str, binary: &Path, client: &Path, bootstrap: &str, pids: &[u32
             "{who}, {NODES} nodes: {rate:.0} transactions of {records} a second, {cpu_ms:.2} ms of broker CPU each, read after \
              {p50_ms:.1} ms (p99 {p99_ms:.1})"
         );
-        all.push(Figures { rate, cpu_ms, p50_ms });
+        all.push(Metrics { rate, cpu_ms, p50_ms });
     }
     Ok(all)
 }

@@ -25,9 +25,9 @@ pub fn median(values: &[f64]) -> f64 {
 }
 
 /// Named measurements.
-pub type Figures = Vec<(&'static str, f64)>;
+pub type Metrics = Vec<(&'static str, f64)>;
 
-pub fn print_ratios(of: &str, ours: &Figures, theirs: &Figures) {
+pub fn print_ratios(of: &str, ours: &Metrics, theirs: &Metrics) {
     for ((what, ours), (_, theirs)) in ours.iter().zip(theirs) {
         println!("{of}: {what} {:.3}x of Apache Kafka's", ours / theirs);
     }

@@ -314,8 +314,8 @@ fn describe_batch(batch: &[u8]) -> String {
         signed(12, 4),
         signed(16, 1),
         signed(23, 4),
-        super::blank::time(signed(27, 8)),
-        super::blank::time(signed(35, 8)),
+        super::normalize::time(signed(27, 8)),
+        super::normalize::time(signed(35, 8)),
         // Producer ids differ between clusters, and are compared in the response to the producer instead.
         if signed(43, 8) < 0 { signed(43, 8) } else { 0 },
         signed(51, 2),

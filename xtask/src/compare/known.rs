@@ -32,7 +32,7 @@ impl Row {
         let mut paths = self.path.split_whitespace();
         self.apis.split_whitespace().any(|pattern| {
             let (name, condition) = pattern.split_once(':').unwrap_or((pattern, ""));
-            matches(name, api.name()) && holds(condition, api, request)
+            matches(name, api.name()) && meets_condition(condition, api, request)
         }) && (self.path == difference.path || paths.any(|pattern| matches(pattern, &difference.path)))
             && matches(self.kafka, &difference.kafka)
             && matches(self.lab, &difference.lab)
@@ -41,16 +41,16 @@ impl Row {
 
 /// Whether the request leaves the two sides in different states even if the responses match. On Kafka, a group whose
 /// members list a protocol twice stays in its rebalance, and a rejected WriteTxnMarkers is partly written.
-pub fn parts_ways(api: &Api, request: &Request) -> bool {
+pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
-        "JoinGroup" => holds("nothing-once", api, request),
-        "WriteTxnMarkers" => holds("negative-producer", api, request),
+        "JoinGroup" => meets_condition("nothing-once", api, request),
+        "WriteTxnMarkers" => meets_condition("negative-producer", api, request),
         _ => false,
     }
 }
 
 /// Whether the request meets a row's condition.
-fn holds(condition: &str, api: &Api, request: &Request) -> bool {
+fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
     let fields = &api.request.fields;
     match condition {
         "" => true,
@@ -58,9 +58,9 @@ fn holds(condition: &str, api: &Api, request: &Request) -> bool {
             any(fields, &request.body, &|kind, value| matches!(kind, Kind::Records) && *value == Value::Null)
         }
         "transactional" => *request.body.get(fields, "TransactionalId") != Value::Null,
-        "nothing-once" => any(fields, &request.body, &|_, value| nothing_once(value)),
-        "said-twice" => any(fields, &request.body, &|_, value| said_twice(value)),
-        "transaction-twice" => said_twice(request.body.get(fields, "Transactions")),
+        "nothing-once" => any(fields, &request.body, &|_, value| has_only_duplicates(value)),
+        "said-twice" => any(fields, &request.body, &|_, value| has_duplicates(value)),
+        "transaction-twice" => has_duplicates(request.body.get(fields, "Transactions")),
         "several-markers" => request.body.get(fields, "Markers").items().len() > 1,
         "empty-list" => {
             any(fields, &request.body, &|kind, value| matches!(kind, Kind::Array(_)) && value.items().is_empty())
@@ -76,13 +76,13 @@ fn holds(condition: &str, api: &Api, request: &Request) -> bool {
 }
 
 /// Whether a list contains the same name twice.
-fn said_twice(value: &Value) -> bool {
+fn has_duplicates(value: &Value) -> bool {
     let names = names(value);
     names.iter().enumerate().any(|(at, name)| names[..at].contains(name))
 }
 
 /// Whether a list is non-empty and every name in it is duplicated.
-fn nothing_once(value: &Value) -> bool {
+fn has_only_duplicates(value: &Value) -> bool {
     let names = names(value);
     !names.is_empty() && names.iter().all(|name| names.iter().filter(|other| *other == name).count() > 1)
 }

@@ -3,8 +3,8 @@
 use fastrand::Rng;
 
 use super::{
-    draw::TOPICS,
-    draw_batch,
+    generate::TOPICS,
+    generate_batch,
     names::{self, PREFIX},
     request::Request,
     schema::{Api, Field, Kind},
@@ -94,8 +94,8 @@ fn change(rng: &mut Rng, api: &Api, field: &Field, kind: &Kind, value: &mut Valu
             2 => Value::Bytes(
                 b"garbage that is no batch at all, but long enough to be taken for the header of one".to_vec(),
             ),
-            3 => Value::Batches([batches.as_slice(), &[draw_batch::valid(rng)]].concat()),
-            _ => Value::Batches(vec![draw_batch::odd(rng)]),
+            3 => Value::Batches([batches.as_slice(), &[generate_batch::valid(rng)]].concat()),
+            _ => Value::Batches(vec![generate_batch::malformed(rng)]),
         },
         (Kind::Array(element), Value::Array(items)) => change_array(rng, element, items.clone()),
         (Kind::Array(_), _) => Value::Array(Vec::new()),

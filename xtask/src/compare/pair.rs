@@ -9,13 +9,14 @@ use anyhow::{Context, Result};
 use serde_json::{Value as Json, json};
 
 use super::{
-    blank, decode, diff,
+    decode, diff,
     diff::Difference,
     encode,
     names::Names,
+    normalize,
     request::{Request, show},
     schema::Api,
-    side::{Answer, PATIENCE, Side},
+    side::{RESPONSE_TIMEOUT, ReadResult, Side},
     value::Value,
 };
 
@@ -30,13 +31,13 @@ pub struct Pair<'a> {
 
 /// The responses of both clusters to one request.
 pub struct Outcome {
-    pub kafka: Said,
-    pub lab: Said,
+    pub kafka: Received,
+    pub lab: Received,
     pub differences: Vec<Difference>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Said {
+pub enum Received {
     Answer(Value),
     /// No response, as requested with `acks=0`.
     Nothing,
@@ -45,7 +46,7 @@ pub enum Said {
     Unreadable(String),
 }
 
-impl Said {
+impl Received {
     pub fn text(&self, api: &Api, version: i16) -> String {
         match self {
             Self::Answer(value) => show(&api.response.fields, value, version),
@@ -62,7 +63,7 @@ impl Said {
 }
 
 /// Timeout for requests that get an immediate response.
-const SHORT_PATIENCE: Duration = Duration::from_secs(3);
+const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 const API_VERSIONS: i16 = 18;
 
@@ -81,7 +82,7 @@ impl<'a> Pair<'a> {
         Request::new(key, version, Value::from_json(&self.apis[&key].request.fields, fields))
     }
 
-    pub fn ask(&mut self, request: &Request) -> Result<Outcome> {
+    pub fn exchange(&mut self, request: &Request) -> Result<Outcome> {
         let api = &self.apis[&request.key];
         self.correlation_id = self.correlation_id.wrapping_add(2);
         let id = self.correlation_id;
@@ -93,11 +94,11 @@ impl<'a> Pair<'a> {
                 side.send(&encode::frame(&self.apis[&API_VERSIONS], probe, id + 1, &side.names))?;
             }
         }
-        let until = Instant::now() + if parks(request.key) { PATIENCE } else { SHORT_PATIENCE };
+        let until = Instant::now() + if may_be_delayed(request.key) { RESPONSE_TIMEOUT } else { SHORT_TIMEOUT };
         let known = self.kafka.names.known();
         let mut said = Vec::new();
         for side in [&mut self.kafka, &mut self.lab] {
-            said.push(hear(api, request.version, id, unanswered, side, until)?);
+            said.push(receive_response(api, request.version, id, unanswered, side, until)?);
         }
         // If the sides learned different numbers of values, their symbols would no longer correspond.
         if self.kafka.names.known() != self.lab.names.known() {
@@ -106,7 +107,9 @@ impl<'a> Pair<'a> {
         }
         let (lab, kafka) = (said.pop().expect("two"), said.pop().expect("two"));
         let differences = match (&kafka, &lab) {
-            (Said::Answer(kafka), Said::Answer(lab)) => diff::diff(&api.response.fields, kafka, lab, request.version),
+            (Received::Answer(kafka), Received::Answer(lab)) => {
+                diff::diff(&api.response.fields, kafka, lab, request.version)
+            }
             _ if kafka == lab => Vec::new(),
             _ => vec![Difference {
                 path: String::new(),
@@ -118,19 +121,19 @@ impl<'a> Pair<'a> {
     }
 
     /// Sends a setup request, retrying until it succeeds on both sides.
-    pub fn must(&mut self, request: &Request) -> Result<Outcome> {
+    pub fn retry_until_ok(&mut self, request: &Request) -> Result<Outcome> {
         let api = &self.apis[&request.key];
         let mut last = String::new();
         for _ in 0..100 {
-            let outcome = self.ask(request)?;
-            let done = |said: &Said| match said {
-                Said::Answer(value) => !blank::refuses(&api.response.fields, value),
+            let outcome = self.exchange(request)?;
+            let done = |said: &Received| match said {
+                Received::Answer(value) => !normalize::has_error(&api.response.fields, value),
                 _ => false,
             };
             if done(&outcome.kafka) && done(&outcome.lab) {
                 return Ok(outcome);
             }
-            let text = |said: &Said| said.text(api, request.version);
+            let text = |said: &Received| said.text(api, request.version);
             last = format!("Kafka {}, lab {}", text(&outcome.kafka), text(&outcome.lab));
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -139,18 +142,25 @@ impl<'a> Pair<'a> {
 }
 
 /// Whether the broker may delay the response, until the request's timeout or until other group members arrive.
-fn parks(key: i16) -> bool {
+fn may_be_delayed(key: i16) -> bool {
     matches!(key, 1 | 11 | 14 | 21 | 43 | 78)
 }
 
-fn hear(api: &Api, version: i16, id: i32, unanswered: bool, side: &mut Side, until: Instant) -> Result<Said> {
+fn receive_response(
+    api: &Api,
+    version: i16,
+    id: i32,
+    unanswered: bool,
+    side: &mut Side,
+    until: Instant,
+) -> Result<Received> {
     Ok(match side.receive(until)? {
-        Answer::Closed => Said::Closed,
-        Answer::Silence => Said::Silence,
-        Answer::Frame(frame) if unanswered && frame.starts_with(&(id + 1).to_be_bytes()) => Said::Nothing,
-        Answer::Frame(frame) => match read(api, version, id, &frame) {
-            Ok(body) => Said::Answer(blank::blank(api, &body, &mut side.names)),
-            Err(error) => Said::Unreadable(format!("{error:#}")),
+        ReadResult::Closed => Received::Closed,
+        ReadResult::Silence => Received::Silence,
+        ReadResult::Frame(frame) if unanswered && frame.starts_with(&(id + 1).to_be_bytes()) => Received::Nothing,
+        ReadResult::Frame(frame) => match read(api, version, id, &frame) {
+            Ok(body) => Received::Answer(normalize::normalize(api, &body, &mut side.names)),
+            Err(error) => Received::Unreadable(format!("{error:#}")),
         },
     })
 }
@@ -173,7 +183,7 @@ pub fn served(apis: &Apis, address: &str) -> Result<BTreeMap<i16, (i16, i16)>> {
     let api = &apis[&API_VERSIONS];
     let request = Request::new(API_VERSIONS, 0, Value::defaults(&api.request.fields));
     side.send(&encode::frame(api, &request, 1, &side.names))?;
-    let Answer::Frame(frame) = side.receive(Instant::now() + PATIENCE)? else {
+    let ReadResult::Frame(frame) = side.receive(Instant::now() + RESPONSE_TIMEOUT)? else {
         anyhow::bail!("{address} did not respond to ApiVersions")
     };
     let (_, body) = decode::response(api, 0, &frame)?;

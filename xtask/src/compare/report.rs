@@ -60,7 +60,7 @@ impl Report {
         self.counts.lock().expect("no worker panics")
     }
 
-    pub fn asked(&self, api: &str, batches: usize) {
+    pub fn record_request(&self, api: &str, batches: usize) {
         let mut counts = self.counts();
         counts.requests += 1;
         counts.batches += batches as u64;

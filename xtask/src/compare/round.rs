@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{
     batch::Batch,
-    draw::TOPICS,
+    generate::TOPICS,
     names::{self, PREFIX},
     pair::{Outcome, Pair},
     request::Request,
@@ -34,10 +34,10 @@ pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
         json!({ "Name": of_round(name), "NumPartitions": partitions, "ReplicationFactor": 1, "Configs": configs })
     };
     let topics: Vec<_> = TOPICS.iter().map(|name| topic(name)).collect();
-    pair.must(&pair.request(19, 7, &json!({ "Topics": topics, "timeoutMs": 10_000 })))?;
+    pair.retry_until_ok(&pair.request(19, 7, &json!({ "Topics": topics, "timeoutMs": 10_000 })))?;
     barrier.pass(pair)?;
     for _ in 0..2 {
-        pair.must(&pair.request(22, 4, &json!({ "TransactionalId": null, "TransactionTimeoutMs": 60_000 })))?;
+        pair.retry_until_ok(&pair.request(22, 4, &json!({ "TransactionalId": null, "TransactionTimeoutMs": 60_000 })))?;
     }
     let idempotent = Batch { producer_id: names::PRODUCER, producer_epoch: 0, base_sequence: 0, ..Batch::of(2) };
     produce(pair, "a", vec![Batch::of(3)])?;
@@ -48,7 +48,7 @@ pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
     produce(pair, "t", vec![Batch::of(2)])?;
     let partitions = json!([{ "PartitionIndex": 0, "Offset": 2 }]);
     let topics = json!([{ "Name": of_round("b"), "Partitions": partitions }]);
-    pair.must(&pair.request(21, 2, &json!({ "Topics": topics, "TimeoutMs": 10_000 })))?;
+    pair.retry_until_ok(&pair.request(21, 2, &json!({ "Topics": topics, "TimeoutMs": 10_000 })))?;
     groups(pair)
 }
 
@@ -61,7 +61,7 @@ fn produce(pair: &mut Pair, topic: &str, batches: Vec<Batch>) -> Result<()> {
     ] }),
     );
     request.body.set_records(&pair.apis[&0].request.fields, &batches);
-    pair.must(&request).map(drop)
+    pair.retry_until_ok(&request).map(drop)
 }
 
 fn groups(pair: &mut Pair) -> Result<()> {
@@ -72,15 +72,15 @@ fn groups(pair: &mut Pair) -> Result<()> {
     };
     // The coordinator returns a member id once it has loaded.
     for _ in 0..600 {
-        let outcome = pair.ask(&pair.request(11, 5, &join("")))?;
+        let outcome = pair.exchange(&pair.request(11, 5, &join("")))?;
         if pair.kafka.names.known()[1] > 0 && pair.lab.names.known()[1] > 0 && outcome.differences.is_empty() {
             break;
         }
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     let member = format!("{}-{}", super::request::CLIENT_ID, names::member(0));
-    pair.must(&pair.request(11, 5, &join(&member)))?;
-    pair.must(&pair.request(
+    pair.retry_until_ok(&pair.request(11, 5, &join(&member)))?;
+    pair.retry_until_ok(&pair.request(
         14,
         3,
         &json!({ "GroupId": of_round("g"), "GenerationId": 1, "MemberId": member,
@@ -89,7 +89,7 @@ fn groups(pair: &mut Pair) -> Result<()> {
     let topics = json!([{ "Name": of_round("a"), "Partitions": [
         { "PartitionIndex": 0, "CommittedOffset": 2, "CommittedMetadata": "m" }] }]);
     for (group, generation, member) in [("g", 1, member.as_str()), ("e", -1, "")] {
-        pair.must(&pair.request(
+        pair.retry_until_ok(&pair.request(
             8,
             7,
             &json!({ "GroupId": of_round(group), "GenerationIdOrMemberEpoch": generation,
@@ -100,7 +100,7 @@ fn groups(pair: &mut Pair) -> Result<()> {
 }
 
 /// Whether the broker may apply the request's metadata change shortly after it has responded.
-pub fn settles_later(request: &Request) -> bool {
+pub fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
 
@@ -114,7 +114,7 @@ impl Barrier {
     pub fn new(pair: &mut Pair, worker: usize) -> Result<Self> {
         let topic = format!("barrier-{worker}");
         let topics = json!([{ "Name": topic, "NumPartitions": 1, "ReplicationFactor": 1 }]);
-        pair.must(&pair.request(19, 7, &json!({ "Topics": topics, "timeoutMs": 10_000 })))?;
+        pair.retry_until_ok(&pair.request(19, 7, &json!({ "Topics": topics, "timeoutMs": 10_000 })))?;
         let mut barrier = Self { topic, count: 1_000_000 };
         barrier.pass(pair)?;
         Ok(barrier)
@@ -126,7 +126,7 @@ impl Barrier {
         let value = self.count.to_string();
         let configs = json!([{ "Name": "retention.bytes", "ConfigOperation": 0, "Value": value }]);
         let resource = json!({ "ResourceType": 2, "ResourceName": self.topic, "Configs": configs });
-        pair.must(&pair.request(44, 1, &json!({ "Resources": [resource] })))?;
+        pair.retry_until_ok(&pair.request(44, 1, &json!({ "Resources": [resource] })))?;
         let keys = json!(["retention.bytes"]);
         let resource = json!({ "ResourceType": 2, "ResourceName": self.topic, "ConfigurationKeys": keys });
         let describe = pair.request(32, 1, &json!({ "Resources": [resource] }));
@@ -135,7 +135,7 @@ impl Barrier {
             text(outcome.kafka.body()) && text(outcome.lab.body())
         };
         for _ in 0..2000 {
-            if shown(&pair.ask(&describe)?) {
+            if shown(&pair.exchange(&describe)?) {
                 return Ok(());
             }
             std::thread::sleep(std::time::Duration::from_millis(2));
@@ -149,7 +149,7 @@ fn value_of(barrier: &Barrier) -> String {
 }
 
 /// Returns the requests that read back the round's final state from both clusters.
-pub fn look(pair: &Pair) -> Vec<Request> {
+pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
     let mut all = Vec::new();
     for name in ["a", "b", "c", "t"] {
         let partitions: Vec<_> = (0..2)
@@ -175,22 +175,22 @@ pub fn look(pair: &Pair) -> Vec<Request> {
 }
 
 /// Deletes the round's topics and groups, whatever state they are in.
-pub fn put_away(pair: &mut Pair) -> Result<()> {
-    let listed = pair.ask(&pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })))?;
+pub fn clean_up(pair: &mut Pair) -> Result<()> {
+    let listed = pair.exchange(&pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })))?;
     let mut names = Vec::new();
     for body in [listed.kafka.body(), listed.lab.body()] {
         collect_topics(body, &mut names);
     }
     if !names.is_empty() {
         let topics: Vec<_> = names.iter().map(|name| json!({ "Name": name })).collect();
-        pair.ask(&pair.request(20, 6, &json!({ "Topics": topics, "TimeoutMs": 10_000 })))?;
+        pair.exchange(&pair.request(20, 6, &json!({ "Topics": topics, "TimeoutMs": 10_000 })))?;
     }
     let members: Vec<_> = (0..pair.kafka.names.known()[1])
         .map(|n| json!({ "MemberId": format!("{}-{}", super::request::CLIENT_ID, names::member(n)) }))
         .collect();
-    pair.ask(&pair.request(13, 4, &json!({ "GroupId": of_round("g"), "Members": members })))?;
+    pair.exchange(&pair.request(13, 4, &json!({ "GroupId": of_round("g"), "Members": members })))?;
     let groups: Vec<_> = ["g", "e", "n", "u"].iter().map(|name| of_round(name)).collect();
-    pair.ask(&pair.request(42, 2, &json!({ "GroupsNames": groups })))?;
+    pair.exchange(&pair.request(42, 2, &json!({ "GroupsNames": groups })))?;
     Ok(())
 }
 

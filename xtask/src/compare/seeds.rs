@@ -6,8 +6,8 @@ use fastrand::Rng;
 use serde_json::json;
 
 use super::{
-    draw::{self, Draw},
-    draw_batch, mutate,
+    generate::{self, Generator},
+    generate_batch, mutate,
     names::PREFIX,
     pair::{Apis, Pair},
     request::Request,
@@ -23,7 +23,7 @@ const BATCHES: usize = 200;
 
 /// The kind of requests in a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sort {
+pub enum RoundKind {
     /// Requests for all APIs that both sides support.
     Mixed,
     /// Record batches, mostly malformed.
@@ -32,7 +32,7 @@ pub enum Sort {
     Unbuilt,
 }
 
-impl Sort {
+impl RoundKind {
     pub fn of(seed: u64) -> Self {
         match seed % 16 {
             3 | 11 => Self::Batches,
@@ -43,19 +43,19 @@ impl Sort {
 }
 
 /// Generates the requests for a seed, using only the APIs in `served`.
-pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: Sort) -> Vec<Request> {
+pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
-    if sort == Sort::Batches {
+    if sort == RoundKind::Batches {
         return (0..BATCHES).map(|_| batch(&mut rng, pair)).collect();
     }
     let keys: Vec<i16> = served.keys().copied().collect();
     let mut all = Vec::new();
     while all.len() < REQUESTS && !keys.is_empty() {
         let mut request = request(&mut rng, pair.apis, served, &keys);
-        if sort == Sort::Unbuilt {
+        if sort == RoundKind::Unbuilt {
             keep_groups_in_round(&pair.apis[&request.key], &mut request);
         }
-        if !ends_the_run(&request, pair.apis) {
+        if !changes_shared_state(&request, pair.apis) {
             all.push(request);
         }
     }
@@ -63,7 +63,7 @@ pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: Sort) -> Vec<Requ
 }
 
 /// Generates requests that change the broker or the cluster itself. They need a dedicated pair of clusters.
-pub fn ending(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
+pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
     const KEYS: [i16; 8] = [33, 44, 49, 57, 64, 80, 81, 82];
     let mut rng = Rng::with_seed(seed);
     let keys: Vec<i16> = KEYS.into_iter().filter(|key| served.contains_key(key)).collect();
@@ -87,7 +87,7 @@ fn aim_at_brokers(rng: &mut Rng, body: &mut Value) {
         let (kind, names): (i64, &[&str]) = if rng.u8(..4) == 0 { (8, &["1", "2"]) } else { (4, &["1", "", "2", "x"]) };
         (resource[0], resource[1]) = (Value::Int(kind), Value::text(names[rng.usize(..names.len())]));
         let Value::Array(configs) = &mut resource[2] else { continue };
-        configs.iter_mut().for_each(|config| draw::configure(rng, kind, config));
+        configs.iter_mut().for_each(|config| generate::configure(rng, kind, config));
     }
 }
 
@@ -100,7 +100,7 @@ fn request(rng: &mut Rng, apis: &Apis, served: &Served, keys: &[i16]) -> Request
         _ => rng.i16(lowest..=highest),
     };
     let api = &apis[&key];
-    let body = Draw { rng, api, version: version.clamp(lowest, highest) }.body();
+    let body = Generator { rng, api, version: version.clamp(lowest, highest) }.body();
     let mut request = Request::new(key, version, body);
     let changes = [0, 0, 0, 1, 1, 1, 1, 2, 2, 3][rng.usize(..10)];
     (0..changes).for_each(|_| mutate::mutate(rng, api, &mut request));
@@ -119,9 +119,9 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
         { "Name": format!("{PREFIX}{topic}"), "PartitionData": [{ "Index": 0 }] }
     ] }),
     );
-    let mut batches = vec![if rng.u8(..6) == 0 { draw_batch::valid(rng) } else { draw_batch::odd(rng) }];
+    let mut batches = vec![if rng.u8(..6) == 0 { generate_batch::valid(rng) } else { generate_batch::malformed(rng) }];
     if rng.u8(..20) == 0 {
-        batches.push(draw_batch::valid(rng));
+        batches.push(generate_batch::valid(rng));
     }
     request.body.set_records(&pair.apis[&0].request.fields, &batches);
     request
@@ -141,7 +141,7 @@ fn keep_groups_in_round(api: &Api, request: &mut Request) {
 }
 
 /// Whether the request would change the broker itself, or the cluster that all rounds share.
-fn ends_the_run(request: &Request, apis: &Apis) -> bool {
+fn changes_shared_state(request: &Request, apis: &Apis) -> bool {
     let fields = &apis[&request.key].request.fields;
     let validates = *request.body.get(fields, "ValidateOnly") == Value::Bool(true);
     match request.key {

@@ -11,7 +11,7 @@ use anyhow::{Context, Result};
 use super::names::Names;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum ReadResult {
     Frame(Vec<u8>),
     /// The connection was closed instead.
     Closed,
@@ -20,7 +20,7 @@ pub enum Answer {
 }
 
 /// Longer than any generated request may wait.
-pub const PATIENCE: Duration = Duration::from_secs(6);
+pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(6);
 
 pub struct Side {
     address: String,
@@ -51,7 +51,7 @@ impl Side {
         Ok(())
     }
 
-    pub fn receive(&mut self, until: Instant) -> Result<Answer> {
+    pub fn receive(&mut self, until: Instant) -> Result<ReadResult> {
         let stream = self.connected()?;
         // The second side still gets a short read if the first used up the deadline.
         let left = until.saturating_duration_since(Instant::now()).max(Duration::from_millis(20));
@@ -64,9 +64,9 @@ impl Side {
             Ok::<_, std::io::Error>(frame)
         };
         let answer = match read() {
-            Ok(frame) => return Ok(Answer::Frame(frame)),
-            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => Answer::Silence,
-            Err(_) => Answer::Closed,
+            Ok(frame) => return Ok(ReadResult::Frame(frame)),
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => ReadResult::Silence,
+            Err(_) => ReadResult::Closed,
         };
         // A late response on this connection would be mistaken for the next request's.
         self.stream = None;

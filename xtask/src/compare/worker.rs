@@ -8,18 +8,18 @@ use serde_json::json;
 use super::{
     diff::Difference,
     known,
-    pair::{Apis, Outcome, Pair, Said},
+    pair::{Apis, Outcome, Pair, Received},
     report::{Finding, Report},
     request::Request,
     round::{self, Barrier},
-    seeds::{self, Served, Sort},
+    seeds::{self, RoundKind, Served},
     shrink,
     value::Value,
 };
 
 /// Shrinking budgets: rounds for minimizing the preceding requests, and requests for simplifying the last one.
 const ROUNDS: usize = 16;
-const ASKS: usize = 300;
+const MAX_SHRINK_REQUESTS: usize = 300;
 
 pub struct Worker<'a> {
     pair: Pair<'a>,
@@ -56,20 +56,20 @@ impl<'a> Worker<'a> {
         let mut pair = Pair::new(apis, kafka, lab);
         pair.begin(number as u64);
         // The first FindCoordinator request creates the offsets topic.
-        pair.must(&pair.request(10, 2, &json!({ "Key": "compare" })))?;
+        pair.retry_until_ok(&pair.request(10, 2, &json!({ "Key": "compare" })))?;
         let barrier = Barrier::new(&mut pair, number)?;
         Ok(Self { pair, served, report, barrier, round: 1000 + number as u64, only: None })
     }
 
     pub fn seed(&mut self, seed: u64) -> Result<()> {
-        let sort = if self.only.is_some() { Sort::Mixed } else { Sort::of(seed) };
+        let sort = if self.only.is_some() { RoundKind::Mixed } else { RoundKind::of(seed) };
         let requests = match sort {
-            Sort::Unbuilt => seeds::requests(&self.pair, &self.served.unbuilt, seed, sort),
+            RoundKind::Unbuilt => seeds::requests(&self.pair, &self.served.unbuilt, seed, sort),
             _ => {
                 let mut built = self.served.built.clone();
                 built.retain(|key, _| self.only.as_ref().is_none_or(|name| self.pair.apis[key].name() == name));
                 let mut requests = seeds::requests(&self.pair, &built, seed, sort);
-                requests.extend(round::look(&self.pair));
+                requests.extend(round::final_state_requests(&self.pair));
                 requests
             }
         };
@@ -103,14 +103,14 @@ impl<'a> Worker<'a> {
 
     /// Runs a round of requests that may break the clusters, which must be dedicated to it. The first difference is
     /// reported without shrinking.
-    pub fn ending(&mut self, seed: u64) -> Result<()> {
-        let requests = seeds::ending(&self.pair, &self.served.built, seed);
+    pub fn run_cluster_wide(&mut self, seed: u64) -> Result<()> {
+        let requests = seeds::cluster_wide_requests(&self.pair, &self.served.built, seed);
         self.prepare()?;
         for (at, request) in requests.iter().enumerate() {
             // The round is over once a broker on either side is unreachable.
-            let Ok(outcome) = self.pair.ask(request) else { return Ok(()) };
+            let Ok(outcome) = self.pair.exchange(request) else { return Ok(()) };
             let api = &self.pair.apis[&request.key];
-            self.report.asked(api.name(), 0);
+            self.report.record_request(api.name(), 0);
             let unknown = self.report.unknown(api, request, &outcome.differences);
             if unknown.is_empty() {
                 self.report.explained(api, request, &outcome.differences);
@@ -131,7 +131,7 @@ impl<'a> Worker<'a> {
                 });
                 return Ok(());
             }
-            if round::settles_later(request) && self.barrier.pass(&mut self.pair).is_err() {
+            if round::propagates_asynchronously(request) && self.barrier.pass(&mut self.pair).is_err() {
                 return Ok(());
             }
         }
@@ -143,10 +143,10 @@ impl<'a> Worker<'a> {
         self.prepare()?;
         let mut stopped = None;
         for (at, request) in requests.iter().enumerate() {
-            let outcome = self.ask(request)?;
+            let outcome = self.exchange(request)?;
             let api = &self.pair.apis[&request.key];
             if counts {
-                self.report.asked(api.name(), batches(&request.body));
+                self.report.record_request(api.name(), batches(&request.body));
             }
             let unknown = self.report.unknown(api, request, &outcome.differences);
             if !unknown.is_empty() {
@@ -156,12 +156,12 @@ impl<'a> Worker<'a> {
             if counts && !outcome.differences.is_empty() {
                 self.report.explained(api, request, &outcome.differences);
             }
-            if known::parts_ways(api, request) {
+            if known::causes_divergence(api, request) {
                 break;
             }
         }
         let began = Instant::now();
-        round::put_away(&mut self.pair)?;
+        round::clean_up(&mut self.pair)?;
         self.report.spent("rounds cleaned up", began.elapsed());
         Ok(stopped)
     }
@@ -183,11 +183,11 @@ impl<'a> Worker<'a> {
         outcome
     }
 
-    fn ask(&mut self, request: &Request) -> Result<Outcome> {
+    fn exchange(&mut self, request: &Request) -> Result<Outcome> {
         let began = Instant::now();
-        let outcome = self.pair.ask(request)?;
+        let outcome = self.pair.exchange(request)?;
         self.report.spent(self.pair.apis[&request.key].name(), began.elapsed());
-        if round::settles_later(request) {
+        if round::propagates_asynchronously(request) {
             let began = Instant::now();
             self.barrier.pass(&mut self.pair)?;
             self.report.spent("barriers", began.elapsed());
@@ -246,18 +246,18 @@ impl<'a> Worker<'a> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;
         for request in before {
-            self.ask(request)?;
+            self.exchange(request)?;
         }
         let mut best = last.clone();
-        let mut left = ASKS;
+        let mut left = MAX_SHRINK_REQUESTS;
         'smaller: loop {
             let api = &self.pair.apis[&best.key];
             let served = self.served.built.get(&best.key).or(self.served.unbuilt.get(&best.key));
             let lowest = served.map_or(best.version, |(lowest, _)| *lowest);
             for simpler in shrink::simpler(api, &best, lowest) {
-                let outcome = self.ask(&simpler)?;
-                let waited = outcome.kafka == Said::Silence || outcome.lab == Said::Silence;
-                left = left.saturating_sub(if waited { ASKS / 8 } else { 1 });
+                let outcome = self.exchange(&simpler)?;
+                let waited = outcome.kafka == Received::Silence || outcome.lab == Received::Silence;
+                left = left.saturating_sub(if waited { MAX_SHRINK_REQUESTS / 8 } else { 1 });
                 let unknown = self.report.unknown(api, &simpler, &outcome.differences);
                 if !unknown.is_empty() && self.kind(&simpler, &unknown) == kind {
                     best = simpler;
@@ -269,7 +269,7 @@ impl<'a> Worker<'a> {
             }
             break;
         }
-        round::put_away(&mut self.pair)?;
+        round::clean_up(&mut self.pair)?;
         Ok([before, &[best]].concat())
     }
 

@@ -40,7 +40,7 @@ fn copy(stage: &mut Stage, more: &[&str]) -> Result<Outcome> {
     };
     let mut copiers: Vec<Instance> = (0..PARTITIONS).map(start).collect::<Result<_>>()?;
     let mut done = false;
-    while !done || !stage.accidents.are_over() {
+    while !done || !stage.accidents.is_finished() {
         stage.accidents.step(&mut stage.cluster, &mut copiers)?;
         // Check every copier without short-circuiting, because the check also restarts a failed one.
         done = copiers.iter_mut().map(Instance::is_done).collect::<Result<Vec<_>>>()?.into_iter().all(|done| done);

@@ -24,7 +24,7 @@ const INSTANCES: usize = 2;
 const LINES: usize = 10;
 const PAUSE: Duration = Duration::from_millis(100);
 /// Results still missing this long after the last fault count as lost.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// Shortens failover after an instance is killed, and makes the internal topics as durable as the others.
 const SETTINGS: [&str; 3] =
     ["consumer.session.timeout.ms=10000", "replication.factor=3", "topic.min.insync.replicas=2"];
@@ -80,7 +80,7 @@ fn process(
     let mut instances: Vec<Instance> = (0..INSTANCES).map(start).collect::<Result<_>>()?;
     let mut feeders = inputs.iter().map(|(topic, _)| feeder(stage, topic)).collect::<Result<Vec<_>>>()?;
     let mut fed = 0;
-    while !stage.accidents.are_over() {
+    while !stage.accidents.is_finished() {
         stage.accidents.step(&mut stage.cluster, &mut instances)?;
         for instance in &mut instances {
             instance.is_done()?;
@@ -100,7 +100,7 @@ fn process(
     }
     let inputs = inputs.iter().map(|(topic, _)| stage.read(topic)).collect::<Result<Vec<_>>>()?;
     let wanted = expected(&inputs);
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     let mut found = stage.read(output)?;
     while found.len() < wanted.len() && Instant::now() < until {
         interrupt::check()?;

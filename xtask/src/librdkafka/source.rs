@@ -9,7 +9,7 @@ use xshell::{Shell, cmd};
 use super::suite::Suite;
 use crate::{
     peer,
-    tools::{say, which},
+    tools::{print_status, which},
 };
 
 /// The npm package that bundles librdkafka 2.15.1.
@@ -25,16 +25,18 @@ pub fn prepare() -> Result<Suite> {
         if which("npm").is_none() {
             bail!("fetching librdkafka's source needs npm, which is not installed (Debian: apt-get install npm)");
         }
-        say(&format!("fetching {PACKAGE}"));
+        print_status(&format!("fetching {PACKAGE}"));
         let _in = sh.push_dir(&place);
         let archive = cmd!(sh, "npm pack --silent {PACKAGE}").quiet().read()?;
         cmd!(sh, "tar xzf {archive}").quiet().run()?;
     }
     if !source.join("tests/test-runner").exists() {
         if !Path::new("/usr/include/rapidjson/schema.h").exists() {
-            say("not found: RapidJSON (Debian: apt-get install rapidjson-dev). Tests that need it are skipped.");
+            print_status(
+                "not found: RapidJSON (Debian: apt-get install rapidjson-dev). Tests that need it are skipped.",
+            );
         }
-        say("building librdkafka and its tests; this takes some minutes");
+        print_status("building librdkafka and its tests; this takes some minutes");
         let log = place.join("build.log");
         let configure = "./configure --disable-ssl --disable-curl --disable-gssapi --disable-zstd";
         let script = format!("({configure} && make libs && make -C tests build) >{} 2>&1", log.display());

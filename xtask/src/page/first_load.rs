@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
-use super::named;
+use super::hashed_name;
 use crate::lab::Build;
 
 /// Budgets in transferred bytes. The quick page is 200 KB larger than the small one, but its budget is only 150 KB
@@ -30,12 +30,12 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
         }
         let content = content.to_string();
         let lesson = path.file_name().and_then(|name| name.to_str()).context("a lesson without a name")?;
-        let name = named(Path::new(&format!("lesson-{lesson}.json")), content.as_bytes())?;
+        let name = hashed_name(Path::new(&format!("lesson-{lesson}.json")), content.as_bytes())?;
         std::fs::write(folder.join(&name), content)?;
         names.insert(lesson.into(), name.into());
     }
     let answers = json!(std::fs::read_to_string(crate::root().join("lessons/asked.md"))?).to_string();
-    let name = named(Path::new("answers.json"), answers.as_bytes())?;
+    let name = hashed_name(Path::new("answers.json"), answers.as_bytes())?;
     std::fs::write(folder.join(&name), answers)?;
     names.insert("asked.md".into(), name.into());
     names.insert("handbook/".into(), write_handbook(folder)?.into());
@@ -52,7 +52,7 @@ fn write_handbook(folder: &Path) -> Result<String> {
         files.insert(entry.file_name().to_string_lossy().into_owned(), std::fs::read_to_string(entry.path())?);
     }
     let content = json!(files).to_string();
-    let name = named(Path::new("handbook.json"), content.as_bytes())?;
+    let name = hashed_name(Path::new("handbook.json"), content.as_bytes())?;
     std::fs::write(folder.join(&name), content)?;
     Ok(name)
 }

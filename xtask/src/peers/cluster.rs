@@ -11,7 +11,7 @@ use anyhow::{Context, Result, ensure};
 
 use super::member::Member;
 use crate::{
-    bench::cluster::{Ours, wait_port},
+    bench::cluster::{LabCluster, wait_port},
     lab,
     peer::{self, Peer},
 };
@@ -22,13 +22,13 @@ pub struct Cluster {
 }
 
 enum Nodes {
-    Ours(Ours),
+    Ours(LabCluster),
     Kafka(Peer),
 }
 
 impl Cluster {
     pub fn ours(binary: &Path) -> Result<Self> {
-        let nodes = Ours::up(binary, 3)?;
+        let nodes = LabCluster::up(binary, 3)?;
         Ok(Self { bootstrap: nodes.bootstrap.clone(), nodes: Nodes::Ours(nodes) })
     }
 
@@ -52,14 +52,14 @@ impl Cluster {
     /// Kills node 1, 2 or 3, as `kill -9` does.
     pub fn kill(&mut self, node: usize) -> Result<()> {
         match &mut self.nodes {
-            Nodes::Ours(nodes) => nodes.order(&["kill", &node.to_string()]),
+            Nodes::Ours(nodes) => nodes.run_command(&["kill", &node.to_string()]),
             Nodes::Kafka(nodes) => nodes.kill(node - 1),
         }
     }
 
     pub fn start(&mut self, node: usize) -> Result<()> {
         match &mut self.nodes {
-            Nodes::Ours(nodes) => nodes.order(&["start", &node.to_string()]),
+            Nodes::Ours(nodes) => nodes.run_command(&["start", &node.to_string()]),
             Nodes::Kafka(nodes) => nodes.start(node - 1),
         }
     }

@@ -13,14 +13,14 @@ use super::{
     cluster::Cluster,
     member::{Library, Member},
 };
-use crate::{interrupt, lab, tools::say};
+use crate::{interrupt, lab, tools::print_status};
 
 pub const TOPIC: &str = "peers";
 pub const GROUP: &str = "peers-group";
 pub const PARTITIONS: usize = 12;
 const RECORDS: usize = 1200;
 /// Longer than any session or rebalance timeout that the members request.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// The results of one library. Times are in seconds, and `None` means that the step failed.
 #[derive(Default)]
@@ -33,7 +33,7 @@ struct Row {
 
 /// Runs the test on one cluster, prints its table, and returns the failures.
 pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -> Result<Vec<String>> {
-    say(&format!("{who}: {} libraries in one group", libraries.len()));
+    print_status(&format!("{who}: {} libraries in one group", libraries.len()));
     cluster.create_topic(binary, TOPIC, PARTITIONS)?;
     let mut rows: BTreeMap<&str, Row> = BTreeMap::new();
     let mut wrong = Vec::new();
@@ -42,7 +42,7 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -
         interrupt::check()?;
         let begun = Instant::now();
         members.push(library.start(cluster.bootstrap())?);
-        let joined = shared_out(&mut members, begun).with_context(|| format!("{} joins", library.name));
+        let joined = wait_for_assignment(&mut members, begun).with_context(|| format!("{} joins", library.name));
         rows.entry(library.name).or_default().join = note(&mut wrong, joined);
     }
     cluster.produce(binary, TOPIC, RECORDS)?;
@@ -57,14 +57,14 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -
         let is = |what: &str| format!("{} {what}", library.name);
         let begun = Instant::now();
         members[index].kill();
-        row.killed = note(&mut wrong, shared_out(&mut members, begun).with_context(|| is("is killed")));
+        row.killed = note(&mut wrong, wait_for_assignment(&mut members, begun).with_context(|| is("is killed")));
         members[index] = library.start(cluster.bootstrap())?;
-        note(&mut wrong, shared_out(&mut members, Instant::now()).with_context(|| is("comes back")));
+        note(&mut wrong, wait_for_assignment(&mut members, Instant::now()).with_context(|| is("comes back")));
         let begun = Instant::now();
         note(&mut wrong, members[index].leave().with_context(|| is("leaves")));
-        row.left = note(&mut wrong, shared_out(&mut members, begun).with_context(|| is("has left")));
+        row.left = note(&mut wrong, wait_for_assignment(&mut members, begun).with_context(|| is("has left")));
         members[index] = library.start(cluster.bootstrap())?;
-        note(&mut wrong, shared_out(&mut members, Instant::now()).with_context(|| is("is back again")));
+        note(&mut wrong, wait_for_assignment(&mut members, Instant::now()).with_context(|| is("is back again")));
     }
     interrupt::check()?;
     wrong.extend(cluster.tools(GROUP, TOPIC, &mut members)?.into_iter().map(Error::msg));
@@ -78,7 +78,7 @@ fn note<T>(wrong: &mut Vec<Error>, result: Result<T>) -> Option<T> {
 }
 
 fn no_lag(cluster: &Cluster, binary: &Path) -> Result<i64> {
-    let done = lab::poll(PATIENCE, || cluster.lag(binary, GROUP).ok().filter(|lag| *lag == 0));
+    let done = lab::poll(TIMEOUT, || cluster.lag(binary, GROUP).ok().filter(|lag| *lag == 0));
     done.with_context(|| match cluster.lag(binary, GROUP) {
         Ok(lag) => format!("a lag of {lag} after everything was read"),
         Err(why) => format!("{why:#}"),
@@ -87,12 +87,12 @@ fn no_lag(cluster: &Cluster, binary: &Path) -> Result<i64> {
 
 /// Waits until every partition has exactly one owner and every member that runs has at least one partition. Returns the
 /// seconds since `begun`.
-fn shared_out(members: &mut [Member], begun: Instant) -> Result<f64> {
-    let done = lab::poll(PATIENCE, || {
+fn wait_for_assignment(members: &mut [Member], begun: Instant) -> Result<f64> {
+    let done = lab::poll(TIMEOUT, || {
         let mut owners = [0; PARTITIONS];
         let mut idle = 0;
-        for member in members.iter_mut().filter(|member| member.runs()) {
-            member.listen();
+        for member in members.iter_mut().filter(|member| member.is_running()) {
+            member.drain_output();
             idle += usize::from(member.assigned.is_empty());
             member.assigned.iter().for_each(|partition| owners[*partition] += 1);
         }
@@ -100,16 +100,16 @@ fn shared_out(members: &mut [Member], begun: Instant) -> Result<f64> {
     });
     done.with_context(|| {
         let owned: Vec<String> = members.iter().map(|m| format!("{} owns {:?}", m.name, m.assigned)).collect();
-        format!("partitions not assigned after {} s: {}", PATIENCE.as_secs(), owned.join("; "))
+        format!("partitions not assigned after {} s: {}", TIMEOUT.as_secs(), owned.join("; "))
     })
 }
 
 /// Waits until every record has been read by some member.
 fn all_read(members: &mut [Member]) -> Result<()> {
     let mut read = std::collections::BTreeSet::new();
-    let done = lab::poll(PATIENCE, || {
+    let done = lab::poll(TIMEOUT, || {
         for member in members.iter_mut() {
-            member.listen();
+            member.drain_output();
             read.extend(member.records.iter().cloned());
         }
         (read.len() >= RECORDS).then_some(())

@@ -11,7 +11,7 @@ use xshell::{Shell, cmd};
 
 use crate::{
     peer,
-    tools::{say, which},
+    tools::{print_status, which},
 };
 
 /// The command that starts a program. The caller appends `BOOTSTRAP` and further arguments.
@@ -44,7 +44,7 @@ fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Resul
     if fs::read_to_string(&stamp).is_ok_and(|there| there == wanted) {
         return Ok(());
     }
-    say(&format!("peers: installing {name} into target/peers ({takes}, once)"));
+    print_status(&format!("peers: installing {name} into target/peers ({takes}, once)"));
     install()?;
     fs::write(stamp, wanted)?;
     Ok(())
@@ -56,7 +56,7 @@ fn packages(names: &[&str]) -> Result<()> {
     let install = format!("apt-get install {}", names.join(" "));
     let root = cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0");
     ensure!(which("apt-get").is_some() && root, "needs Debian's packages: {install}");
-    say(&format!("peers: {install}"));
+    print_status(&format!("peers: {install}"));
     cmd!(sh, "apt-get update -q").quiet().ignore_stdout().run()?;
     let quiet = cmd!(sh, "apt-get install -qy {names...}").env("DEBIAN_FRONTEND", "noninteractive");
     quiet.quiet().ignore_stdout().ignore_stderr().run().with_context(|| install)
@@ -138,7 +138,7 @@ pub fn go(command: &str) -> Result<Program> {
     let (program, package) = (place().join("go").join(command), format!("./{command}"));
     let sum = sources().join("go/go.sum");
     if !program.exists() {
-        say(&format!("peers: building {command} with go (about a minute, once)"));
+        print_status(&format!("peers: building {command} with go (about a minute, once)"));
     }
     let _in = sh.push_dir(sources().join("go"));
     ensure!(sum.exists(), "go.sum is missing");
@@ -152,7 +152,7 @@ pub fn rust(program: &str) -> Result<Program> {
     let (manifest, target) = (sources().join("rust/Cargo.toml"), place().join("rust"));
     let path = target.join("debug").join(program);
     if !path.exists() {
-        say("peers: building the Rust peers with librdkafka (about 3 minutes of CPU time, once)");
+        print_status("peers: building the Rust peers with librdkafka (about 3 minutes of CPU time, once)");
     }
     cmd!(sh, "cargo build --quiet --locked --manifest-path {manifest} --target-dir {target}")
         .quiet()

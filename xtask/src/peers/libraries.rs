@@ -12,7 +12,7 @@ pub struct Library {
 }
 
 /// Whether a library can run on this machine.
-pub enum Here {
+pub enum Availability {
     Program(Program),
     Absent(String),
 }
@@ -41,13 +41,14 @@ fn kcat() -> Result<Program> {
 }
 
 /// Installs and returns the libraries whose names contain one of `only`, or all of them if it is empty.
-pub fn prepare(only: &[String]) -> Vec<(Library, Here)> {
-    let wanted = LIBRARIES.into_iter().filter(|library| only.is_empty() || only.iter().any(|o| library.is_called(o)));
+pub fn prepare(only: &[String]) -> Vec<(Library, Availability)> {
+    let wanted =
+        LIBRARIES.into_iter().filter(|library| only.is_empty() || only.iter().any(|o| library.name_contains(o)));
     wanted
         .map(|library| {
             let here = match (library.made)() {
-                Ok(program) => Here::Program(program),
-                Err(why) => Here::Absent(format!("{why:#}")),
+                Ok(program) => Availability::Program(program),
+                Err(why) => Availability::Absent(format!("{why:#}")),
             };
             (library, here)
         })
@@ -55,7 +56,7 @@ pub fn prepare(only: &[String]) -> Vec<(Library, Here)> {
 }
 
 impl Library {
-    fn is_called(&self, name: &str) -> bool {
+    fn name_contains(&self, name: &str) -> bool {
         self.name.to_lowercase().contains(&name.to_lowercase())
     }
 }

@@ -14,7 +14,7 @@ use super::{
     group::{GROUP, TOPIC},
     install::{self, Program},
 };
-use crate::{lab, tools::say};
+use crate::{lab, tools::print_status};
 
 /// An installed client library.
 pub struct Library {
@@ -40,7 +40,7 @@ pub fn prepare() -> Vec<Library> {
     let mut libraries = Vec::new();
     let mut add = |name, made: Result<Program>| match made {
         Ok(program) => libraries.push(Library { name, program }),
-        Err(why) => say(&format!("{name} is skipped: {why:#}")),
+        Err(why) => print_status(&format!("{name} is skipped: {why:#}")),
     };
     add("kcat", install::kcat().map(|path| Program { path, args: Vec::new() }));
     add("librdkafka", install::python("confluent_member.py"));
@@ -89,18 +89,18 @@ impl Library {
 }
 
 impl Member {
-    pub fn runs(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.running
     }
 
     /// Processes the output that the member has printed since the last call.
-    pub fn listen(&mut self) {
+    pub fn drain_output(&mut self) {
         while let Ok(line) = self.said.try_recv() {
-            self.hear(&line);
+            self.handle_line(&line);
         }
     }
 
-    fn hear(&mut self, line: &str) {
+    fn handle_line(&mut self, line: &str) {
         let numbers = |text: &str| text.split(',').filter_map(|n| n.trim().parse().ok()).collect();
         if let Some(partitions) = line.strip_prefix("assigned") {
             self.assigned = numbers(partitions);
@@ -135,7 +135,7 @@ impl Member {
         let pid = self.child.id().to_string();
         ensure!(Command::new("kill").arg(pid).status()?.success(), "the member had already exited");
         let ended = lab::poll(Duration::from_secs(30), || self.child.try_wait().ok().flatten());
-        self.listen();
+        self.drain_output();
         let left = self.left || self.name == "kcat";
         self.kill();
         ensure!(ended.is_some(), "the member did not exit within 30 s of SIGTERM");

@@ -18,15 +18,15 @@ use std::{
 use anyhow::Result;
 
 use self::{
-    program::{Answer, Running},
-    step::{Records, Stage, Step, What, Write},
+    program::{Response, Running},
+    step::{Records, Stage, Step, StepKind, Write},
 };
 use super::{
     cluster::Cluster,
     install::Program,
-    libraries::{Here, Library},
+    libraries::{Availability, Library},
 };
-use crate::{interrupt, tools::say};
+use crate::{interrupt, tools::print_status};
 
 /// Timeout for one command. A library that hangs fails its cell.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -42,23 +42,23 @@ fn tables() -> Vec<Table> {
     let writes = |idempotence: bool| {
         let write = Write { idempotence: Some(idempotence), ..Write::default() };
         let mut steps = vec![
-            step("plain", What::Write(Records::Plain, write)),
-            step("keyed", What::Write(Records::Keyed, write)),
-            step("headers", What::Write(Records::Headers, write)),
-            step("tombstone", What::Write(Records::Tombstone, write)),
-            step("empty", What::Write(Records::Empty, write)),
-            step("text", What::Write(Records::Text, write)),
-            step("large", What::Write(Records::Large, write)),
+            step("plain", StepKind::Write(Records::Plain, write)),
+            step("keyed", StepKind::Write(Records::Keyed, write)),
+            step("headers", StepKind::Write(Records::Headers, write)),
+            step("tombstone", StepKind::Write(Records::Tombstone, write)),
+            step("empty", StepKind::Write(Records::Empty, write)),
+            step("text", StepKind::Write(Records::Text, write)),
+            step("large", StepKind::Write(Records::Large, write)),
         ];
         for codec in ["gzip", "snappy", "lz4", "zstd"] {
-            steps.push(step(codec, What::Write(Records::Packed, Write { codec: Some(codec), ..write })));
+            steps.push(step(codec, StepKind::Write(Records::Packed, Write { codec: Some(codec), ..write })));
         }
         if idempotence {
             let packed = Write { codec: Some("gzip"), ..write };
-            steps.push(step("large gzip", What::Write(Records::Large, packed)));
+            steps.push(step("large gzip", StepKind::Write(Records::Large, packed)));
         } else {
             for (name, acks) in [("acks=0", "0"), ("acks=1", "1")] {
-                steps.push(step(name, What::Write(Records::Keyed, Write { acks: Some(acks), ..write })));
+                steps.push(step(name, StepKind::Write(Records::Keyed, Write { acks: Some(acks), ..write })));
             }
         }
         steps
@@ -67,15 +67,15 @@ fn tables() -> Vec<Table> {
         Table {
             title: "With defaults, and as an administrator",
             steps: vec![
-                step("create", What::Create),
-                step("auto-create", What::AutoCreate),
-                step("group", What::Group),
-                step("since", What::Since),
-                step("configs", What::Configs),
-                step("groups", What::Groups),
-                step("transactions", What::Copy),
-                step("delete", What::Delete),
-                step("bad name", What::BadName),
+                step("create", StepKind::Create),
+                step("auto-create", StepKind::AutoCreate),
+                step("group", StepKind::Group),
+                step("since", StepKind::Since),
+                step("configs", StepKind::Configs),
+                step("groups", StepKind::Groups),
+                step("transactions", StepKind::Copy),
+                step("delete", StepKind::Delete),
+                step("bad name", StepKind::BadName),
             ],
         },
         Table { title: "Writing with idempotence off", steps: writes(false) },
@@ -125,18 +125,18 @@ pub type Rows = BTreeMap<&'static str, Row>;
 
 /// Runs every step for every library on one cluster. Several libraries run at a time, because most of the time is spent
 /// waiting.
-pub fn play(who: &str, cluster: &Cluster, libraries: &[(Library, Here)], binary: &Path) -> Result<Rows> {
+pub fn run(who: &str, cluster: &Cluster, libraries: &[(Library, Availability)], binary: &Path) -> Result<Rows> {
     let next = AtomicUsize::new(0);
     let rows = Mutex::new(Rows::new());
     std::thread::scope(|scope| {
         for _ in 0..AT_A_TIME {
             scope.spawn(|| {
-                while !interrupt::came() {
+                while !interrupt::is_interrupted() {
                     let number = next.fetch_add(1, Ordering::Relaxed);
                     let Some((library, here)) = libraries.get(number) else { break };
-                    if let Here::Program(program) = here {
-                        let player = Player { who, cluster, binary, name: library.name, program };
-                        let row = player.play(&format!("p{number}"));
+                    if let Availability::Program(program) = here {
+                        let player = Runner { who, cluster, binary, name: library.name, program };
+                        let row = player.run(&format!("p{number}"));
                         rows.lock().expect("no thread panics with it").insert(library.name, row);
                     }
                 }
@@ -148,7 +148,7 @@ pub fn play(who: &str, cluster: &Cluster, libraries: &[(Library, Here)], binary:
 }
 
 /// One library on one cluster.
-struct Player<'a> {
+struct Runner<'a> {
     who: &'a str,
     cluster: &'a Cluster,
     binary: &'a Path,
@@ -156,22 +156,28 @@ struct Player<'a> {
     program: &'a Program,
 }
 
-impl Player<'_> {
-    fn play(&self, prefix: &str) -> Row {
+impl Runner<'_> {
+    fn run(&self, prefix: &str) -> Row {
         let begun = Instant::now();
         let mut running = None;
         let mut row = Row::default();
         for (t, table) in tables().iter().enumerate() {
-            for (s, step) in table.steps.iter().enumerate().take_while(|_| !interrupt::came()) {
+            for (s, step) in table.steps.iter().enumerate().take_while(|_| !interrupt::is_interrupted()) {
                 let cell = self.step(step, &format!("{prefix}-{t}"), &mut running);
                 if let Cell::Failed(why) = &cell {
-                    say(&format!("{}: {}, {}: {}", self.who, self.name, step.name, one_line(why)));
+                    print_status(&format!("{}: {}, {}: {}", self.who, self.name, step.name, one_line(why)));
                 }
                 row.cells.insert((t, s), cell);
             }
         }
         row.version = running.as_ref().map(|running| running.version.clone()).unwrap_or_default();
-        say(&format!("{}: {} {} finished in {:.0} s", self.who, self.name, row.version, begun.elapsed().as_secs_f64()));
+        print_status(&format!(
+            "{}: {} {} finished in {:.0} s",
+            self.who,
+            self.name,
+            row.version,
+            begun.elapsed().as_secs_f64()
+        ));
         row
     }
 
@@ -181,16 +187,16 @@ impl Player<'_> {
             if !running.as_mut().is_some_and(Running::is_alive) {
                 match Running::start(self.program, self.cluster.bootstrap(), LIMIT) {
                     Ok(started) => *running = Some(started),
-                    Err(why) => return Answer::Failed(format!("does not start: {why:#}")),
+                    Err(why) => return Response::Failed(format!("does not start: {why:#}")),
                 }
             }
-            running.as_mut().expect("it was started above").ask(&command, LIMIT)
+            running.as_mut().expect("it was started above").request(&command, LIMIT)
         };
         let mut stage = Stage { cluster: self.cluster, binary: self.binary, prefix: prefix.to_owned(), ask: &mut ask };
-        match stage.play(step) {
-            Ok(Answer::Done(_)) => Cell::Good,
-            Ok(Answer::Lacks(why)) => Cell::Lacks(why),
-            Ok(Answer::Failed(why)) => Cell::Failed(why),
+        match stage.run(step) {
+            Ok(Response::Done(_)) => Cell::Good,
+            Ok(Response::Lacks(why)) => Cell::Lacks(why),
+            Ok(Response::Failed(why)) => Cell::Failed(why),
             Err(why) => Cell::Failed(format!("{why:#}")),
         }
     }
@@ -198,7 +204,7 @@ impl Player<'_> {
 
 /// Prints the tables in Markdown and returns the problems: cells in which the two clusters differ, or failed cells if
 /// there is only one cluster. Known failures (`known`) are excluded.
-pub fn print(libraries: &[(Library, Here)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
+pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {
         println!("\n## {}\n", table.title);
@@ -208,7 +214,7 @@ pub fn print(libraries: &[(Library, Here)], ours: &Rows, theirs: Option<&Rows>) 
         let mut notes = Vec::new();
         for (library, here) in libraries {
             let Some(row) = ours.get(library.name) else {
-                if let Here::Absent(why) = here {
+                if let Availability::Absent(why) = here {
                     println!("| {} | absent: {} |{}", library.name, one_line(why), " |".repeat(names.len() - 1));
                 }
                 continue;

@@ -202,7 +202,7 @@ impl Queue {
     }
 
     /// Returns the producer ID, epoch and base sequence for a batch, assigning the next sequence if it has none yet.
-    pub(super) fn number(&mut self, batch: &Batch, idempotent: bool) -> Option<(i64, i16, i32)> {
+    pub(super) fn assign_sequence(&mut self, batch: &Batch, idempotent: bool) -> Option<(i64, i16, i32)> {
         let producer = self.producer.filter(|_| idempotent);
         batch.numbered.or_else(|| {
             let (id, epoch) = producer?;

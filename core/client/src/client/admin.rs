@@ -47,13 +47,13 @@ impl Admin {
         self.links.request_error().or(self.last_error.as_deref())
     }
 
-    fn move_on(&mut self, ctx: &mut Ctx<'_>) {
+    fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.links.expire(ctx);
         for event in self.links.take_events(ctx) {
             match event {
                 NetworkEvent::Answer { version, frame, .. } => {
                     self.asked = false;
-                    self.answered(ctx, version, &frame);
+                    self.handle_response(ctx, version, &frame);
                 }
                 NetworkEvent::Lost { .. } => {
                     self.asked = false;
@@ -62,13 +62,13 @@ impl Admin {
                 NetworkEvent::Disconnected { .. } => {}
             }
         }
-        self.ask(ctx);
+        self.send_next_request(ctx);
         let links = self.links.deadline_ms(ctx.ms());
         let again = (!self.topics.is_empty() && !self.asked).then_some(self.not_before_ms.max(ctx.ms() + 50));
         self.wake_ms = links.into_iter().chain(again).min();
     }
 
-    fn ask(&mut self, ctx: &mut Ctx<'_>) {
+    fn send_next_request(&mut self, ctx: &mut Ctx<'_>) {
         let Some(topic) = self.topics.front().filter(|_| !self.asked && ctx.ms() >= self.not_before_ms) else { return };
         let topics = vec![topic.clone()];
         let Some(peer) = self.links.any_ready(ctx) else { return };
@@ -80,7 +80,7 @@ impl Admin {
 
     /// Handles a CreateTopics response. An existing topic counts as success. INVALID_REPLICATION_FACTOR is retried,
     /// because brokers may still be starting.
-    fn answered(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
+    fn handle_response(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
         let response = frame::parse_response::<CreateTopicsRequest>(version, frame).ok();
         let answer = response.as_ref().and_then(|(_, response)| response.topics.first());
         let error = answer.map_or(ErrorCode::UnknownServerError, |t| ErrorCode::from_code(t.error_code));
@@ -116,7 +116,7 @@ impl Machine for Admin {
             Input::Shutdown => ctx.out.push(Output::Exit),
             input => self.links.handle(ctx, &input),
         }
-        self.move_on(ctx);
+        self.drive(ctx);
     }
 
     fn deadline(&self) -> Option<Time> {

@@ -15,7 +15,7 @@ use lab_runtime::{
 pub(crate) type Peer = i32;
 
 /// The time to wait for a new connection before also trying another broker.
-const PATIENCE_MS: u64 = 1000;
+const CONNECT_GRACE_MS: u64 = 1000;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Links<T> {
@@ -74,11 +74,11 @@ impl<T> Links<T> {
             return Some(node.0);
         }
         let now = in_ms(ctx).now.mono;
-        if self.network.has_connected_within(now, PATIENCE_MS) {
+        if self.network.has_connected_within(now, CONNECT_GRACE_MS) {
             return None;
         }
         for known in [&self.brokers, &self.bootstrap] {
-            if let Some(node) = self.network.draw_connectable(now, known.keys().map(|&peer| NodeId(peer))) {
+            if let Some(node) = self.network.random_connectable(now, known.keys().map(|&peer| NodeId(peer))) {
                 self.network.ready(&mut in_ms(ctx), node, &known[&node.0]);
                 break;
             }
@@ -128,7 +128,7 @@ impl<T> Links<T> {
     }
 
     /// Like [`Self::send`], with a custom timeout for a request that the broker may hold for long.
-    pub(crate) fn send_patiently<R: Request>(
+    pub(crate) fn send_with_timeout<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
         peer: Peer,
@@ -137,12 +137,18 @@ impl<T> Links<T> {
         tag: T,
         timeout_ms: u64,
     ) {
-        self.network.send_patiently(&mut in_ms(ctx), NodeId(peer), version, request, tag, timeout_ms);
+        self.network.send_with_timeout(&mut in_ms(ctx), NodeId(peer), version, request, tag, timeout_ms);
     }
 
     /// Sends a request that gets no response (`acks=0`).
-    pub(crate) fn send_quietly<R: Request>(&mut self, ctx: &mut Ctx<'_>, peer: Peer, version: i16, request: &R) {
-        self.network.send_quietly(ctx, NodeId(peer), version, request);
+    pub(crate) fn send_without_response<R: Request>(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        peer: Peer,
+        version: i16,
+        request: &R,
+    ) {
+        self.network.send_without_response(ctx, NodeId(peer), version, request);
     }
 
     /// Handles connection events.

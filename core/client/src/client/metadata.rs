@@ -56,7 +56,7 @@ impl Metadata {
     }
 
     /// Adds a topic to those whose metadata is fetched.
-    pub(super) fn want(&mut self, topic: &str) {
+    pub(super) fn add_topic(&mut self, topic: &str) {
         if !self.topics.contains_key(topic) {
             self.topics.insert(topic.into(), Topic::default());
             self.stale = true;
@@ -117,7 +117,7 @@ impl Metadata {
     }
 
     /// Schedules a retry after a failed Metadata request.
-    pub(super) fn lost(&mut self, ctx: &Ctx<'_>, rng: &mut fastrand::Rng) {
+    pub(super) fn handle_failure(&mut self, ctx: &Ctx<'_>, rng: &mut fastrand::Rng) {
         (self.asked, self.stale) = (false, true);
         self.back_off(ctx.ms(), rng);
     }
@@ -130,7 +130,7 @@ impl Metadata {
 
     /// Applies a Metadata response. Leaders with an older epoch than the cached one are ignored, because the responding
     /// broker is behind.
-    pub(super) fn answer<T: Clone>(
+    pub(super) fn handle_response<T: Clone>(
         &mut self,
         ctx: &mut Ctx<'_>,
         links: &mut Links<T>,
@@ -139,7 +139,7 @@ impl Metadata {
         rng: &mut fastrand::Rng,
     ) {
         let Ok((_, response)) = frame::parse_response::<MetadataRequest>(version, frame) else {
-            return self.lost(ctx, rng);
+            return self.handle_failure(ctx, rng);
         };
         self.asked = false;
         self.updated_ms = Some(ctx.ms());
@@ -203,7 +203,7 @@ impl Metadata {
 
     /// Records a leader epoch seen elsewhere, and invalidates a cached leader with an older one
     /// (`Metadata.updateLastSeenEpochIfNewer`).
-    pub(super) fn seen(&mut self, partition: &TopicPartition, leader_epoch: i32) {
+    pub(super) fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(topic) = self.topics.get_mut(&partition.topic) else { return };
         if let Some(known) = topic.partitions.get_mut(partition.partition as usize)
             && known.epoch < leader_epoch

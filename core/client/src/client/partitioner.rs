@@ -61,7 +61,7 @@ impl Sticky {
 
     /// Counts bytes appended to the sticky partition. Switches partition after `batch.size` bytes if all batches are
     /// full, and after twice that in any case (`BuiltInPartitioner.updatePartitionInfo`).
-    pub(super) fn grew(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
+    pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {
             *self = Self::default();
@@ -109,7 +109,7 @@ mod tests {
             let mut sticky = Sticky::default();
             for record in 1..1000 {
                 assert_ne!(sticky.choose(3, &mut rng, |p| p != 1), 1);
-                sticky.grew(100, 1000, all_full);
+                sticky.record_append(100, 1000, all_full);
                 assert_eq!(sticky.partition().is_none(), record % stays_for == 0, "{record}");
             }
         }

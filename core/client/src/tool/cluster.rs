@@ -32,21 +32,21 @@ pub(super) enum Stop {
     Waits,
     /// The command line is invalid.
     Misused(String),
-    Failed(Refusal),
+    Failed(ToolError),
 }
 
 /// An error from a broker or from the tool itself, such as a timeout.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Refusal {
+pub(super) struct ToolError {
     pub code: ErrorCode,
     pub text: String,
 }
 
-impl Refusal {
+impl ToolError {
     /// Creates an error as Kafka's client does: with the server's message, or else the error code's default message.
     pub fn new(code: i16, text: Option<&str>) -> Self {
         let code = ErrorCode::from_code(code);
-        let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| super::words::sentence(code));
+        let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| super::errors::default_message(code));
         Self { code, text: printable(text).into() }
     }
 }
@@ -59,12 +59,12 @@ impl From<fmt::Error> for Stop {
 
 /// Fails the run if the server returned an error code.
 pub(super) fn check(code: i16, text: Option<&str>) -> Result<(), Stop> {
-    if code == 0 { Ok(()) } else { Err(Stop::Failed(Refusal::new(code, text))) }
+    if code == 0 { Ok(()) } else { Err(Stop::Failed(ToolError::new(code, text))) }
 }
 
 /// Fails with a message of one line, in which control characters are escaped.
 pub(super) fn failed<T>(text: impl AsRef<str>) -> Result<T, Stop> {
-    Err(Stop::Failed(Refusal { code: ErrorCode::None, text: printable(text.as_ref()).into() }))
+    Err(Stop::Failed(ToolError { code: ErrorCode::None, text: printable(text.as_ref()).into() }))
 }
 
 /// As [`failed`], followed by the list of options.
@@ -88,7 +88,7 @@ impl AdminSettings {
 
 /// The destination of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum To {
+pub(super) enum Destination {
     /// Any broker, which handles the request or forwards it to the controller.
     Any,
     /// With KRaft any broker forwards the request. With ZooKeeper only the broker that is the controller accepts it.
@@ -97,21 +97,21 @@ pub(super) enum To {
 }
 
 #[derive(Clone, Debug)]
-enum Answer {
+enum CachedResponse {
     Frame {
         version: i16,
         frame: Bytes,
     },
     /// The request failed without a response.
-    Nothing(Refusal),
+    Nothing(ToolError),
 }
 
 /// A tool's connections and the responses received so far.
 #[derive(Clone, Debug)]
-pub(super) struct Answers {
+pub(super) struct ResponseCache {
     links: Links<()>,
     began_ms: u64,
-    answers: Vec<Answer>,
+    answers: Vec<CachedResponse>,
     under_way: bool,
     /// The number of leading responses that survive a restart. See [`Cluster::checkpoint`].
     kept: usize,
@@ -127,7 +127,7 @@ pub(super) struct Answers {
     wake_ms: Option<u64>,
 }
 
-impl Answers {
+impl ResponseCache {
     pub fn new(client: &AdminConfig, settings: AdminSettings, warnings: Out, now_ms: u64) -> Self {
         let links = Links::new(&client.bootstrap, settings.network, fastrand::Rng::with_seed(client.seed));
         Self {
@@ -154,28 +154,28 @@ impl Answers {
             match event {
                 NetworkEvent::Answer { version, frame, .. } => {
                     (self.under_way, self.began_ms) = (false, ctx.ms());
-                    self.answers.push(Answer::Frame { version, frame });
+                    self.answers.push(CachedResponse::Frame { version, frame });
                 }
-                NetworkEvent::Lost { .. } => self.again(ctx.ms()),
+                NetworkEvent::Lost { .. } => self.schedule_retry(ctx.ms()),
                 NetworkEvent::Disconnected { .. } => {}
             }
         }
-        self.plan(ctx.ms());
+        self.update_deadline(ctx.ms());
         !self.under_way
     }
 
     /// Retries the pending request after the backoff.
-    fn again(&mut self, now_ms: u64) {
+    fn schedule_retry(&mut self, now_ms: u64) {
         self.under_way = false;
         self.not_before_ms = now_ms + self.retry_backoff_ms;
     }
 
-    pub fn trouble(&self) -> Option<String> {
+    pub fn retry_cause(&self) -> Option<String> {
         self.links.connect_error()
     }
 
-    fn give_up(&mut self, code: ErrorCode, why: &str) {
-        self.answers.push(Answer::Nothing(Refusal { code, text: printable(why).into() }));
+    fn fail_request(&mut self, code: ErrorCode, why: &str) {
+        self.answers.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
     }
 
     pub fn deadline_ms(&self) -> Option<u64> {
@@ -183,7 +183,7 @@ impl Answers {
     }
 
     /// Computes the next wake-up time.
-    pub fn plan(&mut self, now_ms: u64) {
+    pub fn update_deadline(&mut self, now_ms: u64) {
         let rest = (!self.under_way).then_some(self.not_before_ms.max(now_ms + 50));
         self.wake_ms = self.links.deadline_ms(now_ms).into_iter().chain(rest).min();
     }
@@ -192,56 +192,58 @@ impl Answers {
 /// One run of a tool.
 pub(super) struct Cluster<'a, 'b> {
     pub ctx: &'a mut Ctx<'b>,
-    pub memory: &'a mut Answers,
+    pub memory: &'a mut ResponseCache,
     next: usize,
 }
 
 impl<'a, 'b> Cluster<'a, 'b> {
-    pub fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut Answers) -> Self {
+    pub fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
         Self { ctx, memory, next: 0 }
     }
 
     /// Sends a request, or returns its cached response. `call` is the operation's name in Kafka's admin client. `error`
     /// extracts the error code that decides on a retry, as when a leader or coordinator has moved.
-    pub fn ask<R: Request + Clone>(
+    pub fn request<R: Request + Clone>(
         &mut self,
         call: &str,
-        to: To,
+        to: Destination,
         request: &R,
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Stop> {
-        self.ask_with(i16::MAX, call, to, |_| request.clone(), error)
+        self.request_with(i16::MAX, call, to, |_| request.clone(), error)
     }
 
-    /// As [`Self::ask`], with a request that is built for the negotiated version, which is at most `limit`. If the broker
+    /// As [`Self::request`], with a request that is built for the negotiated version, which is at most `limit`. If the broker
     /// lacks the API or the version cannot carry the request, the error is UNSUPPORTED_VERSION.
-    pub fn ask_with<R: Request>(
+    pub fn request_with<R: Request>(
         &mut self,
         limit: i16,
         call: &str,
-        to: To,
+        to: Destination,
         request: impl FnOnce(i16) -> R,
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Stop> {
         let to = match to {
-            To::Controller if self.memory.seeks_controller => match self.metadata(call, Some(&[]))?.controller_id {
-                ..0 => To::Any,
-                id => To::Broker(id),
-            },
+            Destination::Controller if self.memory.seeks_controller => {
+                match self.metadata(call, Some(&[]))?.controller_id {
+                    ..0 => Destination::Any,
+                    id => Destination::Broker(id),
+                }
+            }
             to => to,
         };
         if self.next == self.memory.answers.len()
             && let Some(peer) = self.ready(call, to)
             && let Err(why) = self.send(peer, limit, request)
         {
-            self.memory.give_up(ErrorCode::UnsupportedVersion, &why);
+            self.memory.fail_request(ErrorCode::UnsupportedVersion, &why);
         }
         let response = match self.memory.answers.get(self.next) {
             None => return Err(Stop::Waits),
-            Some(Answer::Frame { version, frame }) => {
+            Some(CachedResponse::Frame { version, frame }) => {
                 frame::parse_response::<R>(*version, frame).map(|(_, response)| response)
             }
-            Some(Answer::Nothing(refusal)) => {
+            Some(CachedResponse::Nothing(refusal)) => {
                 self.next += 1;
                 return Err(Stop::Failed(refusal.clone()));
             }
@@ -256,7 +258,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         let topic = |name: &&str| MetadataRequestTopic { name: Some((*name).into()), ..Default::default() };
         let topics = topics.map(|names| names.iter().map(topic).collect());
         let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
-        let metadata = self.ask(call, To::Any, &request, |_| 0)?;
+        let metadata = self.request(call, Destination::Any, &request, |_| 0)?;
         // Only the newest response updates the addresses, because cached ones may be stale.
         if self.next == self.memory.answers.len() {
             let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
@@ -291,25 +293,27 @@ impl<'a, 'b> Cluster<'a, 'b> {
     }
 
     /// Returns a node to which the pending request can be sent now.
-    fn ready(&mut self, call: &str, to: To) -> Option<i32> {
+    fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
             return None;
         }
         if now_ms >= self.memory.began_ms + self.memory.api_timeout_ms {
-            let cause = self.memory.trouble().map(|cause| format!(" ({cause})")).unwrap_or_default();
-            self.memory
-                .give_up(ErrorCode::None, &format!("Timed out waiting for a node assignment. Call: {call}{cause}"));
+            let cause = self.memory.retry_cause().map(|cause| format!(" ({cause})")).unwrap_or_default();
+            self.memory.fail_request(
+                ErrorCode::None,
+                &format!("Timed out waiting for a node assignment. Call: {call}{cause}"),
+            );
             return None;
         }
         match to {
-            To::Any | To::Controller => self.memory.links.any_ready(self.ctx),
-            To::Broker(id) if id >= 0 && !self.memory.links.knows(id) => {
+            Destination::Any | Destination::Controller => self.memory.links.any_ready(self.ctx),
+            Destination::Broker(id) if id >= 0 && !self.memory.links.knows(id) => {
                 self.memory
-                    .give_up(ErrorCode::None, &format!("Broker {id} is not among the live brokers. Call: {call}"));
+                    .fail_request(ErrorCode::None, &format!("Broker {id} is not among the live brokers. Call: {call}"));
                 None
             }
-            To::Broker(id) => self.memory.links.ready(self.ctx, id).then_some(id),
+            Destination::Broker(id) => self.memory.links.ready(self.ctx, id).then_some(id),
         }
     }
 
@@ -342,7 +346,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         // Looking up the controller changes the sequence of requests, which the kept responses must still match.
         self.memory.seeks_controller |= code == NotController.code() && self.memory.kept == 0;
         self.memory.answers.truncate(self.memory.kept);
-        self.memory.again(self.ctx.ms());
+        self.memory.schedule_retry(self.ctx.ms());
         Err(Stop::Waits)
     }
 }

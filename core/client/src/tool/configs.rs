@@ -4,11 +4,11 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, check, failed},
+    errors::exception,
     flags::Flags,
     streams::Out,
     topics::first,
-    words::exception,
 };
 use lab_common::printable::printable;
 use lab_protocol::wire::{
@@ -35,8 +35,8 @@ pub(super) const CONFIGS: Spec = Spec {
 };
 
 /// An entity type: its `--entity-type` value, its name in messages, and its resource type in requests.
-type Kind = (&'static str, &'static str, i8);
-const KINDS: [Kind; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
+type EntityType = (&'static str, &'static str, i8);
+const KINDS: [EntityType; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
 const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];
 
 pub(super) const TOPIC: i8 = 2;
@@ -61,7 +61,7 @@ const SOURCES: [&str; 10] = [
 ];
 
 struct Entity {
-    kind: Kind,
+    kind: EntityType,
     /// `None` selects all entities; an empty name selects the cluster-wide broker defaults.
     name: Option<String>,
 }
@@ -148,7 +148,7 @@ fn alter(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mu
     let mut configs: Vec<_> = added.into_iter().map(|(key, value)| config(key, SET, Some(value))).collect();
     configs.extend(flags.values("delete-config").flat_map(|keys| keys.split(',')).map(|key| config(key, DELETE, None)));
     let (_, word, resource_type) = entity.kind;
-    if recipient(resource_type, name) != To::Any {
+    if recipient(resource_type, name) != Destination::Any {
         cluster.metadata("listNodes", Some(&[]))?;
     }
     change(resource_type, name, configs, cluster)?;
@@ -169,13 +169,13 @@ pub(super) fn change(
     let resources = vec![AlterConfigsResource { resource_type, resource_name: name.into(), configs }];
     let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
     let to = recipient(resource_type, name);
-    let answer = cluster.ask("incrementalAlterConfigs", to, &request, |a| first(&a.responses, |r| r.error_code))?;
+    let answer = cluster.request("incrementalAlterConfigs", to, &request, |a| first(&a.responses, |r| r.error_code))?;
     answer.responses.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))
 }
 
 /// Requests about one broker's configuration go to that broker.
-fn recipient(resource_type: i8, name: &str) -> To {
-    name.parse().ok().filter(|_| resource_type == BROKER).map_or(To::Any, To::Broker)
+fn recipient(resource_type: i8, name: &str) -> Destination {
+    name.parse().ok().filter(|_| resource_type == BROKER).map_or(Destination::Any, Destination::Broker)
 }
 
 /// Splits at commas, except those within brackets such as `[a,b]`.
@@ -210,7 +210,7 @@ fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: 
             vec![DescribeConfigsResource { resource_type, resource_name: name.clone(), configuration_keys: None }];
         let request = DescribeConfigsRequest { resources, include_synonyms: true, include_documentation: false };
         let to = recipient(resource_type, &name);
-        let answer = cluster.ask("describeConfigs", to, &request, |a| first(&a.results, |r| r.error_code))?;
+        let answer = cluster.request("describeConfigs", to, &request, |a| first(&a.results, |r| r.error_code))?;
         answer.results.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))?;
         let which = if flags.has("all") { "All" } else { "Dynamic" };
         match name.as_str() {

@@ -119,7 +119,7 @@ impl ConsoleConsumer {
         }
         if self.idle_until_ms().is_some_and(|at_ms| ctx.ms() >= at_ms) {
             self.stopping = true;
-            if let Some(cause) = self.trouble().filter(|_| self.read == 0) {
+            if let Some(cause) = self.retry_cause().filter(|_| self.read == 0) {
                 out.error(&format!("ERROR No record was read within --timeout-ms: {}", printable(&cause)));
             }
         }
@@ -156,7 +156,7 @@ impl ConsoleConsumer {
         }
     }
 
-    pub fn trouble(&self) -> Option<String> {
+    pub fn retry_cause(&self) -> Option<String> {
         self.consumer.retry_cause()
     }
 

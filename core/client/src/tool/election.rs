@@ -7,12 +7,12 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, ToolError, check, failed},
+    errors::exception,
     flags::Flags,
     json::Entry,
     streams::Out,
     topics::first,
-    words::exception,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode};
@@ -68,14 +68,15 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         _ => ElectLeadersRequest { topic_partitions: None, ..elect([]) },
     };
     let request = ElectLeadersRequest { election_type, ..request };
-    let answer = cluster.ask("electLeaders", To::Controller, &request, |answer| match answer.error_code {
-        // With ZooKeeper, a broker that is not the controller reports that for each partition.
-        0 => {
-            let code = first(&answer.replica_election_results, |t| first(&t.partition_result, |p| p.error_code));
-            if code == ErrorCode::NotController.code() { code } else { 0 }
-        }
-        code => code,
-    })?;
+    let answer =
+        cluster.request("electLeaders", Destination::Controller, &request, |answer| match answer.error_code {
+            // With ZooKeeper, a broker that is not the controller reports that for each partition.
+            0 => {
+                let code = first(&answer.replica_election_results, |t| first(&t.partition_result, |p| p.error_code));
+                if code == ErrorCode::NotController.code() { code } else { 0 }
+            }
+            code => code,
+        })?;
     check(answer.error_code, None)?;
     let (mut elected, mut valid, mut refused) = (Vec::new(), Vec::new(), 0);
     for topic in answer.replica_election_results {
@@ -85,7 +86,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
                 ErrorCode::None => elected.push(partition),
                 ErrorCode::ElectionNotNeeded => valid.push(partition),
                 _ => {
-                    let why = exception(&Refusal::new(result.error_code, result.error_message.as_deref()));
+                    let why = exception(&ToolError::new(result.error_code, result.error_message.as_deref()));
                     out.error(&format!("Error completing leader election ({name}) for partition: {partition}: {why}"));
                     refused += 1;
                 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt::Write};
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, failed, misused},
+    cluster::{Cluster, Destination, Stop, ToolError, failed, misused},
     flags::Flags,
     streams::Out,
     versions::api_versions_of,
@@ -50,11 +50,11 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 
 fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let to = match flags.number::<i32>("node-id")? {
-        None => To::Any,
+        None => Destination::Any,
         Some(id @ ..0) => return failed(format!("Invalid node id {id}: must be non-negative.")),
         Some(id) => {
             cluster.metadata("listNodes", Some(&[]))?;
-            To::Broker(id)
+            Destination::Broker(id)
         }
     };
     let mut response = api_versions_of(to, cluster)?;
@@ -126,7 +126,8 @@ fn update(
         let feature_updates = levels.iter().map(key).collect();
         UpdateFeaturesRequest { feature_updates, validate_only: is_dry_run, ..Default::default() }
     };
-    let response = cluster.ask_with(i16::MAX, "updateFeatures", To::Controller, request, |r| r.error_code)?;
+    let response =
+        cluster.request_with(i16::MAX, "updateFeatures", Destination::Controller, request, |r| r.error_code)?;
     let (can, cannot) = if is_dry_run { ("can be", "Can not") } else { ("was", "Could not") };
     let mut failures = 0;
     for (feature, level) in &levels {
@@ -141,7 +142,7 @@ fn update(
             writeln!(out, "{name} {can} {command}d{target}.")?;
         } else {
             failures += 1;
-            out.error(&format!("{cannot} {command} {name}{target}. {}", Refusal::new(code, message).text));
+            out.error(&format!("{cannot} {command} {name}{target}. {}", ToolError::new(code, message).text));
         }
     }
     if failures > 0 { failed(format!("{failures} out of {} operation(s) failed.", levels.len())) } else { Ok(()) }

@@ -11,14 +11,14 @@ use bytes::Bytes;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, check, misused},
+    cluster::{Cluster, Destination, Stop, ToolError, check, misused},
     coordinator::coordinator_of_group,
+    errors::exception,
     flags::Flags,
     offsets::{LATEST, offset},
     streams::MAX_WIDTH,
     streams::Out,
     topics::first,
-    words::exception,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{
@@ -97,7 +97,8 @@ pub(super) fn all(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Sto
     let mut groups = Vec::new();
     for broker in cluster.metadata("listGroups", Some(&[]))?.brokers {
         let request = ListGroupsRequest { states_filter: Vec::new(), types_filter: Vec::new() };
-        let answer = cluster.ask("listGroups", To::Broker(broker.node_id), &request, |answer| answer.error_code)?;
+        let answer =
+            cluster.request("listGroups", Destination::Broker(broker.node_id), &request, |answer| answer.error_code)?;
         check(answer.error_code, None)?;
         groups.extend(answer.groups);
     }
@@ -111,7 +112,7 @@ fn consumer_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, St
     let mut groups = all(cluster)?;
     for group in &mut groups {
         // Brokers that report no type have only classic groups.
-        group.group_type = capital(if group.group_type.is_empty() { TYPES[0] } else { &group.group_type });
+        group.group_type = capitalize(if group.group_type.is_empty() { TYPES[0] } else { &group.group_type });
     }
     groups.retain(|g| matches!(g.protocol_type.as_str(), "" | "consumer") && TYPES.contains(&g.group_type.as_str()));
     Ok(groups)
@@ -150,14 +151,14 @@ fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'s
 }
 
 /// Capitalizes the first letter, as in `Classic`.
-pub(super) fn capital(word: &str) -> String {
+pub(super) fn capitalize(word: &str) -> String {
     let mut letters = word.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
-fn described(group: &str, coordinator: i32, cluster: &mut Cluster<'_, '_>) -> Result<DescribedGroup, Stop> {
+fn describe_group(group: &str, coordinator: i32, cluster: &mut Cluster<'_, '_>) -> Result<DescribedGroup, Stop> {
     let request = DescribeGroupsRequest { groups: vec![group.into()], include_authorized_operations: false };
-    let answer = cluster.ask("describeConsumerGroups", To::Broker(coordinator), &request, |answer| {
+    let answer = cluster.request("describeConsumerGroups", Destination::Broker(coordinator), &request, |answer| {
         first(&answer.groups, |group| group.error_code)
     })?;
     let group = answer.groups.into_iter().next().unwrap_or_default();
@@ -179,9 +180,10 @@ fn committed(
 ) -> Result<Vec<(TopicPartition, Committed)>, Stop> {
     let request = |version| OffsetFetchRequest::for_group(version, group);
     // Version 10 identifies topics by ID, but the output needs their names.
-    let answer = cluster.ask_with(9, "listConsumerGroupOffsets", To::Broker(coordinator), request, |answer| {
-        answer.groups.first().map_or(answer.error_code, |group| group.error_code)
-    })?;
+    let answer =
+        cluster.request_with(9, "listConsumerGroupOffsets", Destination::Broker(coordinator), request, |answer| {
+            answer.groups.first().map_or(answer.error_code, |group| group.error_code)
+        })?;
     let answer = answer.into_group();
     check(answer.error_code, None)?;
     let mut offsets = Vec::new();
@@ -196,7 +198,7 @@ fn committed(
 }
 
 /// Returns the end offset of each partition, or `None` for a partition without a leader.
-fn ends(partitions: &[&TopicPartition], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Option<i64>>, Stop> {
+fn end_offsets(partitions: &[&TopicPartition], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Option<i64>>, Stop> {
     let metadata = cluster.metadata("listOffsets", None)?;
     let leader = |partition: &TopicPartition| {
         let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
@@ -218,7 +220,7 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
     for group in groups {
         let coordinator = coordinator_of_group(group, cluster)?.node_id;
         let request = DeleteGroupsRequest { groups_names: vec![group.clone()] };
-        let answer = cluster.ask("deleteConsumerGroups", To::Broker(coordinator), &request, |answer| {
+        let answer = cluster.request("deleteConsumerGroups", Destination::Broker(coordinator), &request, |answer| {
             first(&answer.results, |result| result.error_code)
         })?;
         cluster.checkpoint();
@@ -242,7 +244,7 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
 }
 
 fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
-    let partitions = reset::wanted(flags, &[], cluster)?;
+    let partitions = reset::selected_partitions(flags, &[], cluster)?;
     let coordinator = coordinator_of_group(group, cluster)?.node_id;
     let topic = |partition: &TopicPartition| OffsetDeleteRequestTopic {
         name: partition.topic.clone(),
@@ -250,7 +252,9 @@ fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out
     };
     let request = OffsetDeleteRequest { group_id: group.into(), topics: partitions.iter().map(topic).collect() };
     let answer =
-        cluster.ask("deleteConsumerGroupOffsets", To::Broker(coordinator), &request, |answer| answer.error_code)?;
+        cluster.request("deleteConsumerGroupOffsets", Destination::Broker(coordinator), &request, |answer| {
+            answer.error_code
+        })?;
     check(answer.error_code, None)?;
     cluster.checkpoint();
     let results: Vec<_> = answer.topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (&t.name, p))).collect();
@@ -262,7 +266,7 @@ fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out
     for (topic, partition) in results {
         let status = match partition.error_code {
             0 => "Successful".into(),
-            code => format!("Error: {}", exception(&Refusal::new(code, None))),
+            code => format!("Error: {}", exception(&ToolError::new(code, None))),
         };
         writeln!(out, "{:15} {:<10} {status:15}", printable(topic), partition.partition_index)?;
     }

@@ -5,12 +5,12 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, ToolError, check, failed},
+    errors::exception,
     flags::Flags,
     json::quoted,
     streams::Out,
     topics::ids,
-    words::exception,
 };
 use lab_protocol::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResult};
 
@@ -57,7 +57,8 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 
 pub(super) fn dirs(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<DescribeLogDirsResult>, Stop> {
     let request = DescribeLogDirsRequest { topics: None };
-    let answer = cluster.ask("describeLogDirs", To::Broker(broker), &request, |answer| answer.error_code)?;
+    let answer =
+        cluster.request("describeLogDirs", Destination::Broker(broker), &request, |answer| answer.error_code)?;
     check(answer.error_code, None)?;
     Ok(answer.results)
 }
@@ -79,7 +80,7 @@ fn print(flags: &Flags, dir: &DescribeLogDirsResult) -> String {
     }
     let error = match dir.error_code {
         0 => "null".into(),
-        code => quoted(&exception(&Refusal::new(code, None))),
+        code => quoted(&exception(&ToolError::new(code, None))),
     };
     format!("{{\"partitions\":[{}],\"error\":{error},\"logDir\":{}}}", partitions.join(","), quoted(&dir.log_dir))
 }

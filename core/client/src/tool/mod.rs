@@ -9,6 +9,7 @@
 mod cluster;
 mod complete;
 mod coordinator;
+mod errors;
 mod flags;
 mod help;
 mod host;
@@ -16,7 +17,6 @@ mod input;
 mod pattern;
 mod properties;
 mod streams;
-mod words;
 
 mod topics;
 
@@ -46,7 +46,7 @@ use serde::{Deserialize, Serialize};
 pub use streams::Stream;
 
 use self::{
-    cluster::{AdminSettings, Answers, Cluster, Refusal, Stop, failed, misused},
+    cluster::{AdminSettings, Cluster, ResponseCache, Stop, ToolError, failed, misused},
     consume::ConsoleConsumer,
     flags::Flags,
     host::Console,
@@ -105,7 +105,7 @@ struct Spec {
     flags: &'static str,
     run: Run,
     /// Formats an error as this tool prints it, given the tool's arguments.
-    refused: fn(&Refusal, &str) -> String,
+    refused: fn(&ToolError, &str) -> String,
 }
 
 impl Spec {
@@ -146,7 +146,7 @@ pub struct Tool {
 
 #[derive(Clone)]
 enum Work {
-    Asks(Box<Answers>),
+    Asks(Box<ResponseCache>),
     Produces(Box<ConsoleProducer>),
     Consumes(Box<ConsoleConsumer>),
     Done,
@@ -165,7 +165,7 @@ fn find(word: &str) -> Option<&'static Spec> {
 }
 
 /// Whether a command line is read-only.
-pub fn only_looks(line: &str) -> bool {
+pub fn is_read_only(line: &str) -> bool {
     const WORK: [&str; 3] = ["kafka-console-producer", "kafka-leader-election", "kafka-delete-records"];
     const FLAGS: [&str; 6] = ["alter", "create", "delete", "delete-offsets", "execute", "cancel"];
     const WORDS: [&str; 6] = ["abort", "forceTerminateTransaction", "upgrade", "downgrade", "disable", "unregister"];
@@ -214,7 +214,7 @@ impl Tool {
     }
 
     /// Returns the tool's console output so far.
-    pub fn said(&self) -> &str {
+    pub fn console_output(&self) -> &str {
         self.screen.as_deref().unwrap_or_default()
     }
 
@@ -260,12 +260,12 @@ impl Tool {
     }
 
     /// Returns the error that the tool is retrying after, if any.
-    pub fn trouble(&self) -> Option<String> {
+    pub fn retry_cause(&self) -> Option<String> {
         match &self.work {
             Work::Done => None,
-            Work::Asks(answers) => answers.trouble(),
-            Work::Produces(producer) => producer.trouble(),
-            Work::Consumes(consumer) => consumer.trouble(),
+            Work::Asks(answers) => answers.retry_cause(),
+            Work::Produces(producer) => producer.retry_cause(),
+            Work::Consumes(consumer) => consumer.retry_cause(),
         }
     }
 
@@ -308,7 +308,7 @@ impl Tool {
         }
         match tool.work {
             Work::Done => ctx.out.push(Output::Exit),
-            Work::Asks(_) => tool.ask(ctx),
+            Work::Asks(_) => tool.rerun(ctx),
             Work::Produces(_) | Work::Consumes(_) => {}
         }
         tool.show();
@@ -350,7 +350,7 @@ impl Tool {
             Run::Asks(_) => {
                 let mut settings = AdminSettings::of(&client);
                 properties::configure(&mut settings, flags, out)?;
-                Work::Asks(Box::new(Answers::new(&client, settings, std::mem::take(out), ctx.ms())))
+                Work::Asks(Box::new(ResponseCache::new(&client, settings, std::mem::take(out), ctx.ms())))
             }
             Run::Produces => Work::Produces(Box::new(ConsoleProducer::start(flags, &client, is_piped, ctx, out)?)),
             Run::Consumes => Work::Consumes(Box::new(ConsoleConsumer::start(flags, &client, is_piped, ctx, out)?)),
@@ -360,12 +360,12 @@ impl Tool {
     }
 
     /// Reruns an admin tool from the start, with the responses received so far.
-    fn ask(&mut self, ctx: &mut Ctx<'_>) {
+    fn rerun(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();
         self.screen.iter_mut().for_each(String::clear);
         match run(&self.flags, &mut Cluster::new(ctx, answers), &mut self.out) {
-            Err(Stop::Waits) => return answers.plan(ctx.ms()),
+            Err(Stop::Waits) => return answers.update_deadline(ctx.ms()),
             Err(why) => self.fail(why),
             Ok(()) => self.work = Work::Done,
         }
@@ -407,7 +407,7 @@ impl Machine for Tool {
             }
             Work::Asks(answers) => {
                 if answers.handle(ctx, &input) {
-                    self.ask(ctx);
+                    self.rerun(ctx);
                 }
                 false
             }

@@ -5,12 +5,12 @@ use std::{fmt::Write, ops::Range};
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, check, failed},
+    errors::default_message,
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
     topics::first,
-    words::sentence,
 };
 use lab_common::{id::TopicPartition, pattern::Pattern, printable::printable};
 use lab_protocol::wire::{
@@ -66,7 +66,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     for (partition, leader) in partitions {
         let topic = printable(&partition.topic);
         if leader < 0 {
-            let why = sentence(ErrorCode::LeaderNotAvailable);
+            let why = default_message(ErrorCode::LeaderNotAvailable);
             out.error(&format!("Skip getting offsets for topic-partition {topic}-{}: {why}", partition.partition));
         } else if let offset @ 0.. = offset(cluster, &partition, leader, time)? {
             writeln!(out, "{topic}:{}:{offset}", partition.partition)?;
@@ -141,7 +141,7 @@ pub(super) fn offset(
     let asked = ListOffsetsPartition { partition_index: partition.partition, timestamp, ..Default::default() };
     let topics = vec![ListOffsetsTopic { name: partition.topic.clone(), partitions: vec![asked] }];
     let request = ListOffsetsRequest { replica_id: -1, topics, ..Default::default() };
-    let answer = cluster.ask("listOffsets", To::Broker(leader), &request, |answer| {
+    let answer = cluster.request("listOffsets", Destination::Broker(leader), &request, |answer| {
         first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
     })?;
     let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next();

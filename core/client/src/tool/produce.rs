@@ -11,11 +11,11 @@ use self::{
 };
 use super::{
     END_OF_INPUT, INTERRUPT, Run, Spec,
-    cluster::{Refusal, Stop, failed},
+    cluster::{Stop, ToolError, failed},
+    errors::exception,
     flags::Flags,
     properties::{self, Configurable},
     streams::Out,
-    words::exception,
 };
 use crate::client::{Acks, AdminConfig, Producer, ProducerConfig, Record, SendError};
 use lab_common::printable::printable;
@@ -188,7 +188,7 @@ impl ConsoleProducer {
         out.error(&format!("ERROR Interrupted with {} of {} records acknowledged.", self.stored, self.lines.number));
     }
 
-    pub fn trouble(&self) -> Option<String> {
+    pub fn retry_cause(&self) -> Option<String> {
         self.producer.retry_cause()
     }
 
@@ -260,8 +260,8 @@ impl ConsoleProducer {
                 self.stored += sizes.len() as u64;
                 continue;
             };
-            let mut why = exception(&Refusal::new(code, None));
-            if let Some(cause) = self.trouble().filter(|_| code == ErrorCode::RequestTimedOut.code()) {
+            let mut why = exception(&ToolError::new(code, None));
+            if let Some(cause) = self.retry_cause().filter(|_| code == ErrorCode::RequestTimedOut.code()) {
                 why += &format!(" Last error: {}", printable(&cause));
             }
             let topic = printable(&self.topic);

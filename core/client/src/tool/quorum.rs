@@ -5,10 +5,10 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check, failed, misused},
+    cluster::{Cluster, Destination, Stop, check, failed, misused},
+    errors::exception,
     flags::Flags,
     streams::Out,
-    words::exception,
 };
 use lab_common::printable::printable;
 use lab_protocol::wire::{
@@ -50,7 +50,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     let partitions = vec![PartitionData { partition_index: 0 }];
     let topics = vec![TopicData { topic_name: "__cluster_metadata".into(), partitions }];
     let request = DescribeQuorumRequest { topics };
-    let answer = cluster.ask("describeMetadataQuorum", To::Any, &request, |answer| answer.error_code)?;
+    let answer = cluster.request("describeMetadataQuorum", Destination::Any, &request, |answer| answer.error_code)?;
     check(answer.error_code, answer.error_message.as_deref())?;
     let Some(quorum) = answer.topics.first().and_then(|topic| topic.partitions.first()) else { return Ok(()) };
     check(quorum.error_code, quorum.error_message.as_deref())?;

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, check, failed},
     flags::Flags,
     json::{Entry, quoted},
     log_dirs,
@@ -111,7 +111,8 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 /// The reassignments in progress.
 fn ongoing(cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, OngoingPartitionReassignment)>, Stop> {
     let request = ListPartitionReassignmentsRequest::default();
-    let answer = cluster.ask("listPartitionReassignments", To::Controller, &request, |answer| answer.error_code)?;
+    let answer =
+        cluster.request("listPartitionReassignments", Destination::Controller, &request, |answer| answer.error_code)?;
     check(answer.error_code, answer.error_message.as_deref())?;
     let mut all = Vec::new();
     for topic in answer.topics {
@@ -138,7 +139,7 @@ fn list(cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     Ok(())
 }
 
-fn now(metadata: &MetadataResponse, partition: &TopicPartition) -> Option<Vec<i32>> {
+fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> Option<Vec<i32>> {
     let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
     let found = topic.partitions.iter().find(|p| p.partition_index == partition.partition)?;
     Some(found.replica_nodes.clone())
@@ -154,7 +155,11 @@ fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> 
 }
 
 /// Checks the moves against the cluster, and returns the current assignment as elements of a rollback file.
-fn current(moves: &[Move], metadata: &MetadataResponse, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
+fn current_assignment(
+    moves: &[Move],
+    metadata: &MetadataResponse,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<Vec<String>, Stop> {
     let mut dirs = BTreeMap::new();
     for broker in metadata.brokers.iter().map(|broker| broker.node_id).collect::<BTreeSet<_>>() {
         dirs.insert(broker, log_dirs::dirs(broker, cluster)?);
@@ -162,7 +167,7 @@ fn current(moves: &[Move], metadata: &MetadataResponse, cluster: &mut Cluster<'_
     let mut all = Vec::new();
     for one in moves {
         let partition = one.partition();
-        let Some(current) = now(metadata, &partition) else {
+        let Some(current) = current_replicas(metadata, &partition) else {
             return failed(format!("Unable to find partition: {partition}"));
         };
         if let Some(unknown) = one.replicas.iter().find(|id| !dirs.contains_key(*id)) {
@@ -198,7 +203,7 @@ fn execute(
     if !flags.has("additional") && !ongoing(cluster)?.is_empty() {
         return failed("Cannot execute because a reassignment is in progress. Use --additional to start another one.");
     }
-    let before = current(moves, metadata, cluster)?;
+    let before = current_assignment(moves, metadata, cluster)?;
     writeln!(
         out,
         "Current partition replica assignment\n\n{{\"version\":1,\"partitions\":[{}]}}\n\nSave this to use as the \
@@ -233,7 +238,8 @@ fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, Str
 }
 
 fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
-    let answer = cluster.ask("alterPartitionReassignments", To::Controller, request, |answer| answer.error_code)?;
+    let answer =
+        cluster.request("alterPartitionReassignments", Destination::Controller, request, |answer| answer.error_code)?;
     check(answer.error_code, answer.error_message.as_deref())?;
     let mut all = answer.responses.iter().flat_map(|topic| &topic.partitions);
     all.try_for_each(|p| check(p.error_code, p.error_message.as_deref()))
@@ -250,7 +256,7 @@ fn verify(
     out.push_str("Status of partition reassignment:\n");
     for one in moves {
         let partition = one.partition();
-        let Some(now) = now(metadata, &partition) else {
+        let Some(now) = current_replicas(metadata, &partition) else {
             return failed(format!("Unable to find partition: {partition}"));
         };
         if ongoing.iter().any(|(moving, _)| *moving == partition) {

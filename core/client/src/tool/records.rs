@@ -6,12 +6,12 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To},
+    cluster::{Cluster, Destination, Stop, ToolError},
+    errors::exception,
     flags::Flags,
     json::Entry,
     streams::Out,
     topics::first,
-    words::exception,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::error::ErrorCode;
@@ -56,7 +56,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
             Some(..0) => (ErrorCode::LeaderNotAvailable.code(), -1),
             Some(leader) => {
                 let request = delete_records(partition.clone(), deletion.offset);
-                let answer = cluster.ask("deleteRecords", To::Broker(leader), &request, |answer| {
+                let answer = cluster.request("deleteRecords", Destination::Broker(leader), &request, |answer| {
                     first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
                 })?;
                 first(&answer.topics, |topic| first(&topic.partitions, |p| (p.error_code, p.low_watermark)))
@@ -65,7 +65,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         write!(results, "partition: {}\t", printable(&partition.to_string()))?;
         match code {
             0 => writeln!(results, "low_watermark: {low_watermark}")?,
-            code => writeln!(results, "error: {}", exception(&Refusal::new(code, None)))?,
+            code => writeln!(results, "error: {}", exception(&ToolError::new(code, None)))?,
         }
         out.failed |= code != 0;
     }

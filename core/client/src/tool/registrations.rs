@@ -4,10 +4,10 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check, failed, misused},
+    cluster::{Cluster, Destination, Stop, check, failed, misused},
+    errors::exception,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
-    words::exception,
 };
 use lab_common::printable::printable;
 use lab_protocol::wire::{
@@ -49,7 +49,8 @@ fn list_endpoints(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -
     flags.only("list-endpoints", "include-fenced-brokers")?;
     let include_fenced_brokers = flags.has("include-fenced-brokers");
     let request = DescribeClusterRequest { include_fenced_brokers, ..Default::default() };
-    let mut response = cluster.ask("describeCluster", To::Any, &request, |response| response.error_code)?;
+    let mut response =
+        cluster.request("describeCluster", Destination::Any, &request, |response| response.error_code)?;
     check(response.error_code, response.error_message.as_deref())?;
     response.brokers.sort_by_key(|broker| broker.broker_id);
     let brokers = &response.brokers;
@@ -74,7 +75,7 @@ fn unregister(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
     flags.only("unregister", "id")?;
     let Some(broker_id) = flags.number::<i32>("id")? else { return flags.require("id") };
     let request = UnregisterBrokerRequest { broker_id };
-    let response = cluster.ask("unregisterBroker", To::Any, &request, |response| response.error_code)?;
+    let response = cluster.request("unregisterBroker", Destination::Any, &request, |response| response.error_code)?;
     check(response.error_code, response.error_message.as_deref())?;
     Ok(writeln!(out, "Broker {broker_id} is no longer registered.")?)
 }

@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, check, failed},
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
@@ -69,8 +69,9 @@ fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
             ..6 => DeleteTopicsRequest { topics: Vec::new(), topic_names: vec![topic], timeout_ms: TIMEOUT_MS },
             _ => delete_topic(topic),
         };
-        let answer = cluster
-            .ask_with(i16::MAX, "deleteTopics", To::Controller, request, |a| first(&a.responses, |t| t.error_code))?;
+        let answer = cluster.request_with(i16::MAX, "deleteTopics", Destination::Controller, request, |a| {
+            first(&a.responses, |t| t.error_code)
+        })?;
         answer.responses.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
     }
     Ok(())
@@ -133,8 +134,8 @@ fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result
         configs: flags.properties(&["config"]).into_iter().map(config).collect(),
     };
     let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: TIMEOUT_MS, validate_only: false };
-    let answer =
-        cluster.ask("createTopics", To::Controller, &request, |answer| first(&answer.topics, |t| t.error_code))?;
+    let answer = cluster
+        .request("createTopics", Destination::Controller, &request, |answer| first(&answer.topics, |t| t.error_code))?;
     for topic in &answer.topics {
         let exists = topic.error_code == ErrorCode::TopicAlreadyExists.code();
         if exists && flags.has("if-not-exists") {
@@ -181,8 +182,8 @@ fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         };
         let topics = vec![CreatePartitionsTopic { name, count, assignments }];
         let request = CreatePartitionsRequest { topics, timeout_ms: TIMEOUT_MS, validate_only: false };
-        let answer =
-            cluster.ask("createPartitions", To::Controller, &request, |a| first(&a.results, |t| t.error_code))?;
+        let answer = cluster
+            .request("createPartitions", Destination::Controller, &request, |a| first(&a.results, |t| t.error_code))?;
         answer.results.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
     }
     Ok(())

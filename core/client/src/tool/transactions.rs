@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Refusal, Stop, To, check, failed, misused},
+    cluster::{Cluster, Destination, Stop, ToolError, check, failed, misused},
     coordinator::coordinator_of_transactions,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
@@ -65,7 +65,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 
 fn required<'a>(flags: &'a Flags, name: &str) -> Result<&'a str, Stop> {
     let text = format!("{USAGE}\nerror: argument --{name} is required");
-    flags.value(name).ok_or(Stop::Failed(Refusal { code: ErrorCode::None, text }))
+    flags.value(name).ok_or(Stop::Failed(ToolError { code: ErrorCode::None, text }))
 }
 
 /// Returns the partition given by `--topic` and `--partition`.
@@ -83,11 +83,11 @@ fn broker_id(flags: &Flags) -> Result<Option<i32>, Stop> {
 }
 
 /// Prefixes an error with `what`, in the format of Kafka's tool.
-fn said<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
+fn with_context<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
     result.map_err(|stop| match stop {
-        Stop::Failed(Refusal { code, text }) => {
+        Stop::Failed(ToolError { code, text }) => {
             let text = format!("{}: {text}. Enable debug logging for additional detail.", printable(what));
-            Stop::Failed(Refusal { code, text })
+            Stop::Failed(ToolError { code, text })
         }
         other => other,
     })
@@ -101,7 +101,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
         transactional_id_pattern: flags.value("transactional-id-pattern").map(str::to_owned),
     };
     let mut rows = vec![row(["TransactionalId", "Coordinator", "ProducerId", "TransactionState"])];
-    for (coordinator, state) in said(listed(&request, cluster), "Failed to list transactions")? {
+    for (coordinator, state) in with_context(list_transactions(&request, cluster), "Failed to list transactions")? {
         rows.push(row([
             &state.transactional_id,
             &coordinator.to_string(),
@@ -113,7 +113,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
 }
 
 /// Lists the transactions of all coordinators, each with its coordinator's broker ID.
-fn listed(
+fn list_transactions(
     request: &ListTransactionsRequest,
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<Vec<(i32, lab_protocol::wire::list_transactions::TransactionState)>, Stop> {
@@ -121,7 +121,8 @@ fn listed(
     brokers.sort_unstable();
     let mut all = Vec::new();
     for broker in brokers {
-        let answer = cluster.ask("listTransactions", To::Broker(broker), request, |answer| answer.error_code)?;
+        let answer =
+            cluster.request("listTransactions", Destination::Broker(broker), request, |answer| answer.error_code)?;
         check(answer.error_code, None)?;
         all.extend(answer.transaction_states.into_iter().map(|state| (broker, state)));
     }
@@ -130,7 +131,7 @@ fn listed(
 
 fn describe(id: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let what = format!("Failed to describe transaction state of transactional-id `{id}`");
-    let (coordinator, state) = said(described(id, cluster), &what)?;
+    let (coordinator, state) = with_context(describe_transaction(id, cluster), &what)?;
     let start_ms = state.transaction_start_time_ms;
     let or_none = |ms: i64| if start_ms < 0 { "None".to_owned() } else { ms.to_string() };
     let partitions: Vec<String> = partitions(&state).map(|partition| partition.to_string()).collect();
@@ -165,17 +166,17 @@ fn partitions(state: &TransactionState) -> impl Iterator<Item = TopicPartition> 
 }
 
 /// Returns the coordinator of a transactional ID and the state that it reports.
-fn described(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, TransactionState), Stop> {
+fn describe_transaction(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, TransactionState), Stop> {
     let coordinator = coordinator_of_transactions(id, cluster)?;
     let request = DescribeTransactionsRequest { transactional_ids: vec![id.into()] };
-    let answer = cluster.ask("describeTransactions", To::Broker(coordinator), &request, |answer| {
+    let answer = cluster.request("describeTransactions", Destination::Broker(coordinator), &request, |answer| {
         first(&answer.transaction_states, |state| state.error_code)
     })?;
     let state = answer.transaction_states.into_iter().next().unwrap_or_default();
     if state.error_code == ErrorCode::TransactionalIdNotFound.code() {
         let text =
             format!("DescribeTransactions request for transactionalId `{id}` failed because the ID could not be found");
-        return Err(Stop::Failed(Refusal::new(state.error_code, Some(&text))));
+        return Err(Stop::Failed(ToolError::new(state.error_code, Some(&text))));
     }
     check(state.error_code, None)?;
     Ok((coordinator, state))
@@ -189,8 +190,9 @@ fn terminate(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         transaction_timeout_ms: FENCING_TIMEOUT_MS,
         ..Default::default()
     };
-    let answer = cluster.ask("fenceProducer", To::Broker(coordinator), &request, |answer| answer.error_code)?;
-    said(check(answer.error_code, None), &format!("Failed to force terminate transactionalId `{id}`"))
+    let answer =
+        cluster.request("fenceProducer", Destination::Broker(coordinator), &request, |answer| answer.error_code)?;
+    with_context(check(answer.error_code, None), &format!("Failed to force terminate transactionalId `{id}`"))
 }
 
 fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -198,7 +200,7 @@ fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Ou
     let broker = broker_id(flags)?;
     let on = broker.map_or("leader".into(), |id: i32| format!("broker {id}"));
     let what = format!("Failed to describe producers for partition {partition} on {on}");
-    let producers = said(producers(&partition, broker, cluster), &what)?;
+    let producers = with_context(producers(&partition, broker, cluster), &what)?;
     let head = [
         "ProducerId",
         "ProducerEpoch",
@@ -235,7 +237,7 @@ fn producers(
     };
     let topic = TopicRequest { name: partition.topic.clone(), partition_indexes: vec![partition.partition] };
     let request = DescribeProducersRequest { topics: vec![topic] };
-    let answer = cluster.ask("describeProducers", To::Broker(broker), &request, |answer| {
+    let answer = cluster.request("describeProducers", Destination::Broker(broker), &request, |answer| {
         first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
     })?;
     let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default();
@@ -248,7 +250,7 @@ fn leader(metadata: &MetadataResponse, partition: &TopicPartition) -> Result<i32
     let mut all = topic.into_iter().flat_map(|topic| &topic.partitions);
     let leader = all.find(|p| p.partition_index == partition.partition).map(|p| p.leader_id);
     let missing = ErrorCode::UnknownTopicOrPartition.code();
-    leader.map_or_else(|| Err(Stop::Failed(Refusal::new(missing, None))), Ok)
+    leader.map_or_else(|| Err(Stop::Failed(ToolError::new(missing, None))), Ok)
 }
 
 /// Aborts a hanging transaction by sending the abort marker directly to the partition leader, in place of the
@@ -259,7 +261,7 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let (producer_id, producer_epoch, coordinator_epoch) = match (start_offset, flags.number("producer-id")?) {
         (Some(offset), _) => {
             let what = format!("Failed to validate producer state for partition {partition}");
-            let producers = said(producers(&partition, None, cluster), &what)?;
+            let producers = with_context(producers(&partition, None, cluster), &what)?;
             let Some(open) = producers.iter().find(|producer| producer.current_txn_start_offset == offset) else {
                 return failed(format!(
                     "Could not find any open transactions starting at offset {offset} on partition {partition}"
@@ -297,8 +299,8 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let code = |answer: &<WriteTxnMarkersRequest as lab_protocol::wire::api::Request>::Response| {
         first(&answer.markers, |marker| first(&marker.topics, |t| first(&t.partitions, |p| p.error_code)))
     };
-    let answer = cluster.ask("abortTransaction", To::Broker(leader), &request, code)?;
-    said(check(code(&answer), None), "Failed to abort transaction")
+    let answer = cluster.request("abortTransaction", Destination::Broker(leader), &request, code)?;
+    with_context(check(code(&answer), None), "Failed to abort transaction")
 }
 
 fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {

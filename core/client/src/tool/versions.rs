@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Stop, To, check},
+    cluster::{Cluster, Destination, Stop, check},
     flags::Flags,
     streams::Out,
 };
@@ -37,15 +37,15 @@ fn run(_: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), St
 }
 
 pub(super) fn api_versions(broker: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<ApiVersion>, Stop> {
-    Ok(api_versions_of(To::Broker(broker), cluster)?.api_keys)
+    Ok(api_versions_of(Destination::Broker(broker), cluster)?.api_keys)
 }
 
-pub(super) fn api_versions_of(to: To, cluster: &mut Cluster<'_, '_>) -> Result<ApiVersionsResponse, Stop> {
+pub(super) fn api_versions_of(to: Destination, cluster: &mut Cluster<'_, '_>) -> Result<ApiVersionsResponse, Stop> {
     let request = ApiVersionsRequest {
         client_software_name: "kafka-lab".into(),
         client_software_version: lab_runtime::net::CLIENT_SOFTWARE_VERSION.into(),
     };
-    let answer = cluster.ask("apiVersions", to, &request, |answer| answer.error_code)?;
+    let answer = cluster.request("apiVersions", to, &request, |answer| answer.error_code)?;
     check(answer.error_code, None)?;
     Ok(answer)
 }

@@ -83,7 +83,8 @@ impl<'a> General<'a> {
         let movable = |p: &TopicPartition| self.takers[p.topic.as_str()].len() >= 2;
         all.retain(&movable);
         left.retain(&movable);
-        let fixed: Vec<&str> = self.current.keys().copied().filter(|c| !self.takes_part(c)).collect();
+        let fixed: Vec<&str> =
+            self.current.keys().copied().filter(|c| !self.can_participate_in_reassignment(c)).collect();
         let fixed: Vec<(&str, Vec<TopicPartition>)> =
             fixed.into_iter().filter_map(|c| self.current.remove_entry(c)).collect();
         let before = self.current.clone();
@@ -97,13 +98,13 @@ impl<'a> General<'a> {
         self.current.extend(fixed);
     }
 
-    fn most(&self, consumer: &str) -> usize {
+    fn max_assignment_size(&self, consumer: &str) -> usize {
         self.wanted[consumer].iter().map(|t| usize::try_from(self.topics[*t]).unwrap_or(0)).sum()
     }
 
-    fn takes_part(&self, consumer: &str) -> bool {
+    fn can_participate_in_reassignment(&self, consumer: &str) -> bool {
         let has = &self.current[consumer];
-        has.len() < self.most(consumer) || has.iter().any(|p| self.takers[p.topic.as_str()].len() >= 2)
+        has.len() < self.max_assignment_size(consumer) || has.iter().any(|p| self.takers[p.topic.as_str()].len() >= 2)
     }
 
     fn is_balanced(&self) -> bool {
@@ -119,7 +120,7 @@ impl<'a> General<'a> {
         // Unbalanced if a consumer could take a partition from a member that has at least two more.
         order.iter().all(|consumer| {
             let has = &self.current[consumer];
-            has.len() == self.most(consumer)
+            has.len() == self.max_assignment_size(consumer)
                 || self.wanted[consumer].iter().all(|topic| {
                     (0..self.topics[*topic]).map(|p| TopicPartition::new(*topic, p)).all(|p| {
                         let other = owners.get(&p).filter(|_| !has.contains(&p));
@@ -162,7 +163,7 @@ impl<'a> General<'a> {
     /// Moves `partition`, or another partition of the same topic if that undoes an earlier move.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
-        let partition = self.moves.instead_of(partition, from, to);
+        let partition = self.moves.actual_partition_to_move(partition, from, to);
         let from = self.owner[&partition];
         self.moves.add(&partition, from, to);
         if let Some(owned) = self.current.get_mut(from) {
@@ -220,7 +221,7 @@ impl<'a> Moves<'a> {
         }
     }
 
-    fn instead_of(&self, partition: &TopicPartition, from: &'a str, to: &'a str) -> TopicPartition {
+    fn actual_partition_to_move(&self, partition: &TopicPartition, from: &'a str, to: &'a str) -> TopicPartition {
         let from = self.of.get(partition).map_or(from, |&(first, _)| first);
         let back = |(p, pair): &(&TopicPartition, &(&str, &str))| p.topic == partition.topic && **pair == (to, from);
         let candidates: BTreeSet<(u32, &TopicPartition)> =

@@ -124,7 +124,7 @@ fn in_order(members: &[Member]) -> Vec<&Member> {
     sorted
 }
 
-fn nothing_yet(members: &[Member]) -> Assignment {
+fn empty_assignment(members: &[Member]) -> Assignment {
     members.iter().map(|m| (m.id.clone(), Vec::new())).collect()
 }
 

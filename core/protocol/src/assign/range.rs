@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{Assignment, Member, in_order, nothing_yet};
+use super::{Assignment, Member, empty_assignment, in_order};
 use lab_common::bug;
 use lab_common::id::TopicPartition;
 
 pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
-    let mut assignment = nothing_yet(members);
+    let mut assignment = empty_assignment(members);
     let sorted = in_order(members);
     for (topic, &count) in topics {
         let subscribed: Vec<&&Member> = sorted.iter().filter(|m| m.topics.contains(topic)).collect();

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::{Assignment, Member, in_order, nothing_yet};
+use super::{Assignment, Member, empty_assignment, in_order};
 use lab_common::id::TopicPartition;
 
 pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
-    let mut assignment = nothing_yet(members);
+    let mut assignment = empty_assignment(members);
     let mut circle = in_order(members).into_iter().cycle();
     for (topic, &count) in topics {
         if !members.iter().any(|m| m.topics.contains(topic)) {

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::{Assignment, Member, general::General, nothing_yet};
+use super::{Assignment, Member, empty_assignment, general::General};
 use lab_common::bug;
 use lab_common::{hash::java_hash, id::TopicPartition};
 
@@ -44,7 +44,7 @@ fn compute(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> C
     if sets.windows(2).all(|pair| pair[0] == pair[1]) {
         Constrained::new(&topics, members, &claims).build(&topics, &claims)
     } else {
-        unequal(&topics, members, &claims)
+        assign_general(&topics, members, &claims)
     }
 }
 
@@ -121,7 +121,7 @@ impl Constrained {
             max_quota: total.div_ceil(consumers),
             over_min_expected: total % consumers,
             over_min: 0,
-            assignment: nothing_yet(members),
+            assignment: empty_assignment(members),
             revoked: BTreeMap::new(),
             under_min: Vec::new(),
             exactly_min: VecDeque::new(),
@@ -196,7 +196,7 @@ impl Constrained {
     }
 }
 
-fn unequal(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims) -> Computed {
+fn assign_general(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims) -> Computed {
     let assignment = General::assign(topics, &in_java_order(members), &claims.owned);
     // `computePartitionsTransferringOwnership`: partitions added to one member and revoked from another.
     let revoked = members.iter().flat_map(|m| m.owned.iter().filter(|p| !assignment[&m.id].contains(p)));

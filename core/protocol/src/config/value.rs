@@ -110,8 +110,8 @@ impl ConfigKey {
         let bad = |why: &str| Err(invalid(raw, self.name, why));
         match self.kind {
             Kind::Unknown => Ok(raw.to_owned()),
-            Kind::Boolean if is_word(trimmed, "true") => Ok("true".into()),
-            Kind::Boolean if is_word(trimmed, "false") => Ok("false".into()),
+            Kind::Boolean if equals_ignore_case(trimmed, "true") => Ok("true".into()),
+            Kind::Boolean if equals_ignore_case(trimmed, "false") => Ok("false".into()),
             Kind::Boolean => bad("Expected value to be either true or false"),
             Kind::Int | Kind::Short | Kind::Long => {
                 let number = integer(trimmed).filter(|number| match self.kind {
@@ -163,7 +163,7 @@ impl ConfigKey {
         let bad = |why: String| Err(invalid(text, self.name, why));
         match self.limit {
             Limit::OneOf { words, any_case } => {
-                let is = |word: &str| word == text || any_case && is_word(text, word);
+                let is = |word: &str| word == text || any_case && equals_ignore_case(text, word);
                 if !words.split(',').any(is) {
                     let how = if any_case { " (case insensitive)" } else { "" };
                     return bad(format!("String must be one of{how}: {}", words.replace(',', ", ")));
@@ -286,7 +286,7 @@ const ZEROS: [u32; 37] = [
 ];
 
 /// Compares like Java's `String.equalsIgnoreCase` against an ASCII word. In Java the long s (U+017F) also matches `s`.
-fn is_word(text: &str, word: &str) -> bool {
+fn equals_ignore_case(text: &str, word: &str) -> bool {
     text.replace('\u{17f}', "s").eq_ignore_ascii_case(word)
 }
 

@@ -19,7 +19,7 @@ use lab_common::id::Uuid;
 
 /// Whether a frame is a request or a response, which its bytes alone do not reveal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum FrameKind {
     Request,
     /// The response to a request of this API and version.
     Response {
@@ -41,13 +41,13 @@ pub struct Note {
 }
 
 /// The maximum number of notes per frame. One final note covers the rest.
-const MOST_NOTES: usize = 20_000;
+const MAX_NOTES: usize = 20_000;
 /// The maximum displayed length of a string or byte field.
-const MOST_CHARS: usize = 120;
+const MAX_CHARS: usize = 120;
 
 /// Annotates every field of a request or response, including the header. Undecodable bytes become one final note that
 /// gives the reason.
-pub fn annotate(frame: &Bytes, what: What) -> Vec<Note> {
+pub fn annotate(frame: &Bytes, what: FrameKind) -> Vec<Note> {
     let mut walk = Walk::new(frame);
     let result = walk.frame(what);
     walk.finish(result)
@@ -112,7 +112,7 @@ impl<'a> Walk<'a> {
     }
 
     fn note(&mut self, from: usize, kind: &'static str, value: String) -> Result<(), Stop> {
-        if self.notes.len() >= MOST_NOTES {
+        if self.notes.len() >= MAX_NOTES {
             return Err(Stop::Enough);
         }
         let range = from..self.reader.position();
@@ -132,10 +132,10 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    fn frame(&mut self, what: What) -> Result<(), Stop> {
+    fn frame(&mut self, what: FrameKind) -> Result<(), Stop> {
         let (api_key, version) = match what {
-            What::Response { api_key, api_version } => (api_key, api_version),
-            What::Request => {
+            FrameKind::Response { api_key, api_version } => (api_key, api_version),
+            FrameKind::Request => {
                 let mut ahead = self.reader.clone();
                 let code = ahead.i16()?;
                 let version = ahead.i16()?;
@@ -144,14 +144,14 @@ impl<'a> Walk<'a> {
             }
         };
         self.within("header", |walk| match what {
-            What::Request => walk.message(header::RequestHeader::SCHEMA, api_key.request_header_version(version)),
-            What::Response { .. } => {
+            FrameKind::Request => walk.message(header::RequestHeader::SCHEMA, api_key.request_header_version(version)),
+            FrameKind::Response { .. } => {
                 walk.message(header::ResponseHeader::SCHEMA, api_key.response_header_version(version))
             }
         })?;
         let schema = match what {
-            What::Request => api_key.request_schema(),
-            What::Response { .. } => api_key.response_schema(),
+            FrameKind::Request => api_key.request_schema(),
+            FrameKind::Response { .. } => api_key.response_schema(),
         };
         let unknown = || Stop::Unknown(format!("{} is not among the APIs known here", api_key.name()));
         self.message(schema.ok_or_else(unknown)?, version)
@@ -392,8 +392,8 @@ impl<'a> Walk<'a> {
         let headers = self.varint("headers", |count| format!("{count} headers"))?;
         for index in 0..headers.max(0) {
             self.within(&format!("headers[{index}]"), |walk| {
-                walk.counted("key")?;
-                walk.counted("value")
+                walk.length_prefixed("key")?;
+                walk.length_prefixed("value")
             })?;
         }
         Ok(())
@@ -408,7 +408,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Annotates a varint length and the bytes that follow it as one note.
-    fn counted(&mut self, name: &str) -> Result<(), Stop> {
+    fn length_prefixed(&mut self, name: &str) -> Result<(), Stop> {
         let from = self.reader.position();
         let len = self.reader.varint()?;
         let value = match usize::try_from(len) {
@@ -423,7 +423,7 @@ impl<'a> Walk<'a> {
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
-            return self.counted("key").map(|()| None);
+            return self.length_prefixed("key").map(|()| None);
         }
         self.varint("key_length", |len| len.to_string())?;
         self.within("key.version", |walk| walk.value("", &Kind::Int16, Format { version: 0, flexible: true }, false))?;
@@ -453,7 +453,7 @@ impl<'a> Walk<'a> {
                 return Ok(());
             }
         }
-        self.counted("value")
+        self.length_prefixed("value")
     }
 
     /// Annotates a `__cluster_metadata` value: the frame version, record type and record version, then the record
@@ -519,27 +519,27 @@ fn number(field: &str, value: i64) -> String {
 
 /// Previews the first records of a compressed batch, which have no byte range of their own in the frame.
 fn preview(batch: &Bytes) -> String {
-    const MOST_RECORDS: usize = 5;
+    const MAX_RECORDS: usize = 5;
     // A preview does not justify decompressing more than this.
-    const MOST_BYTES: usize = 64 << 10;
+    const MAX_BYTES: usize = 64 << 10;
     let records = match Batch::parse(batch) {
-        Ok(batch) => batch.records_within(MOST_BYTES),
+        Ok(batch) => batch.records_within(MAX_BYTES),
         Err(error) => return error.to_string(),
     };
     let side = |bytes: Option<Bytes>| bytes.map_or_else(|| "null".to_owned(), |bytes| blob(&bytes));
-    let shown = records.take(MOST_RECORDS + 1).map(|record| match record {
+    let shown = records.take(MAX_RECORDS + 1).map(|record| match record {
         Ok(record) => format!("{} = {}", side(record.key), side(record.value)),
         Err(error) => error.to_string(),
     });
     let mut shown: Vec<String> = shown.collect();
-    if shown.len() > MOST_RECORDS {
-        shown[MOST_RECORDS] = "…".to_owned();
+    if shown.len() > MAX_RECORDS {
+        shown[MAX_RECORDS] = "…".to_owned();
     }
     shown.join(", ")
 }
 
 fn quoted(text: &str) -> String {
-    match text.char_indices().nth(MOST_CHARS) {
+    match text.char_indices().nth(MAX_CHARS) {
         None => format!("{text:?}"),
         Some((end, _)) => format!("{:?}… ({} bytes)", &text[..end], text.len()),
     }
@@ -551,10 +551,10 @@ fn blob(bytes: &[u8]) -> String {
         Ok(text) if !text.chars().any(|c| c.is_control() && !c.is_whitespace()) => quoted(text),
         _ => {
             let mut hex = String::new();
-            for byte in bytes.iter().take(MOST_CHARS / 3) {
+            for byte in bytes.iter().take(MAX_CHARS / 3) {
                 let _ = write!(hex, "{byte:02x} ");
             }
-            let more = if bytes.len() > MOST_CHARS / 3 { "… " } else { "" };
+            let more = if bytes.len() > MAX_CHARS / 3 { "… " } else { "" };
             format!("{hex}{more}({} bytes)", bytes.len())
         }
     }

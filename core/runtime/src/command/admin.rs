@@ -101,14 +101,14 @@ impl AdminCommand {
         })
     }
 
-    /// Encodes the request as a frame, for callers that do not wait for the response. See [`Self::ask`].
+    /// Encodes the request as a frame, for callers that do not wait for the response. See [`Self::send_with`].
     pub fn request(&self) -> Bytes {
-        self.ask(Framed)
+        self.send_with(FrameEncoder)
     }
 
     /// Builds the request and passes it to a sender. Any broker can forward it to the controller, except for
     /// [`Self::DeleteRecords`], which must go to the partition's leader.
-    pub fn ask<A: Ask>(&self, somebody: A) -> A::Answer {
+    pub fn send_with<A: AdminSender>(&self, somebody: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => somebody.ask(6, &delete_topic(topic), |response| {
                 response.responses.first().map(|t| (t.error_code, t.error_message.clone()))
@@ -189,23 +189,28 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
 }
 
 /// A sender of [`AdminCommand`] requests.
-pub trait Ask {
+pub trait AdminSender {
     type Answer;
 
     /// Sends `request`. `result` extracts from the response Kafka's error code (0 for success) and the server's error
     /// message, if any.
-    fn ask<R: Request>(self, version: i16, request: &R, result: fn(&R::Response) -> Option<Told>) -> Self::Answer;
+    fn ask<R: Request>(
+        self,
+        version: i16,
+        request: &R,
+        result: fn(&R::Response) -> Option<AdminOutcome>,
+    ) -> Self::Answer;
 }
 
 /// An error code and an optional error message.
-pub type Told = (i16, Option<String>);
+pub type AdminOutcome = (i16, Option<String>);
 
-struct Framed;
+struct FrameEncoder;
 
-impl Ask for Framed {
+impl AdminSender for FrameEncoder {
     type Answer = Bytes;
 
-    fn ask<R: Request>(self, version: i16, request: &R, _: fn(&R::Response) -> Option<Told>) -> Bytes {
+    fn ask<R: Request>(self, version: i16, request: &R, _: fn(&R::Response) -> Option<AdminOutcome>) -> Bytes {
         Records::Parts(frame::request_parts(version, 1, "admin", request)).bytes()
     }
 }

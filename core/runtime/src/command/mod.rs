@@ -7,7 +7,7 @@ mod consumer;
 use serde::{Deserialize, Serialize};
 
 pub use self::{
-    admin::{AdminCommand, Ask, Told},
+    admin::{AdminCommand, AdminOutcome, AdminSender},
     consumer::{ConsumerCommand, OffsetReset},
 };
 

@@ -71,7 +71,7 @@ fn consumers_of(
         [] => vec![whole(client.positions.clone())],
         [only] => vec![consumer(0, *only, client.positions.clone())],
         several => {
-            let settled = settled(view, &client, several);
+            let settled = match_connections(view, &client, several);
             let own = |i: usize| {
                 settled.iter().filter(move |(member, _)| *member == i).flat_map(|(_, c)| c.positions.clone())
             };
@@ -84,7 +84,7 @@ fn consumers_of(
 /// assigned every partition that the connection fetches. A member has at most one fetch connection per broker, so a
 /// match eliminates it from that broker's other connections. The most recently used connections are matched first,
 /// because an older one may have fetched a partition before a rebalance moved it.
-fn settled<'a>(
+fn match_connections<'a>(
     view: &'a ClusterView,
     client: &ConnectedClient,
     members: &[(&GroupView, &MemberView)],
@@ -149,10 +149,13 @@ mod tests {
     }
 
     /// A partition and an offset.
-    type Place = (i32, i64);
+    type Position = (i32, i64);
 
     /// Returns each consumer's member id and known positions.
-    fn told(groups: Vec<GroupView>, brokers: Vec<Vec<ConnectionView>>) -> Vec<(Option<String>, Vec<Place>)> {
+    fn inferred_consumers(
+        groups: Vec<GroupView>,
+        brokers: Vec<Vec<ConnectionView>>,
+    ) -> Vec<(Option<String>, Vec<Position>)> {
         let mut groups = Some(groups);
         let node = |(id, clients)| NodeView {
             id: NodeId(id),
@@ -180,7 +183,7 @@ mod tests {
             (Some("b".to_owned()), vec![(2, 60)]),
             (Some("c".to_owned()), vec![]),
         ];
-        assert_eq!(told(vec![billing], vec![first, second]), wanted);
+        assert_eq!(inferred_consumers(vec![billing], vec![first, second]), wanted);
     }
 
     #[test]
@@ -194,16 +197,16 @@ mod tests {
         // These two connections are ambiguous.
         let second = vec![connection(3, 9, &[(2, 60)]), connection(4, 9, &[(2, 8)])];
         let wanted = [(Some("z".to_owned()), vec![(1, 7)]), (Some("a".to_owned()), vec![(0, 40), (1, 50)])];
-        assert_eq!(told(groups(), vec![first, second]), wanted);
+        assert_eq!(inferred_consumers(groups(), vec![first, second]), wanted);
     }
 
     #[test]
     fn one_member_has_all_that_its_client_reads_and_none_has_no_group() {
         let clients = || vec![connection(1, 9, &[(0, 40), (1, 50)])];
         let all = vec![(0, 40), (1, 50)];
-        let one = told(vec![group("billing", &[("a", &[(0, -1)])])], vec![clients()]);
+        let one = inferred_consumers(vec![group("billing", &[("a", &[(0, -1)])])], vec![clients()]);
         assert_eq!(one, [(Some("a".to_owned()), all.clone())]);
-        assert_eq!(told(Vec::new(), vec![clients()]), [(None, all)]);
+        assert_eq!(inferred_consumers(Vec::new(), vec![clients()]), [(None, all)]);
     }
 
     #[test]

@@ -118,8 +118,8 @@ fn changes_of_node(node: &NodeView, sent: Option<&NodeView>, sections: &mut Vec<
         }
         return;
     };
-    if before.map(bare) != Some(bare(broker)) {
-        sections.push(Section::Broker { node: id, view: Some(Box::new(bare(broker))) });
+    if before.map(broker_summary) != Some(broker_summary(broker)) {
+        sections.push(Section::Broker { node: id, view: Some(Box::new(broker_summary(broker))) });
     }
     if before.map(|b| &b.clients) != Some(&broker.clients) {
         sections.push(Section::Clients { node: id, views: broker.clients.clone() });
@@ -136,7 +136,7 @@ fn changes_of_node(node: &NodeView, sent: Option<&NodeView>, sections: &mut Vec<
 }
 
 /// Returns a copy of `broker` without the fields that have their own sections.
-fn bare(broker: &BrokerView) -> BrokerView {
+fn broker_summary(broker: &BrokerView) -> BrokerView {
     BrokerView {
         broker_epoch: broker.broker_epoch,
         fenced: broker.fenced,

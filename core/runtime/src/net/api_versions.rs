@@ -16,7 +16,7 @@ pub fn assumed_version<R: Request>() -> i16 {
 pub(super) struct NodeApiVersions(BTreeMap<i16, (i16, i16)>);
 
 impl NodeApiVersions {
-    pub(super) fn told(response: &ApiVersionsResponse) -> Self {
+    pub(super) fn from_response(response: &ApiVersionsResponse) -> Self {
         Self(response.api_keys.iter().map(|key| (key.api_key, (key.min_version, key.max_version))).collect())
     }
 

@@ -213,23 +213,23 @@ impl<C: Default> Connections<C> {
     }
 
     /// Sends the response to a request of type `R`.
-    pub fn answer<R: Request>(&mut self, ctx: &mut Ctx, reply: &Reply, response: &R::Response) {
+    pub fn respond<R: Request>(&mut self, ctx: &mut Ctx, reply: &Reply, response: &R::Response) {
         if self.conns.contains_key(&reply.conn) {
-            self.answer_frame(ctx, reply, reply.frame::<R>(response));
+            self.respond_with_frame(ctx, reply, reply.frame::<R>(response));
         }
     }
 
     /// Sends an encoded response frame. Does nothing if the connection has closed.
-    pub fn answer_frame(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
+    pub fn respond_with_frame(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.because(reply.cause);
-            self.answer_now(ctx, reply, parts);
+            self.respond_now(ctx, reply, parts);
         }
     }
 
-    /// Like `answer_frame`, but traces the current event as the response's cause. For requests that waited for that
+    /// Like `respond_with_frame`, but traces the current event as the response's cause. For requests that waited for that
     /// event.
-    pub fn answer_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
+    pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
             self.done(ctx, reply.conn);

@@ -105,11 +105,11 @@ impl<T> NetworkClient<T> {
 
     /// Sends a request to a node that is ready. The response, or its loss, is reported with `tag`.
     pub fn send<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R, tag: T) {
-        self.send_patiently(ctx, node, version, request, tag, self.settings.request_timeout_ms);
+        self.send_with_timeout(ctx, node, version, request, tag, self.settings.request_timeout_ms);
     }
 
     /// Like [`Self::send`], but with a custom timeout, for a request that the server may delay for a long time.
-    pub fn send_patiently<R: Request>(
+    pub fn send_with_timeout<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
         node: NodeId,
@@ -123,7 +123,7 @@ impl<T> NetworkClient<T> {
     }
 
     /// Sends a request that gets no response (acks=0).
-    pub fn send_quietly<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R) {
+    pub fn send_without_response<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R) {
         let request = self.new_request(version, request);
         if let Some(connection) = self.connection(node).filter(|_| !request.parts.is_empty()) {
             ctx.out.send(connection.conn, request.parts);
@@ -179,8 +179,8 @@ impl<T> NetworkClient<T> {
     /// Handles the inputs for this client's connections and ignores all others.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
-            Input::Opened { conn, .. } => self.opened(ctx, *conn),
-            Input::Frame { conn, bytes, .. } => self.received(ctx, *conn, bytes),
+            Input::Opened { conn, .. } => self.handle_opened(ctx, *conn),
+            Input::Frame { conn, bytes, .. } => self.handle_frame(ctx, *conn, bytes),
             Input::Closed { conn } => {
                 if let Some(node) = self.node_of(*conn) {
                     self.disconnected(ctx.now.mono, node);
@@ -210,17 +210,17 @@ impl<T> NetworkClient<T> {
         std::mem::take(&mut self.events)
     }
 
-    fn opened(&mut self, ctx: &mut Ctx<'_>, conn: ConnId) {
+    fn handle_opened(&mut self, ctx: &mut Ctx<'_>, conn: ConnId) {
         let Some(id) = self.node_of(conn) else { return };
         if self.settings.discover_broker_versions {
             self.set_state(id, ConnectionState::CheckingApiVersions);
-            self.ask_versions(ctx, id, *ApiVersionsRequest::versions().end());
+            self.send_api_versions(ctx, id, *ApiVersionsRequest::versions().end());
         } else {
             self.became_ready(id, None);
         }
     }
 
-    fn received(&mut self, ctx: &mut Ctx<'_>, conn: ConnId, bytes: &Bytes) {
+    fn handle_frame(&mut self, ctx: &mut Ctx<'_>, conn: ConnId, bytes: &Bytes) {
         let Some(node) = self.node_of(conn) else { return };
         let connection = self.nodes.get_mut(&node).and_then(|node| node.connection.as_mut()).expect("just found");
         let answered = frame::peek_correlation_id(bytes);
@@ -231,11 +231,11 @@ impl<T> NetworkClient<T> {
         let InFlight { version, tag, .. } = connection.in_flight.pop_front().expect("checked above");
         match tag {
             Some(tag) => self.events.push(NetworkEvent::Answer { node, tag, version, frame: bytes.clone() }),
-            None => self.versions_told(ctx, node, version, bytes),
+            None => self.handle_api_versions_response(ctx, node, version, bytes),
         }
     }
 
-    fn ask_versions(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16) {
+    fn send_api_versions(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16) {
         let request = ApiVersionsRequest {
             client_software_name: "kafka-lab".into(),
             client_software_version: CLIENT_SOFTWARE_VERSION.into(),
@@ -246,15 +246,15 @@ impl<T> NetworkClient<T> {
 
     /// Handles an ApiVersions response. A node that does not support the request's version responds in version 0 with
     /// `UNSUPPORTED_VERSION` (KIP-511).
-    fn versions_told(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, bytes: &Bytes) {
+    fn handle_api_versions_response(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, bytes: &Bytes) {
         let read = |version| frame::parse_response::<ApiVersionsRequest>(version, bytes).map(|(_, response)| response);
         match read(version).or_else(|_| read(0)) {
             Ok(response) if response.error_code == 0 => {
-                self.became_ready(node, Some(NodeApiVersions::told(&response)));
+                self.became_ready(node, Some(NodeApiVersions::from_response(&response)));
             }
             Ok(response) if response.error_code == ErrorCode::UnsupportedVersion as i16 && version > 0 => {
                 let versions = response.api_keys.iter().find(|k| k.api_key == ApiKey::ApiVersions.code());
-                self.ask_versions(ctx, node, versions.map_or(0, |k| k.max_version).min(version - 1).max(0));
+                self.send_api_versions(ctx, node, versions.map_or(0, |k| k.max_version).min(version - 1).max(0));
             }
             _ => self.disconnect(ctx, node),
         }

@@ -77,7 +77,7 @@ impl<T> NetworkClient<T> {
     }
 
     /// Picks, uniformly at random, one of `nodes` that is neither connected nor in backoff.
-    pub fn draw_connectable(&mut self, now: Time, nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+    pub fn random_connectable(&mut self, now: Time, nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
         let can_connect =
             |id: &NodeId| self.nodes.get(id).is_none_or(|node| node.connection.is_none() && node.retry_at <= now);
         let nodes: Vec<NodeId> = nodes.filter(can_connect).collect();

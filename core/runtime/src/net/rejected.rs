@@ -18,13 +18,15 @@ impl<C: Default> Connections<C> {
     /// Reports that `conn` is about to be closed because of the request in `frame`.
     pub fn note_rejected(&self, ctx: &mut Ctx, conn: ConnId, listener: Listener, frame: &Bytes) {
         if let Some(connection) = self.get(conn) {
-            ctx.out
-                .note(|| EventKind::ConnectionRejected { remote: connection.peer.clone(), why: why(listener, frame) });
+            ctx.out.note(|| EventKind::ConnectionRejected {
+                remote: connection.peer.clone(),
+                why: rejection_reason(listener, frame),
+            });
         }
     }
 }
 
-fn why(listener: Listener, frame: &Bytes) -> String {
+fn rejection_reason(listener: Listener, frame: &Bytes) -> String {
     match parse_request(frame) {
         Ok((head, body)) => {
             let id: String = head.client_id.iter().flat_map(|id| id.chars()).take(CLIENT_ID_MAX_CHARS).collect();

@@ -17,12 +17,12 @@ use lab_protocol::wire::{
     records::Records,
 };
 use lab_storage::disk::MemDisk;
-use lab_testkit::Words;
+use lab_testkit::CommandArgs;
 
 #[test]
 fn text_files() {
-    lab_testkit::play("net", || {
-        let mut world = World::new(&Words(Vec::new()));
+    lab_testkit::run_scripts("net", || {
+        let mut world = World::new(&CommandArgs(Vec::new()));
         move |command| world.run(command)
     });
 }
@@ -39,7 +39,7 @@ struct World {
 }
 
 impl World {
-    fn new(words: &Words<'_>) -> Self {
+    fn new(words: &CommandArgs<'_>) -> Self {
         let settings = NetworkSettings {
             client_id: "me".into(),
             reconnect_backoff_ms: words.number("reconnect.backoff.ms").unwrap_or(50),
@@ -59,7 +59,7 @@ impl World {
     }
 
     fn run(&mut self, command: &str) -> String {
-        let (verb, words) = Words::of(command);
+        let (verb, words) = CommandArgs::of(command);
         let node = NodeId(words.0.first().and_then(|word| word.parse().ok()).unwrap_or_default());
         let mut said = Vec::new();
         match verb {
@@ -82,7 +82,7 @@ impl World {
                 let (tag, request) = (words.0[1].to_owned(), FindCoordinatorRequest::default());
                 let version = self.client.version::<FindCoordinatorRequest>(node, i16::MAX).expect("it is ready");
                 self.with(|client, ctx| match words.number("timeout") {
-                    Some(timeout_ms) => client.send_patiently(ctx, node, version, &request, tag, timeout_ms),
+                    Some(timeout_ms) => client.send_with_timeout(ctx, node, version, &request, tag, timeout_ms),
                     None => client.send(ctx, node, version, &request, tag),
                 });
             }
@@ -95,23 +95,23 @@ impl World {
             }
             // Sends the node's supported versions, given as `NAME=lowest-highest`. An unsupported ApiVersions version
             // gets an error.
-            "versions" => self.tell_versions(node, &words),
+            "versions" => self.respond_with_versions(node, &words),
             "after" => {
                 let until = self.now.plus_ms(words.0[0].parse().unwrap());
                 while let Some(at) = self.client.deadline().filter(|&at| at <= until) {
                     self.now = at;
                     self.with(NetworkClient::expire);
-                    said.extend(self.happened());
+                    said.extend(self.take_output_lines());
                 }
                 self.now = until;
             }
             other => panic!("no command {other}"),
         }
-        said.extend(self.happened());
+        said.extend(self.take_output_lines());
         said.join("\n")
     }
 
-    fn tell_versions(&mut self, node: NodeId, words: &Words<'_>) {
+    fn respond_with_versions(&mut self, node: NodeId, words: &CommandArgs<'_>) {
         let (id, asked) = self.asked.get_mut(&node).unwrap().pop_front().expect("it was asked");
         let mut response = ApiVersionsResponse::default();
         for (name, range) in words.others(&[]) {
@@ -140,10 +140,10 @@ impl World {
     }
 
     /// Returns the client's outputs and events as lines of text.
-    fn happened(&mut self) -> Vec<String> {
+    fn take_output_lines(&mut self) -> Vec<String> {
         let at = self.now.as_ms();
         let outputs: Vec<Output> = self.out.drain().collect();
-        let mut lines: Vec<String> = outputs.into_iter().filter_map(|output| self.performed(output)).collect();
+        let mut lines: Vec<String> = outputs.into_iter().filter_map(|output| self.describe_output(output)).collect();
         for event in self.client.take_events() {
             lines.push(match event {
                 NetworkEvent::Answer { node, tag, .. } => format!("{node} answers {tag}"),
@@ -158,7 +158,7 @@ impl World {
         lines.into_iter().map(|line| format!("{at:>6} {line}")).collect()
     }
 
-    fn performed(&mut self, output: Output) -> Option<String> {
+    fn describe_output(&mut self, output: Output) -> Option<String> {
         let node_of = |conn: ConnId| self.conns.iter().find(|(_, known)| **known == conn).map_or(-1, |(id, _)| id.0);
         match output {
             Output::Open { to, .. } => Some(format!("connects to {to}")),

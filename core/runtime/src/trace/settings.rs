@@ -1,6 +1,6 @@
 //! Maps events to the settings that influenced them, so that an explanation can point to a configuration change.
 
-use crate::trace::{Claim, Elected, EventKind};
+use crate::trace::{Elected, ElectionBasis, EventKind};
 use lab_protocol::wire::error::ErrorCode;
 
 impl EventKind {
@@ -8,7 +8,7 @@ impl EventKind {
     pub fn settings(&self) -> &'static [&'static str] {
         match self {
             Self::PartitionChanged { leader: ..0, .. } => UNCLEAN,
-            Self::PartitionChanged { elected: Some(Elected { claim: Claim::Unclean, .. }), .. } => UNCLEAN,
+            Self::PartitionChanged { elected: Some(Elected { claim: ElectionBasis::Unclean, .. }), .. } => UNCLEAN,
             Self::AppendRefused { error, .. }
             | Self::ProduceAnswered { error, .. }
             | Self::BatchRetried { error, .. }

@@ -11,7 +11,7 @@ impl Event {
     /// Describes the event in one sentence that starts with the actor and has no full stop: "Broker 2 opened epoch 4 of
     /// orders-0 at offset 42".
     pub fn text(&self, names: &dyn Names) -> String {
-        capital(self.kind.text(self.node, names))
+        capitalize(self.kind.text(self.node, names))
     }
 }
 
@@ -79,7 +79,11 @@ impl EventKind {
                 // Voters append to the metadata log; brokers replicate it.
                 let (did, to) =
                     if names.kind(node) == Some(NodeKind::Broker) { ("replicated", "of") } else { ("appended", "to") };
-                format!("{who} {did} {} {to} the metadata log: {}", span(*base_offset, *last_offset), some_of(records))
+                format!(
+                    "{who} {did} {} {to} the metadata log: {}",
+                    span(*base_offset, *last_offset),
+                    abbreviate(records)
+                )
             }
             Self::MetadataHighWatermark { offset } => {
                 format!("a majority of the voters has replicated the metadata log below offset {offset}")
@@ -379,7 +383,7 @@ fn list(nodes: &[NodeId]) -> String {
     format!("{{{}}}", ids.join(", "))
 }
 
-fn some_of(records: &[String]) -> String {
+fn abbreviate(records: &[String]) -> String {
     match records {
         [] => "nothing".into(),
         [one] => one.clone(),
@@ -392,7 +396,7 @@ fn plural(count: i32, noun: &str) -> String {
     if count == 1 { noun.into() } else { format!("{noun}s") }
 }
 
-fn capital(text: String) -> String {
+fn capitalize(text: String) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
@@ -400,7 +404,7 @@ fn capital(text: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::trace::{Claim, Elected, Occasion};
+    use crate::trace::{Elected, ElectionBasis, ElectionTrigger};
     use lab_common::{id::EventId, time::Time};
 
     /// A cluster whose IDs do not reveal node kinds: two brokers have IDs that the lab would give to controllers or
@@ -429,7 +433,7 @@ mod tests {
         let changed = EventKind::PartitionChanged {
             partition: partition.clone(),
             leader: 2,
-            elected: Some(Elected { claim: Claim::Isr, occasion: Occasion::Fenced }),
+            elected: Some(Elected { claim: ElectionBasis::Isr, occasion: ElectionTrigger::Fenced }),
             leader_epoch: 4,
             partition_epoch: 6,
             isr: vec![NodeId(2), NodeId(3)],

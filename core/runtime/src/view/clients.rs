@@ -21,7 +21,7 @@ pub enum ClientView {
 
 /// The fields common to all kinds of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Who<'a> {
+pub struct ClientIdentity<'a> {
     pub kind: NodeKind,
     pub id: NodeId,
     pub name: &'a str,
@@ -30,7 +30,7 @@ pub struct Who<'a> {
 }
 
 impl ClientView {
-    pub fn who(&self) -> Who<'_> {
+    pub fn who(&self) -> ClientIdentity<'_> {
         let (kind, id, name, foreign, process) = match self {
             Self::Producer(p) => (NodeKind::Producer, p.id, &p.name, p.foreign, p.process),
             Self::Consumer(c) => (NodeKind::Consumer, c.id, &c.name, c.foreign, c.process),
@@ -39,7 +39,7 @@ impl ClientView {
                 (NodeKind::Application, c.id, &c.name, c.foreign, c.process)
             }
         };
-        Who { kind, id, name, foreign, process }
+        ClientIdentity { kind, id, name, foreign, process }
     }
 
     /// Returns the view with its process state set to `state`.

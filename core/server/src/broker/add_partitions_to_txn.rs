@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Broker, api::Api, metadata::is_internal, transactions::older_fence};
-use crate::transaction::{Asker, EPOCH_BUMP, Producer, add_partitions::Add};
+use super::{Broker, api::Api, metadata::is_internal, transactions::downgrade_fenced_error};
+use crate::transaction::{EPOCH_BUMP, Producer, Requester, add_partitions::Add};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     authorize::Resource,
@@ -19,12 +19,12 @@ use lab_protocol::{
 use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// The first version that is sent by brokers rather than clients.
-const OF_BROKERS_SINCE: i16 = 4;
+const FIRST_BROKER_VERSION: i16 = 4;
 const FENCED_SINCE: i16 = 2;
 
 /// A request that is waiting for writes to the transaction log.
 #[derive(Clone, Debug)]
-pub struct Adding {
+pub struct PendingAddPartitions {
     reply: Reply,
     results: Vec<AddPartitionsToTxnResult>,
     left: usize,
@@ -32,11 +32,11 @@ pub struct Adding {
 
 impl Api for AddPartitionsToTxnRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let of_client = reply.version < OF_BROKERS_SINCE;
+        let of_client = reply.version < FIRST_BROKER_VERSION;
         if !of_client && !broker.may(&reply, Resource::Cluster) {
             let error_code = ErrorCode::ClusterAuthorizationFailed.code();
             let response = AddPartitionsToTxnResponse { error_code, ..Default::default() };
-            return broker.conns.answer::<Self>(ctx, &reply, &response);
+            return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         let transactions = if of_client {
             vec![AddPartitionsToTxnTransaction {
@@ -59,12 +59,12 @@ impl Api for AddPartitionsToTxnRequest {
         broker.last_adding += 1;
         let gather = broker.last_adding;
         // The extra count keeps the response from being sent before every transaction has been submitted.
-        broker.adding.insert(gather, Adding { reply, results, left: adds.len() + 1 });
+        broker.adding.insert(gather, PendingAddPartitions { reply, results, left: adds.len() + 1 });
         for (transaction, add) in adds {
-            let asker = Asker::Gathered { gather, transaction };
+            let asker = Requester::Gathered { gather, transaction };
             broker.transactions.add_partitions(ctx, &broker.image, asker, add);
         }
-        broker.maybe_answer_adding(ctx, gather);
+        broker.maybe_complete_add_partitions(ctx, gather);
     }
 }
 
@@ -100,7 +100,7 @@ impl Broker {
             let fine = parts(&mut result).filter(|part| part.partition_error_code == 0);
             fine.for_each(|part| part.partition_error_code = ErrorCode::OperationNotAttempted.code());
             if whole.is_none() {
-                result.topic_results = named_once(result.topic_results);
+                result.topic_results = deduplicate_results(result.topic_results);
             }
             return (result, None);
         }
@@ -123,7 +123,7 @@ impl Broker {
                 let verified = shard.and_then(|shard| shard.verify(id, producer, &partition));
                 verified.err().unwrap_or(ErrorCode::None)
             };
-            result.topic_results = named_once(result_of(&asked, verify).topic_results);
+            result.topic_results = deduplicate_results(result_of(&asked, verify).topic_results);
             return (result, None);
         }
         let add = Add {
@@ -145,26 +145,26 @@ impl Broker {
     ) {
         let Some(adding) = self.adding.get_mut(&gather) else { return };
         if let Err(error) = result {
-            let error = older_fence(error, adding.reply.version < FENCED_SINCE);
+            let error = downgrade_fenced_error(error, adding.reply.version < FENCED_SINCE);
             parts(&mut adding.results[transaction]).for_each(|part| part.partition_error_code = error.code());
         }
-        self.maybe_answer_adding(ctx, gather);
+        self.maybe_complete_add_partitions(ctx, gather);
     }
 
-    fn maybe_answer_adding(&mut self, ctx: &mut Ctx, gather: u64) {
+    fn maybe_complete_add_partitions(&mut self, ctx: &mut Ctx, gather: u64) {
         let Some(adding) = self.adding.get_mut(&gather) else { return };
         adding.left -= 1;
         if adding.left > 0 {
             return;
         }
-        let Some(Adding { reply, mut results, .. }) = self.adding.remove(&gather) else { return };
-        let response = if reply.version < OF_BROKERS_SINCE {
+        let Some(PendingAddPartitions { reply, mut results, .. }) = self.adding.remove(&gather) else { return };
+        let response = if reply.version < FIRST_BROKER_VERSION {
             let topics = results.pop().map(|result| result.topic_results).unwrap_or_default();
             AddPartitionsToTxnResponse { results_by_topic_v3_and_below: topics, ..Default::default() }
         } else {
             AddPartitionsToTxnResponse { results_by_transaction: results, ..Default::default() }
         };
-        self.conns.answer::<AddPartitionsToTxnRequest>(ctx, &reply, &response);
+        self.conns.respond::<AddPartitionsToTxnRequest>(ctx, &reply, &response);
     }
 }
 
@@ -185,7 +185,7 @@ fn result_of(
 
 /// Deduplicates the partitions and drops topics that have none, as Kafka does when it rejects or verifies individual
 /// partitions (`AddPartitionsToTxnResponse.resultForTransaction`).
-fn named_once(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
+fn deduplicate_results(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
     let mut topics: BTreeMap<String, BTreeMap<i32, AddPartitionsToTxnPartitionResult>> = BTreeMap::new();
     for topic in results.into_iter().filter(|topic| !topic.results_by_partition.is_empty()) {
         let parts = topic.results_by_partition.into_iter().map(|part| (part.partition_index, part));

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::{Broker, api::Asked};
+use super::{Broker, api::RawRequest};
 use crate::metadata::{
     alter_configs::{
-        APPEND, AlterRequest, DELETE, Refusal, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list, check_keys,
-        repeated,
+        APPEND, AlterRequest, DELETE, Rejection, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list,
+        check_keys, repeated,
     },
     configs::Layers,
     dynamic_config,
@@ -23,29 +23,29 @@ use lab_runtime::seam::Ctx;
 const LOGGER: i8 = 8;
 
 /// The results decided locally, by resource. `None` means the resource must be forwarded to the controller.
-pub type Answered = Vec<Option<ResourceResult>>;
+pub type LocalResults = Vec<Option<ResourceResult>>;
 
 impl Broker {
-    pub(super) fn alter_configs<R: AlterRequest>(&mut self, ctx: &mut Ctx, asked: Asked, request: &R) {
+    pub(super) fn alter_configs<R: AlterRequest>(&mut self, ctx: &mut Ctx, asked: RawRequest, request: &R) {
         let changes = request.changes();
         let may_cluster = self.may(&asked.reply, Resource::Cluster);
-        let answered: Answered = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
-        for event in self.loggers.take_news() {
+        let answered: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
+        for event in self.loggers.take_events() {
             ctx.out.note(|| event);
         }
         if answered.iter().all(Option::is_some) {
             let response = R::response(answered.into_iter().flatten().collect());
-            return self.conns.answer::<R>(ctx, &asked.reply, &response);
+            return self.conns.respond::<R>(ctx, &asked.reply, &response);
         }
         if answered.iter().all(Option::is_none) {
             return self.forward(ctx, asked);
         }
-        let Asked { reply, body, .. } = asked;
+        let RawRequest { reply, body, .. } = asked;
         let wanted: Vec<bool> = answered.iter().map(Option::is_none).collect();
         let client = reply.client_id.clone().unwrap_or_default();
         let parts = frame::request_parts(reply.version, reply.correlation_id, &client, &request.only(&wanted));
         let frame = Records::Parts(parts).bytes();
-        self.forward_some(ctx, Asked { reply, frame, body }, answered);
+        self.forward_some(ctx, RawRequest { reply, frame, body }, answered);
     }
 
     fn preprocess(
@@ -54,11 +54,11 @@ impl Broker {
         whole: bool,
         validate_only: bool,
         may_cluster: bool,
-    ) -> Answered {
+    ) -> LocalResults {
         let repeated = repeated(changes);
         let mut answer = |change: &ResourceChange| {
             let result = if repeated.contains(&(change.kind, change.name.as_str())) {
-                refuse("Each resource must appear at most once.")
+                invalid_request("Each resource must appear at most once.")
             } else {
                 check_keys(change).and_then(|()| match (change.kind, ResourceType::from_code(change.kind)) {
                     // The controller authorizes all other resources.
@@ -69,7 +69,7 @@ impl Broker {
                     }
                     (_, Some(ResourceType::Broker)) => self.check_broker(change).map(|()| false),
                     (_, Some(_)) => Ok(false),
-                    (kind, None) => refuse(&format!("Unknown resource type {kind}")),
+                    (kind, None) => invalid_request(&format!("Unknown resource type {kind}")),
                 })
             };
             match result {
@@ -82,14 +82,17 @@ impl Broker {
     }
 
     /// Kafka: `ConfigAdminManager.validateBrokerConfigChange`.
-    fn check_broker(&self, change: &ResourceChange) -> Result<(), Refusal> {
+    fn check_broker(&self, change: &ResourceChange) -> Result<(), Rejection> {
         let per_broker = !change.name.is_empty();
         if per_broker {
             match value::int(&change.name) {
-                None => return refuse(&format!("Node id must be an integer, but it is: {}", change.name)),
+                None => return invalid_request(&format!("Node id must be an integer, but it is: {}", change.name)),
                 Some(id) if id != self.config.node_id.0 => {
                     let id = self.config.node_id;
-                    return refuse(&format!("Unexpected broker id, expected {id}, but received {}", change.name));
+                    return invalid_request(&format!(
+                        "Unexpected broker id, expected {id}, but received {}",
+                        change.name
+                    ));
                 }
                 Some(_) => {}
             }
@@ -98,7 +101,7 @@ impl Broker {
         let mut proposed: BTreeMap<String, String> = BTreeMap::new();
         proposed.clone_from(self.image.all_configs(&resource));
         if let Some(unknown) = change.keys.iter().find(|key| !(SET..=SUBTRACT).contains(&key.operation)) {
-            return refuse(&format!("Unknown operations type {}", unknown.operation));
+            return invalid_request(&format!("Unknown operations type {}", unknown.operation));
         }
         for key in &change.keys {
             let asked = key.value.as_deref().unwrap_or_default();
@@ -117,18 +120,18 @@ impl Broker {
             proposed.insert(key.name.clone(), value);
         }
         let layers = Layers::of(&self.image, &self.config);
-        dynamic_config::check(&layers, &proposed, per_broker).or_else(|why| refuse(&why))
+        dynamic_config::check(&layers, &proposed, per_broker).or_else(|why| invalid_request(&why))
     }
 }
 
-fn refuse<T>(why: &str) -> Result<T, Refusal> {
+fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
     Err((ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
 /// Merges the local results with the controller's, in request order.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
-    answered: Answered,
+    answered: LocalResults,
     rest: Vec<ResourceResult>,
 ) -> R::Response {
     let mut rest: BTreeMap<(i8, String), ResourceResult> =

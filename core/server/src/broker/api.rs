@@ -76,7 +76,7 @@ pub(super) trait Guarded: Api {
 }
 
 /// A request whose header has been parsed.
-pub(super) struct Asked {
+pub(super) struct RawRequest {
     pub reply: Reply,
     /// The whole frame, for forwarding.
     pub frame: Bytes,
@@ -84,63 +84,63 @@ pub(super) struct Asked {
 }
 
 /// A request handler. `Err` means the request is malformed, and the connection is closed.
-pub(super) type Handler = fn(&mut Broker, &mut Ctx, Asked) -> Result<(), FrameError>;
+pub(super) type Handler = fn(&mut Broker, &mut Ctx, RawRequest) -> Result<(), FrameError>;
 
 /// Returns the handler for an API, or `None` if brokers do not serve it.
 pub(super) fn handler(key: ApiKey) -> Option<Handler> {
     Some(match key {
         // Records.
-        ApiKey::Produce => served::<ProduceRequest>,
-        ApiKey::Fetch => served::<FetchRequest>,
-        ApiKey::ListOffsets => served::<ListOffsetsRequest>,
-        ApiKey::OffsetForLeaderEpoch => served::<OffsetForLeaderEpochRequest>,
-        ApiKey::DeleteRecords => served::<DeleteRecordsRequest>,
+        ApiKey::Produce => handle_local::<ProduceRequest>,
+        ApiKey::Fetch => handle_local::<FetchRequest>,
+        ApiKey::ListOffsets => handle_local::<ListOffsetsRequest>,
+        ApiKey::OffsetForLeaderEpoch => handle_local::<OffsetForLeaderEpochRequest>,
+        ApiKey::DeleteRecords => handle_local::<DeleteRecordsRequest>,
 
         // Producers.
-        ApiKey::InitProducerId => served::<InitProducerIdRequest>,
-        ApiKey::DescribeProducers => served::<DescribeProducersRequest>,
+        ApiKey::InitProducerId => handle_local::<InitProducerIdRequest>,
+        ApiKey::DescribeProducers => handle_local::<DescribeProducersRequest>,
 
         // Transactions.
-        ApiKey::AddPartitionsToTxn => served::<AddPartitionsToTxnRequest>,
-        ApiKey::AddOffsetsToTxn => guarded::<AddOffsetsToTxnRequest>,
-        ApiKey::EndTxn => guarded::<EndTxnRequest>,
-        ApiKey::WriteTxnMarkers => guarded::<WriteTxnMarkersRequest>,
-        ApiKey::TxnOffsetCommit => guarded::<TxnOffsetCommitRequest>,
-        ApiKey::DescribeTransactions => served::<DescribeTransactionsRequest>,
-        ApiKey::ListTransactions => served::<ListTransactionsRequest>,
+        ApiKey::AddPartitionsToTxn => handle_local::<AddPartitionsToTxnRequest>,
+        ApiKey::AddOffsetsToTxn => handle_guarded::<AddOffsetsToTxnRequest>,
+        ApiKey::EndTxn => handle_guarded::<EndTxnRequest>,
+        ApiKey::WriteTxnMarkers => handle_guarded::<WriteTxnMarkersRequest>,
+        ApiKey::TxnOffsetCommit => handle_guarded::<TxnOffsetCommitRequest>,
+        ApiKey::DescribeTransactions => handle_local::<DescribeTransactionsRequest>,
+        ApiKey::ListTransactions => handle_local::<ListTransactionsRequest>,
 
         // Groups.
-        ApiKey::FindCoordinator => served::<FindCoordinatorRequest>,
-        ApiKey::JoinGroup => guarded::<JoinGroupRequest>,
-        ApiKey::SyncGroup => guarded::<SyncGroupRequest>,
-        ApiKey::Heartbeat => guarded::<HeartbeatRequest>,
-        ApiKey::LeaveGroup => guarded::<LeaveGroupRequest>,
-        ApiKey::OffsetCommit => guarded::<OffsetCommitRequest>,
-        ApiKey::OffsetFetch => served::<OffsetFetchRequest>,
-        ApiKey::OffsetDelete => guarded::<OffsetDeleteRequest>,
-        ApiKey::DescribeGroups => served::<DescribeGroupsRequest>,
-        ApiKey::ListGroups => served::<ListGroupsRequest>,
-        ApiKey::DeleteGroups => served::<DeleteGroupsRequest>,
+        ApiKey::FindCoordinator => handle_local::<FindCoordinatorRequest>,
+        ApiKey::JoinGroup => handle_guarded::<JoinGroupRequest>,
+        ApiKey::SyncGroup => handle_guarded::<SyncGroupRequest>,
+        ApiKey::Heartbeat => handle_guarded::<HeartbeatRequest>,
+        ApiKey::LeaveGroup => handle_guarded::<LeaveGroupRequest>,
+        ApiKey::OffsetCommit => handle_guarded::<OffsetCommitRequest>,
+        ApiKey::OffsetFetch => handle_local::<OffsetFetchRequest>,
+        ApiKey::OffsetDelete => handle_guarded::<OffsetDeleteRequest>,
+        ApiKey::DescribeGroups => handle_local::<DescribeGroupsRequest>,
+        ApiKey::ListGroups => handle_local::<ListGroupsRequest>,
+        ApiKey::DeleteGroups => handle_local::<DeleteGroupsRequest>,
 
         // Cluster state, served from this broker's metadata.
-        ApiKey::ApiVersions => served::<ApiVersionsRequest>,
-        ApiKey::Metadata => served::<MetadataRequest>,
-        ApiKey::DescribeCluster => served::<DescribeClusterRequest>,
-        ApiKey::DescribeTopicPartitions => served::<DescribeTopicPartitionsRequest>,
-        ApiKey::DescribeConfigs => served::<DescribeConfigsRequest>,
-        ApiKey::ListConfigResources => guarded::<ListConfigResourcesRequest>,
-        ApiKey::DescribeLogDirs => guarded::<DescribeLogDirsRequest>,
-        ApiKey::AlterReplicaLogDirs => served::<AlterReplicaLogDirsRequest>,
-        ApiKey::DescribeClientQuotas => guarded::<DescribeClientQuotasRequest>,
-        ApiKey::DescribeUserScramCredentials => guarded::<DescribeUserScramCredentialsRequest>,
-        ApiKey::GetTelemetrySubscriptions => served::<GetTelemetrySubscriptionsRequest>,
-        ApiKey::PushTelemetry => served::<PushTelemetryRequest>,
+        ApiKey::ApiVersions => handle_local::<ApiVersionsRequest>,
+        ApiKey::Metadata => handle_local::<MetadataRequest>,
+        ApiKey::DescribeCluster => handle_local::<DescribeClusterRequest>,
+        ApiKey::DescribeTopicPartitions => handle_local::<DescribeTopicPartitionsRequest>,
+        ApiKey::DescribeConfigs => handle_local::<DescribeConfigsRequest>,
+        ApiKey::ListConfigResources => handle_guarded::<ListConfigResourcesRequest>,
+        ApiKey::DescribeLogDirs => handle_guarded::<DescribeLogDirsRequest>,
+        ApiKey::AlterReplicaLogDirs => handle_local::<AlterReplicaLogDirsRequest>,
+        ApiKey::DescribeClientQuotas => handle_guarded::<DescribeClientQuotasRequest>,
+        ApiKey::DescribeUserScramCredentials => handle_guarded::<DescribeUserScramCredentialsRequest>,
+        ApiKey::GetTelemetrySubscriptions => handle_local::<GetTelemetrySubscriptionsRequest>,
+        ApiKey::PushTelemetry => handle_local::<PushTelemetryRequest>,
 
-        api if security::APIS.contains(&api) => about_security,
+        api if security::APIS.contains(&api) => handle_security,
 
         // Requests forwarded to the controller, which also authorizes them.
-        ApiKey::AlterConfigs => altered::<AlterConfigsRequest>,
-        ApiKey::IncrementalAlterConfigs => altered::<IncrementalAlterConfigsRequest>,
+        ApiKey::AlterConfigs => handle_alter_configs::<AlterConfigsRequest>,
+        ApiKey::IncrementalAlterConfigs => handle_alter_configs::<IncrementalAlterConfigsRequest>,
         ApiKey::CreateTopics
         | ApiKey::DeleteTopics
         | ApiKey::CreatePartitions
@@ -153,45 +153,57 @@ pub(super) fn handler(key: ApiKey) -> Option<Handler> {
         | ApiKey::UnregisterBroker
         | ApiKey::AddRaftVoter
         | ApiKey::RemoveRaftVoter
-        | ApiKey::DescribeQuorum => forwarded,
+        | ApiKey::DescribeQuorum => handle_forwarded,
         _ => return None,
     })
 }
 
-fn served<R: Api>(broker: &mut Broker, ctx: &mut Ctx, asked: Asked) -> Result<(), FrameError> {
+fn handle_local<R: Api>(broker: &mut Broker, ctx: &mut Ctx, asked: RawRequest) -> Result<(), FrameError> {
     let request: R = decode_body(asked.reply.version, &asked.body)?;
     request.handle(broker, ctx, asked.reply);
     Ok(())
 }
 
-fn guarded<R: Guarded>(broker: &mut Broker, ctx: &mut Ctx, Asked { reply, body, .. }: Asked) -> Result<(), FrameError> {
+fn handle_guarded<R: Guarded>(
+    broker: &mut Broker,
+    ctx: &mut Ctx,
+    RawRequest { reply, body, .. }: RawRequest,
+) -> Result<(), FrameError> {
     let request: R = decode_body(reply.version, &body)?;
     match request.needs(reply.version).filter(|&resource| !broker.may(&reply, resource)) {
         Some(resource) => {
             let response = request.refuse(reply.version, resource.denied());
-            broker.conns.answer::<R>(ctx, &reply, &response);
+            broker.conns.respond::<R>(ctx, &reply, &response);
         }
         None => request.handle(broker, ctx, reply),
     }
     Ok(())
 }
 
-fn altered<R: AlterRequest>(broker: &mut Broker, ctx: &mut Ctx, asked: Asked) -> Result<(), FrameError> {
+fn handle_alter_configs<R: AlterRequest>(
+    broker: &mut Broker,
+    ctx: &mut Ctx,
+    asked: RawRequest,
+) -> Result<(), FrameError> {
     let request: R = decode_body(asked.reply.version, &asked.body)?;
     broker.alter_configs(ctx, asked, &request);
     Ok(())
 }
 
-fn forwarded(broker: &mut Broker, ctx: &mut Ctx, asked: Asked) -> Result<(), FrameError> {
+fn handle_forwarded(broker: &mut Broker, ctx: &mut Ctx, asked: RawRequest) -> Result<(), FrameError> {
     asked.reply.api_key.check_request(asked.reply.version, &asked.body)?;
     broker.forward(ctx, asked);
     Ok(())
 }
 
-fn about_security(broker: &mut Broker, ctx: &mut Ctx, Asked { reply, body, frame }: Asked) -> Result<(), FrameError> {
-    let asked = security::Asked { reply: &reply, config: &broker.config, listener: Listener::Broker };
-    match security::answer(asked, &body) {
-        Some(parts) => broker.conns.answer_frame(ctx, &reply, parts),
+fn handle_security(
+    broker: &mut Broker,
+    ctx: &mut Ctx,
+    RawRequest { reply, body, frame }: RawRequest,
+) -> Result<(), FrameError> {
+    let asked = security::SecurityContext { reply: &reply, config: &broker.config, listener: Listener::Broker };
+    match security::respond(asked, &body) {
+        Some(parts) => broker.conns.respond_with_frame(ctx, &reply, parts),
         None => {
             broker.conns.note_rejected(ctx, reply.conn, Listener::Broker, &frame);
             broker.close(ctx, reply.conn);
@@ -203,11 +215,11 @@ fn about_security(broker: &mut Broker, ctx: &mut Ctx, Asked { reply, body, frame
 impl Broker {
     /// Whether the request's principal is authorized to call this API on `resource`.
     pub(super) fn may(&self, reply: &Reply, resource: Resource<'_>) -> bool {
-        self.may_have(reply, reply.api_key, resource)
+        self.is_authorized_for(reply, reply.api_key, resource)
     }
 
     /// Whether the request's principal is authorized to call another API, `api`, on `resource`.
-    pub(super) fn may_have(&self, reply: &Reply, api: ApiKey, resource: Resource<'_>) -> bool {
+    pub(super) fn is_authorized_for(&self, reply: &Reply, api: ApiKey, resource: Resource<'_>) -> bool {
         authorize::may(self.config.acls.as_deref(), &reply.principal, api, resource)
     }
 

@@ -11,9 +11,9 @@ use lab_runtime::{
 impl Api for ApiVersionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         if let Some(client) = broker.conns.client_mut(reply.conn) {
-            client.introduced(&self);
+            client.record_software(&self);
         }
         let response = api_versions::describe(&broker.image, reply.version, &self, Listener::Broker);
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }

@@ -25,19 +25,19 @@ pub struct BrokerChannel<T> {
     /// `inter.broker.listener.name`
     listener: String,
     waiting: BTreeMap<NodeId, Vec<T>>,
-    answers: Vec<Answer<T>>,
+    answers: Vec<BrokerResponse<T>>,
 }
 
 /// The outcome of a request.
 #[derive(Clone, Debug)]
-pub struct Answer<T> {
+pub struct BrokerResponse<T> {
     /// The items that the request carried.
     pub items: Vec<T>,
     /// The response's version and frame. `None` if the request failed or the broker is unavailable.
     frame: Option<(i16, Bytes)>,
 }
 
-impl<T> Answer<T> {
+impl<T> BrokerResponse<T> {
     /// Decodes the response. Returns `None` if it is missing or malformed.
     pub fn read<R: Request>(&self) -> Option<R::Response> {
         let (version, frame) = self.frame.as_ref()?;
@@ -60,7 +60,7 @@ impl<T> BrokerChannel<T> {
         Self { network, listener, waiting: BTreeMap::new(), answers: Vec::new() }
     }
 
-    pub fn ask(&mut self, node: NodeId, item: T) {
+    pub fn enqueue(&mut self, node: NodeId, item: T) {
         self.waiting.entry(node).or_default().push(item);
     }
 
@@ -85,18 +85,18 @@ impl<T> BrokerChannel<T> {
         for event in self.network.take_events() {
             match event {
                 NetworkEvent::Answer { tag: items, version, frame, .. } => {
-                    self.answers.push(Answer { items, frame: Some((version, frame)) });
+                    self.answers.push(BrokerResponse { items, frame: Some((version, frame)) });
                 }
-                NetworkEvent::Lost { tag: items, .. } => self.answers.push(Answer { items, frame: None }),
+                NetworkEvent::Lost { tag: items, .. } => self.answers.push(BrokerResponse { items, frame: None }),
                 // Leadership may have moved, so the caller must look up the destination again.
-                NetworkEvent::Disconnected { node, .. } => self.give_back(node),
+                NetworkEvent::Disconnected { node, .. } => self.fail_queued(node),
             }
         }
     }
 
-    fn give_back(&mut self, node: NodeId) {
+    fn fail_queued(&mut self, node: NodeId) {
         if let Some(items) = self.waiting.remove(&node) {
-            self.answers.push(Answer { items, frame: None });
+            self.answers.push(BrokerResponse { items, frame: None });
         }
     }
 
@@ -111,7 +111,7 @@ impl<T> BrokerChannel<T> {
             }
             match image.broker(node).filter(|broker| !broker.fenced).and_then(|broker| broker.endpoint(&self.listener))
             {
-                None => self.give_back(node),
+                None => self.fail_queued(node),
                 Some(endpoint) => {
                     if self.network.ready(ctx, node, endpoint)
                         && let Some(items) = self.waiting.remove(&node)
@@ -123,7 +123,7 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    pub fn take_answers(&mut self) -> Vec<Answer<T>> {
+    pub fn take_responses(&mut self) -> Vec<BrokerResponse<T>> {
         std::mem::take(&mut self.answers)
     }
 

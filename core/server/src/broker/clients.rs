@@ -33,7 +33,7 @@ pub struct Client {
 }
 
 impl Client {
-    pub(super) fn asked(&mut self, head: &RequestHead, now: Time) {
+    pub(super) fn record_request(&mut self, head: &RequestHead, now: Time) {
         let id = head.client_id.as_deref().unwrap_or_default();
         if self.id != id {
             id.clone_into(&mut self.id);
@@ -43,14 +43,14 @@ impl Client {
         self.last = Some((head.api_key.code(), now));
     }
 
-    pub(super) fn introduced(&mut self, request: &ApiVersionsRequest) {
+    pub(super) fn record_software(&mut self, request: &ApiVersionsRequest) {
         let ApiVersionsRequest { client_software_name: name, client_software_version: version } = request;
         let text = format!("{name} {version}");
         // Truncated, because it is stored for the lifetime of the connection and only displayed.
         self.software = text.trim().chars().take(SOFTWARE_CHARS).collect();
     }
 
-    pub(super) fn fetches(&mut self, session: i32, partitions: &[PlannedPartition]) {
+    pub(super) fn record_fetch(&mut self, session: i32, partitions: &[PlannedPartition]) {
         self.session = session;
         self.positions.clear();
         if session == 0 {

@@ -22,16 +22,16 @@ const BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
 pub struct ControllerChannel<P> {
-    network: NetworkClient<Question<P>>,
+    network: NetworkClient<ControllerRequest<P>>,
     /// The node that the last connection was opened to.
     node: NodeId,
     not_before: Time,
-    waiting: VecDeque<Question<P>>,
+    waiting: VecDeque<ControllerRequest<P>>,
 }
 
 /// A request to the controller. `purpose` is the context that the caller needs to handle the response.
 #[derive(Clone, Debug)]
-pub struct Question<P> {
+pub struct ControllerRequest<P> {
     pub purpose: P,
     request: ClientRequest,
     /// The time at which the request expires. `None` retries until a response arrives.
@@ -39,13 +39,13 @@ pub struct Question<P> {
     cause: Option<EventId>,
 }
 
-pub struct Answer<P> {
-    pub question: Question<P>,
+pub struct ControllerResponse<P> {
+    pub question: ControllerRequest<P>,
     version: i16,
     frame: Bytes,
 }
 
-impl<P> Answer<P> {
+impl<P> ControllerResponse<P> {
     /// Decodes the response. Returns `None` if it is malformed.
     pub fn read<R: Request>(&self) -> Option<R::Response> {
         parse_response::<R>(self.version, &self.frame).ok().map(|(_, response)| response)
@@ -72,13 +72,13 @@ impl<P: Clone> ControllerChannel<P> {
         }
     }
 
-    pub fn ask<R: Request>(&mut self, ctx: &Ctx, request: &R, purpose: P, deadline: Option<Time>) {
+    pub fn send<R: Request>(&mut self, ctx: &Ctx, request: &R, purpose: P, deadline: Option<Time>) {
         let request = self.network.new_request(assumed_version::<R>(), request);
         self.enqueue(ctx, request, purpose, deadline);
     }
 
     /// Queues a request whose frame `write` builds for the given correlation ID.
-    pub fn ask_raw(
+    pub fn send_raw(
         &mut self,
         ctx: &Ctx,
         version: i16,
@@ -92,7 +92,7 @@ impl<P: Clone> ControllerChannel<P> {
 
     fn enqueue(&mut self, ctx: &Ctx, request: ClientRequest, purpose: P, deadline: Option<Time>) {
         let cause = ctx.out.cause();
-        self.waiting.push_back(Question { purpose, request, deadline, cause });
+        self.waiting.push_back(ControllerRequest { purpose, request, deadline, cause });
     }
 
     /// Whether no request is queued or in flight.
@@ -104,22 +104,22 @@ impl<P: Clone> ControllerChannel<P> {
         self.network.owns(conn)
     }
 
-    fn in_flight(&self) -> Option<&Question<P>> {
+    fn in_flight(&self) -> Option<&ControllerRequest<P>> {
         self.network.in_flight(self.node).next()
     }
 
     /// Handles a connection event. Returns the response, if one arrived.
-    pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> Option<Answer<P>> {
+    pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> Option<ControllerResponse<P>> {
         self.network.handle(ctx, input);
         self.take_events(ctx.now.mono)
     }
 
-    fn take_events(&mut self, now: Time) -> Option<Answer<P>> {
+    fn take_events(&mut self, now: Time) -> Option<ControllerResponse<P>> {
         let mut answered = None;
         for event in self.network.take_events() {
             match event {
                 NetworkEvent::Answer { tag: question, version, frame, .. } => {
-                    answered = Some(Answer { question, version, frame });
+                    answered = Some(ControllerResponse { question, version, frame });
                 }
                 // Retry it before any other request.
                 NetworkEvent::Lost { tag, .. } => self.waiting.push_front(tag),
@@ -129,26 +129,26 @@ impl<P: Clone> ControllerChannel<P> {
         answered
     }
 
-    fn hang_up(&mut self, ctx: &mut Ctx) {
+    fn disconnect(&mut self, ctx: &mut Ctx) {
         self.network.disconnect(ctx, self.node);
         self.take_events(ctx.now.mono);
     }
 
     /// Retries a request on a new connection, after a NOT_CONTROLLER error or a malformed response.
-    pub fn again(&mut self, ctx: &mut Ctx, question: Question<P>) {
+    pub fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
         self.waiting.push_front(question);
-        self.hang_up(ctx);
+        self.disconnect(ctx);
     }
 
     /// Connects, sends and expires requests. Returns the purposes of the expired ones.
     pub fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
         let now = ctx.now.mono;
-        let is_over = |q: &Question<P>| q.deadline.is_some_and(|deadline| deadline <= now);
+        let is_over = |q: &ControllerRequest<P>| q.deadline.is_some_and(|deadline| deadline <= now);
         self.network.expire(ctx);
         self.take_events(now);
         // Disconnect, or the response to an expired request would be mistaken for the next one's.
         if controller.is_some_and(|(id, _)| *id != self.node) || self.in_flight().is_some_and(is_over) {
-            self.hang_up(ctx);
+            self.disconnect(ctx);
         }
         let mut given_up = Vec::new();
         self.waiting.retain(|q| {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::Broker;
 use crate::{
-    coordinator::{Append, CoordinatorRuntime, CoordinatorShard, Effect, Within},
+    coordinator::{Append, CoordinatorRuntime, CoordinatorShard, Effect, WriteKind},
     metadata::image::MetadataImage,
     replica::{PartitionKey, produce::PlannedBatch},
 };
@@ -27,7 +27,7 @@ pub(super) trait Coordinator: CoordinatorShard {
 
 impl Broker {
     /// Updates which partitions of the coordinator's topic this broker leads, after a metadata change.
-    pub(super) fn coordinate<S: Coordinator>(&mut self, ctx: &mut Ctx) {
+    pub(super) fn update_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         let topic_id = self.image.topic_id(S::TOPIC);
         let led: Vec<(i32, i32, i64)> = topic_id
             .into_iter()
@@ -53,7 +53,7 @@ impl Broker {
             for partition in S::runtime(self).0.waiting() {
                 if let Some(high_watermark) = self.high_watermark::<S>(partition) {
                     let (runtime, image) = S::runtime(self);
-                    runtime.reached(ctx, image, partition, high_watermark);
+                    runtime.update_high_watermark(ctx, image, partition, high_watermark);
                 }
             }
             let effects = S::runtime(self).0.take_effects();
@@ -62,14 +62,14 @@ impl Broker {
             }
             for effect in effects {
                 match effect {
-                    Effect::Append(append) => self.append_of_coordinator(ctx, append),
+                    Effect::Append(append) => self.append_for_coordinator(ctx, append),
                     Effect::Own(effect) => S::perform(self, ctx, effect),
                 }
             }
         }
     }
 
-    fn append_of_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx, append: Append<S>) {
+    fn append_for_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx, append: Append<S>) {
         ctx.out.because(append.cause);
         let end = match (append.batch(ctx.now.wall_ms), self.key_of::<S>(append.partition)) {
             (None, _) => Ok(None),
@@ -77,11 +77,11 @@ impl Broker {
             (Some(batch), Some(key)) => {
                 let bytes = batch.build();
                 let batch = match append.within {
-                    Within::Nothing => PlannedBatch { bytes, checked: None, guard: None },
-                    Within::Transaction { guard, .. } => {
+                    WriteKind::Nothing => PlannedBatch { bytes, checked: None, guard: None },
+                    WriteKind::Transaction { guard, .. } => {
                         PlannedBatch { guard, ..PlannedBatch::of_own(&bytes, Origin::Coordinator) }
                     }
-                    Within::End { transaction_version, .. } => {
+                    WriteKind::End { transaction_version, .. } => {
                         PlannedBatch::of_own(&bytes, Origin::Marker { transaction_version })
                     }
                 };
@@ -108,7 +108,7 @@ impl Broker {
             let high_watermark = leader.high_watermark();
             let (runtime, image) = S::runtime(self);
             runtime.replay(ctx, image, partition, &batches, end);
-            runtime.reached(ctx, image, partition, high_watermark);
+            runtime.update_high_watermark(ctx, image, partition, high_watermark);
         }
     }
 

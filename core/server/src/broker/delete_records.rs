@@ -1,6 +1,6 @@
 //! DeleteRecords: advances a partition's log start offset (`KafkaApis.handleDeleteRecordsRequest`).
 
-use super::{Broker, api::Api, metadata::is_internal, once::Once};
+use super::{Broker, api::Api, dedup::Deduplicator, metadata::is_internal};
 use crate::replica::delete_records::PlannedDeletion;
 use lab_protocol::{
     authorize::Resource,
@@ -32,7 +32,7 @@ impl Api for DeleteRecordsRequest {
 
 /// Deduplicates the partitions, keeping the last offset given for each.
 fn merged(asked: Vec<DeleteRecordsTopic>) -> Vec<DeleteRecordsTopic> {
-    let (mut topics, mut once) = (Vec::<DeleteRecordsTopic>::new(), Once::default());
+    let (mut topics, mut once) = (Vec::<DeleteRecordsTopic>::new(), Deduplicator::default());
     for DeleteRecordsTopic { name, partitions } in asked {
         for asked in partitions {
             let place = once.place(name.clone(), asked.partition_index);

@@ -45,6 +45,6 @@ impl Api for DescribeClusterRequest {
                 Some("The request was sent to an endpoint of the wrong type: this is a broker".into());
         }
         response.endpoint_type = BROKERS;
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }

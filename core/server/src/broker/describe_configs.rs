@@ -4,7 +4,7 @@ use super::{
     Broker,
     api::{Api, Guarded},
 };
-use crate::metadata::describe_configs::{self, Asked};
+use crate::metadata::describe_configs::{self, DescribeContext};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -17,21 +17,21 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for DescribeConfigsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        let asked = Asked {
+        let asked = DescribeContext {
             image: &broker.image,
             node: &broker.config,
             loggers: &broker.loggers,
             principal: broker.principal(reply.conn),
         };
         let response = describe_configs::describe(&asked, &self);
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
 impl Api for ListConfigResourcesRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let response = describe_configs::list(&broker.image, reply.version, &self);
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 

@@ -20,7 +20,7 @@ impl Api for DescribeProducersRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let topics = self.topics.into_iter().map(|topic| broker.producers_of(topic, &reply)).collect();
         let response = DescribeProducersResponse { topics, ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 

@@ -28,9 +28,9 @@ impl Api for DescribeTopicPartitionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let response = match check(&self) {
             Ok(()) => broker.page(&reply, &self),
-            Err(error) => refused_whole(&self, error),
+            Err(error) => error_response(&self, error),
         };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -46,7 +46,7 @@ fn check(request: &DescribeTopicPartitionsRequest) -> Result<(), ErrorCode> {
     }
 }
 
-fn refused_whole(request: &DescribeTopicPartitionsRequest, error: ErrorCode) -> DescribeTopicPartitionsResponse {
+fn error_response(request: &DescribeTopicPartitionsRequest, error: ErrorCode) -> DescribeTopicPartitionsResponse {
     let topic = |name: &String| DescribeTopicPartitionsResponseTopic {
         error_code: error.code(),
         name: Some(name.clone()),

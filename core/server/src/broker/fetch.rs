@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::{Broker, api::Api};
 use crate::replica::{
     fetch::{FetchPlan, PlannedPartition, Replica},
-    session::{self, Asker},
+    session::{self, Requester},
 };
 use lab_common::id::NodeId;
 use lab_protocol::{
@@ -47,7 +47,7 @@ impl Api for FetchRequest {
         let now = ctx.now.mono;
         let unknown_isolation = !(0..=1).contains(&self.isolation_level);
         let asked = if unknown_isolation { self.topics.clone() } else { Vec::new() };
-        match broker.replicas.unfold(self, Asker { replica, version }, &broker.image, now) {
+        match broker.replicas.new_fetch_context(self, Requester { replica, version }, &broker.image, now) {
             // `IsolationLevel.forId` throws on an unknown level, but Kafka calls it only if there is a partition to
             // read.
             Ok((session, partitions))
@@ -65,7 +65,7 @@ impl Api for FetchRequest {
             Ok((session, mut partitions)) => {
                 broker.deny_topics(&reply, replica.is_some(), &mut partitions);
                 if let Some(client) = broker.conns.client_mut(reply.conn).filter(|_| replica.is_none()) {
-                    client.fetches(session.id, &partitions);
+                    client.record_fetch(session.id, &partitions);
                 }
                 let by_id = version >= BY_ID_SINCE;
                 let plan = FetchPlan {
@@ -123,6 +123,6 @@ impl Broker {
         };
         let responses = asked.into_iter().filter(|_| reply.version < BY_ID_SINCE).map(topic).collect();
         let response = FetchResponse { error_code: error.code(), session_id, responses, ..Default::default() };
-        self.conns.answer::<FetchRequest>(ctx, reply, &response);
+        self.conns.respond::<FetchRequest>(ctx, reply, &response);
     }
 }

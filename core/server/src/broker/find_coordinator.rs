@@ -34,7 +34,7 @@ impl Api for FindCoordinatorRequest {
                 coordinators.pop().unwrap_or_default();
             FindCoordinatorResponse { node_id, host, port, error_code, error_message, ..Default::default() }
         };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 

@@ -5,13 +5,13 @@ use bytes::{Bytes, BytesMut};
 
 use super::{
     Broker, Purpose,
-    alter_configs::{Answered, merged},
-    api::Asked,
-    controller_channel::Question,
+    alter_configs::{LocalResults, merged},
+    api::RawRequest,
+    controller_channel::ControllerRequest,
 };
 use crate::{
     controller,
-    metadata::alter_configs::{AlterRequest, Refusal, ResourceResult},
+    metadata::alter_configs::{AlterRequest, Rejection, ResourceResult},
 };
 use lab_protocol::{
     authorize::Resource,
@@ -38,29 +38,29 @@ pub struct Forwarded {
     /// The request body, kept to build an error response if forwarding fails.
     body: Bytes,
     /// For a config change, the results decided locally. Empty if the whole request is forwarded.
-    answered: Answered,
+    answered: LocalResults,
 }
 
 impl Broker {
-    pub(super) fn forward(&mut self, ctx: &mut Ctx, asked: Asked) {
-        self.forward_some(ctx, asked, Answered::new());
+    pub(super) fn forward(&mut self, ctx: &mut Ctx, asked: RawRequest) {
+        self.forward_some(ctx, asked, LocalResults::new());
     }
 
     /// Forwards part of a request. `body` is the client's whole request, and `frame` holds only the part to forward.
-    pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: Asked, answered: Answered) {
-        let Asked { reply, frame, body } = asked;
+    pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
+        let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
         if reply.api_key == ApiKey::DescribeQuorum {
             // The Raft layer handles this without an envelope and sees only this broker's principal, so authorize the
             // client here.
             let resource = Resource::Cluster;
             if !self.may(&reply, resource) {
-                return self.refuse_forwarded(ctx, Forwarded { reply, body, answered }, resource.denied());
+                return self.reject_forwarded(ctx, Forwarded { reply, body, answered }, resource.denied());
             }
             let (version, request) = (reply.version, body.clone());
             let make = |correlation_id| relayed(version, correlation_id, request);
             let purpose = Purpose::Relay(Forwarded { reply, body, answered });
-            self.forwarding.ask_raw(ctx, version, make, purpose, deadline);
+            self.forwarding.send_raw(ctx, version, make, purpose, deadline);
             return;
         }
         let connection = self.conns.get(reply.conn);
@@ -70,86 +70,88 @@ impl Broker {
             request_principal: Some(principal_bytes(principal)),
             client_host_address: host_bytes(connection.map_or("", |c| c.peer.as_str())),
         };
-        self.forwarding.ask(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
+        self.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
     /// Handles the controller's response to an Envelope request.
-    pub(super) fn envelope_answered(
+    pub(super) fn handle_envelope_response(
         &mut self,
         ctx: &mut Ctx,
-        question: Question<Purpose>,
+        question: ControllerRequest<Purpose>,
         forwarded: Forwarded,
         envelope: Option<EnvelopeResponse>,
     ) {
-        let Some(envelope) = envelope else { return self.forwarding.again(ctx, question) };
+        let Some(envelope) = envelope else { return self.forwarding.retry(ctx, question) };
         match (ErrorCode::from_code(envelope.error_code), envelope.response_data) {
             // The envelope holds the complete response, with the client's correlation ID.
             (ErrorCode::None, Some(data)) if !forwarded.answered.is_empty() => {
                 let merged = match forwarded.reply.api_key {
-                    ApiKey::AlterConfigs => self.answer_merged::<AlterConfigsRequest>(ctx, &forwarded, &data),
-                    _ => self.answer_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &data),
+                    ApiKey::AlterConfigs => self.respond_merged::<AlterConfigsRequest>(ctx, &forwarded, &data),
+                    _ => self.respond_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &data),
                 };
                 if merged.is_none() {
-                    self.refuse_forwarded(ctx, forwarded, ErrorCode::UnknownServerError);
+                    self.reject_forwarded(ctx, forwarded, ErrorCode::UnknownServerError);
                 }
             }
-            (ErrorCode::None, Some(data)) => self.conns.answer_frame(ctx, &forwarded.reply, vec![Part::Bytes(data)]),
-            (ErrorCode::NotController, _) => self.forwarding.again(ctx, question),
-            (error, _) => self.refuse_forwarded(ctx, forwarded, error),
+            (ErrorCode::None, Some(data)) => {
+                self.conns.respond_with_frame(ctx, &forwarded.reply, vec![Part::Bytes(data)])
+            }
+            (ErrorCode::NotController, _) => self.forwarding.retry(ctx, question),
+            (error, _) => self.reject_forwarded(ctx, forwarded, error),
         }
     }
 
     /// Responds with the local and controller results merged. Returns `None` if the controller's response is malformed.
-    fn answer_merged<R: AlterRequest>(&mut self, ctx: &mut Ctx, forwarded: &Forwarded, data: &Bytes) -> Option<()> {
+    fn respond_merged<R: AlterRequest>(&mut self, ctx: &mut Ctx, forwarded: &Forwarded, data: &Bytes) -> Option<()> {
         let Forwarded { reply, body, answered } = forwarded;
         let (_, response) = frame::parse_response::<R>(reply.version, data).ok()?;
         let request: R = frame::decode_body(reply.version, body).ok()?;
         let response = merged::<R>(&request.changes(), answered.clone(), R::results(response));
-        self.conns.answer::<R>(ctx, reply, &response);
+        self.conns.respond::<R>(ctx, reply, &response);
         Some(())
     }
 
     /// Responds with the local results, and `error` for all other resources.
-    fn refuse_merged<R: AlterRequest>(
+    fn reject_merged<R: AlterRequest>(
         &mut self,
         ctx: &mut Ctx,
         forwarded: &Forwarded,
-        error: &Refusal,
+        error: &Rejection,
     ) -> Result<(), DecodeError> {
         let Forwarded { reply, body, answered } = forwarded;
         let request: R = frame::decode_body(reply.version, body)?;
         let changes = request.changes();
         let rest = changes.iter().map(|change| ResourceResult::new(change, Err(error.clone()))).collect();
-        self.conns.answer::<R>(ctx, reply, &merged::<R>(&changes, answered.clone(), rest));
+        self.conns.respond::<R>(ctx, reply, &merged::<R>(&changes, answered.clone(), rest));
         Ok(())
     }
 
     /// Handles the response to a request relayed without an envelope. Only the correlation ID changes.
-    pub(super) fn relay_answered(
+    pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,
-        question: Question<Purpose>,
+        question: ControllerRequest<Purpose>,
         forwarded: Forwarded,
         response: Option<DescribeQuorumResponse>,
     ) {
         let Some(response) = response else {
-            return self.refuse_forwarded(ctx, forwarded, ErrorCode::UnknownServerError);
+            return self.reject_forwarded(ctx, forwarded, ErrorCode::UnknownServerError);
         };
         let not_leader =
             |code| matches!(ErrorCode::from_code(code), ErrorCode::NotLeaderOrFollower | ErrorCode::NotController);
         let parts = response.topics.iter().flat_map(|t| &t.partitions);
         if not_leader(response.error_code) || parts.into_iter().any(|p| not_leader(p.error_code)) {
-            return self.forwarding.again(ctx, question);
+            return self.forwarding.retry(ctx, question);
         }
-        self.conns.answer::<DescribeQuorumRequest>(ctx, &forwarded.reply, &response);
+        self.conns.respond::<DescribeQuorumRequest>(ctx, &forwarded.reply, &response);
     }
 
     /// Fails a forwarded request, responding with `error` for every item in it.
-    pub(super) fn refuse_forwarded(&mut self, ctx: &mut Ctx, forwarded: Forwarded, error: ErrorCode) {
+    pub(super) fn reject_forwarded(&mut self, ctx: &mut Ctx, forwarded: Forwarded, error: ErrorCode) {
         let mine = match forwarded.reply.api_key {
             _ if forwarded.answered.is_empty() => None,
-            ApiKey::AlterConfigs => Some(self.refuse_merged::<AlterConfigsRequest>(ctx, &forwarded, &(error, None))),
-            _ => Some(self.refuse_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &(error, None))),
+            ApiKey::AlterConfigs => Some(self.reject_merged::<AlterConfigsRequest>(ctx, &forwarded, &(error, None))),
+            _ => Some(self.reject_merged::<IncrementalAlterConfigsRequest>(ctx, &forwarded, &(error, None))),
         };
         if let Some(refused) = mine {
             if refused.is_err() {
@@ -161,10 +163,10 @@ impl Broker {
         if reply.api_key == ApiKey::DescribeQuorum {
             let (error_code, error_message) = (error.code(), Some(error.message().to_owned()));
             let response = DescribeQuorumResponse { error_code, error_message, ..Default::default() };
-            return self.conns.answer::<DescribeQuorumRequest>(ctx, &reply, &response);
+            return self.conns.respond::<DescribeQuorumRequest>(ctx, &reply, &response);
         }
-        match controller::refusal(reply.api_key, reply.version, reply.correlation_id, &body, error) {
-            Some(parts) => self.conns.answer_frame(ctx, &reply, parts),
+        match controller::error_response(reply.api_key, reply.version, reply.correlation_id, &body, error) {
+            Some(parts) => self.conns.respond_with_frame(ctx, &reply, parts),
             // The request is malformed, so no response can be built.
             None => self.close(ctx, reply.conn),
         }

@@ -27,7 +27,7 @@ impl Api for DescribeGroupsRequest {
         };
         let groups = self.groups.iter().map(describe).collect();
         let response = DescribeGroupsResponse { groups, ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -38,7 +38,7 @@ impl Api for ListGroupsRequest {
         if !broker.may(&reply, Resource::Cluster) {
             response.groups.retain(|group| broker.may(&reply, Resource::Group(&group.group_id)));
         }
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -50,7 +50,7 @@ impl Api for DeleteGroupsRequest {
             let results =
                 self.groups_names.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code }).collect();
             let response = DeleteGroupsResponse { results, ..Default::default() };
-            return broker.conns.answer::<Self>(ctx, &reply, &response);
+            return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         broker.groups.delete_groups(ctx, &broker.image, reply, self.groups_names);
     }

@@ -47,7 +47,7 @@ impl Api for SyncGroupRequest {
             broker.groups.sync(ctx, &broker.image, reply, self);
         } else {
             let response = self.refuse(reply.version, ErrorCode::InconsistentGroupProtocol);
-            broker.conns.answer::<Self>(ctx, &reply, &response);
+            broker.conns.respond::<Self>(ctx, &reply, &response);
         }
     }
 }
@@ -100,9 +100,9 @@ impl Guarded for LeaveGroupRequest {
 }
 
 impl Broker {
-    pub(super) fn answer_join(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: JoinGroupResponse) {
+    pub(super) fn respond_join_group(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: JoinGroupResponse) {
         response.protocol_name = protocol_name(reply.version, response.protocol_name);
-        self.conns.answer::<JoinGroupRequest>(ctx, reply, &response);
+        self.conns.respond::<JoinGroupRequest>(ctx, reply, &response);
     }
 }
 

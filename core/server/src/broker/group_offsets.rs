@@ -33,7 +33,7 @@ const BY_ID_SINCE: i16 = 10;
 /// The first version with several groups in one request (KIP-709).
 const BATCHED_SINCE: i16 = 8;
 /// The first version with a top-level error code.
-const ERROR_OF_ALL_SINCE: i16 = 2;
+const TOP_LEVEL_ERROR_SINCE: i16 = 2;
 
 impl Api for OffsetCommitRequest {
     fn handle(mut self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
@@ -61,7 +61,7 @@ impl Api for OffsetCommitRequest {
             });
         }
         if response.topics.iter().flat_map(|t| &t.partitions).all(|p| p.error_code != 0) {
-            return broker.answer_offset_commit(ctx, &reply, response);
+            return broker.respond_offset_commit(ctx, &reply, response);
         }
         broker.groups.offset_commit(ctx, &broker.image, reply, &self, response);
     }
@@ -100,7 +100,7 @@ impl Api for OffsetFetchRequest {
             broker.resolve(by_id, &mut topic.name, &mut topic.topic_id);
         }
         if groups.is_empty() {
-            return broker.answer_offset_fetch(ctx, &reply, Vec::new());
+            return broker.respond_offset_fetch(ctx, &reply, Vec::new());
         }
         let (config, principal) = (Arc::clone(&broker.config), broker.principal(reply.conn).to_owned());
         let may = |what: Resource<'_>| authorize::may(config.acls.as_deref(), &principal, ApiKey::OffsetFetch, what);
@@ -141,7 +141,7 @@ impl Guarded for OffsetDeleteRequest {
 }
 
 impl Broker {
-    pub(super) fn answer_offset_commit(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: OffsetCommitResponse) {
+    pub(super) fn respond_offset_commit(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: OffsetCommitResponse) {
         let by_id = reply.version >= BY_ID_SINCE;
         let is_known = |topic: &OffsetCommitResponseTopic| match by_id {
             true => self.image.topic_by_id(topic.topic_id).is_some(),
@@ -149,20 +149,20 @@ impl Broker {
         };
         let topics = response.topics.into_iter().filter(|t| !t.partitions.is_empty() || !is_known(t));
         let topics = topics.map(|t| ((t.name, t.topic_id), t.partitions)).collect();
-        let topics = refused_first(topics, |p| p.error_code).into_iter();
+        let topics = rejected_first(topics, |p| p.error_code).into_iter();
         let topic = |((name, topic_id), partitions)| OffsetCommitResponseTopic { name, topic_id, partitions };
         response.topics = topics.map(topic).collect();
-        self.conns.answer::<OffsetCommitRequest>(ctx, reply, &response);
+        self.conns.respond::<OffsetCommitRequest>(ctx, reply, &response);
     }
 
     /// Sends an OffsetFetch response in the layout of the request's version.
-    pub(super) fn answer_offset_fetch(
+    pub(super) fn respond_offset_fetch(
         &mut self,
         ctx: &mut Ctx,
         reply: &Reply,
         mut groups: Vec<OffsetFetchResponseGroup>,
     ) {
-        if reply.version >= ERROR_OF_ALL_SINCE {
+        if reply.version >= TOP_LEVEL_ERROR_SINCE {
             groups.iter_mut().filter(|g| g.error_code != 0).for_each(|g| g.topics.clear());
         }
         if reply.version >= BY_ID_SINCE {
@@ -181,7 +181,7 @@ impl Broker {
             OffsetFetchResponse { groups, ..Default::default() }
         } else {
             let group = groups.pop().unwrap_or_default();
-            let of_all = if reply.version >= ERROR_OF_ALL_SINCE { group.error_code } else { 0 };
+            let of_all = if reply.version >= TOP_LEVEL_ERROR_SINCE { group.error_code } else { 0 };
             let topics = group.topics.into_iter().map(|topic| OffsetFetchResponseTopic {
                 name: topic.name,
                 partitions: topic
@@ -198,16 +198,16 @@ impl Broker {
             });
             OffsetFetchResponse { topics: topics.collect(), error_code: of_all, ..Default::default() }
         };
-        self.conns.answer::<OffsetFetchRequest>(ctx, reply, &response);
+        self.conns.respond::<OffsetFetchRequest>(ctx, reply, &response);
     }
 
-    pub(super) fn answer_offset_delete(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: OffsetDeleteResponse) {
+    pub(super) fn respond_offset_delete(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: OffsetDeleteResponse) {
         let is_known = |topic: &OffsetDeleteResponseTopic| self.image.topic(&topic.name).is_some();
         let topics = response.topics.into_iter().filter(|t| !t.partitions.is_empty() || !is_known(t));
         let topics = topics.map(|t| (t.name, t.partitions)).collect();
-        let topics = refused_first(topics, |p| p.error_code).into_iter();
+        let topics = rejected_first(topics, |p| p.error_code).into_iter();
         response.topics = topics.map(|(name, partitions)| OffsetDeleteResponseTopic { name, partitions }).collect();
-        self.conns.answer::<OffsetDeleteRequest>(ctx, reply, &response);
+        self.conns.respond::<OffsetDeleteRequest>(ctx, reply, &response);
     }
 
     /// Fills in the topic's name from its ID, or its ID from its name. Returns `None` if the topic is unknown.
@@ -225,7 +225,7 @@ impl Broker {
 /// Unauthorized and unknown partitions are rejected before they reach the coordinator. If there are any, they come
 /// first, followed by the coordinator's results, with each topic listed once. Otherwise the order is unchanged. A topic
 /// without partitions in `topics` is an unknown topic.
-fn refused_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
+fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,
 {

@@ -3,7 +3,7 @@
 use super::{Broker, coordinators::Coordinator};
 use crate::{
     coordinator::CoordinatorRuntime,
-    group::{Answer, Caller, Effect, Shard, several::Gathered},
+    group::{Caller, Effect, GroupResponse, Shard, multi_group::Gathered},
     metadata::image::MetadataImage,
 };
 use lab_protocol::wire::{
@@ -19,34 +19,36 @@ impl Coordinator for Shard {
 
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Effect) {
         match effect {
-            Effect::Answer(reply, answer) => broker.answer_group(ctx, &reply, answer),
+            Effect::Answer(reply, answer) => broker.send_group_response(ctx, &reply, answer),
             Effect::Gathered(id, part) => {
                 let cause = ctx.out.cause();
                 match broker.groups.gathered(id, part, cause) {
                     Some(Gathered::Deleted(reply, response)) => {
-                        broker.conns.answer::<DeleteGroupsRequest>(ctx, &reply, &response);
+                        broker.conns.respond::<DeleteGroupsRequest>(ctx, &reply, &response);
                     }
-                    Some(Gathered::Fetched(reply, groups)) => broker.answer_offset_fetch(ctx, &reply, groups),
+                    Some(Gathered::Fetched(reply, groups)) => broker.respond_offset_fetch(ctx, &reply, groups),
                     None => {}
                 }
             }
-            Effect::Marked(part, result) => broker.group_marked(ctx, part, result),
+            Effect::Marked(part, result) => broker.group_marker_written(ctx, part, result),
         }
     }
 }
 
 impl Broker {
-    fn answer_group(&mut self, ctx: &mut Ctx, reply: &Reply, answer: Answer) {
+    fn send_group_response(&mut self, ctx: &mut Ctx, reply: &Reply, answer: GroupResponse) {
         match answer {
-            Answer::Join(response) => self.answer_join(ctx, reply, response),
-            Answer::Sync(response) => self.conns.answer::<SyncGroupRequest>(ctx, reply, &response),
-            Answer::Heartbeat(response) => self.conns.answer::<HeartbeatRequest>(ctx, reply, &response),
-            Answer::Leave(response) => self.conns.answer::<LeaveGroupRequest>(ctx, reply, &response),
-            Answer::OffsetCommit(response) => self.answer_offset_commit(ctx, reply, response),
-            Answer::TxnOffsetCommit(response) => self.conns.answer::<TxnOffsetCommitRequest>(ctx, reply, &response),
-            Answer::OffsetFetch(response) => self.conns.answer::<OffsetFetchRequest>(ctx, reply, &response),
-            Answer::OffsetDelete(response) => self.answer_offset_delete(ctx, reply, response),
-            Answer::DeleteGroups(response) => self.conns.answer::<DeleteGroupsRequest>(ctx, reply, &response),
+            GroupResponse::Join(response) => self.respond_join_group(ctx, reply, response),
+            GroupResponse::Sync(response) => self.conns.respond::<SyncGroupRequest>(ctx, reply, &response),
+            GroupResponse::Heartbeat(response) => self.conns.respond::<HeartbeatRequest>(ctx, reply, &response),
+            GroupResponse::Leave(response) => self.conns.respond::<LeaveGroupRequest>(ctx, reply, &response),
+            GroupResponse::OffsetCommit(response) => self.respond_offset_commit(ctx, reply, response),
+            GroupResponse::TxnOffsetCommit(response) => {
+                self.conns.respond::<TxnOffsetCommitRequest>(ctx, reply, &response)
+            }
+            GroupResponse::OffsetFetch(response) => self.conns.respond::<OffsetFetchRequest>(ctx, reply, &response),
+            GroupResponse::OffsetDelete(response) => self.respond_offset_delete(ctx, reply, response),
+            GroupResponse::DeleteGroups(response) => self.conns.respond::<DeleteGroupsRequest>(ctx, reply, &response),
         }
     }
 

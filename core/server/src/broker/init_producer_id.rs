@@ -4,7 +4,7 @@
 
 use std::collections::VecDeque;
 
-use super::{Broker, Purpose, api::Api, controller_channel::Question};
+use super::{Broker, Purpose, api::Api, controller_channel::ControllerRequest};
 use crate::transaction::{Producer, init_producer_id::Init};
 use lab_protocol::{
     authorize::Resource,
@@ -57,7 +57,7 @@ impl Api for InitProducerIdRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let half_known = (self.producer_id == -1) != (self.producer_epoch == -1);
         if half_known || self.transactional_id.as_ref().is_some_and(String::is_empty) {
-            return broker.answer_producer_id(ctx, &reply, Err(ErrorCode::InvalidRequest));
+            return broker.respond_init_producer_id(ctx, &reply, Err(ErrorCode::InvalidRequest));
         }
         let denied = match &self.transactional_id {
             Some(id) => Some(Resource::TransactionalId(id)).filter(|&id| !broker.may(&reply, id)),
@@ -67,12 +67,12 @@ impl Api for InitProducerIdRequest {
             }
         };
         if let Some(resource) = denied {
-            return broker.answer_producer_id(ctx, &reply, Err(resource.denied()));
+            return broker.respond_init_producer_id(ctx, &reply, Err(resource.denied()));
         }
         if let Some(transactional_id) = self.transactional_id {
             let timeout_ms = self.transaction_timeout_ms;
             if !(1..=broker.config.transaction_max_timeout_ms).contains(&timeout_ms) {
-                return broker.answer_producer_id(ctx, &reply, Err(ErrorCode::InvalidTransactionTimeout));
+                return broker.respond_init_producer_id(ctx, &reply, Err(ErrorCode::InvalidTransactionTimeout));
             }
             let expected = Producer { id: self.producer_id, epoch: self.producer_epoch };
             let expected = Some(expected).filter(|&expected| expected != Producer::NONE);
@@ -94,14 +94,14 @@ impl Broker {
             let id = self.producer_ids.next;
             self.producer_ids.next += 1;
             self.producer_ids.left -= 1;
-            self.answer_producer_id(ctx, &reply, Ok(Producer { id, epoch: 0 }));
+            self.respond_init_producer_id(ctx, &reply, Ok(Producer { id, epoch: 0 }));
         }
         while let Some((_, deadline)) = self.producer_ids.waiting.front()
             && *deadline <= now
             && let Some((reply, _)) = self.producer_ids.waiting.pop_front()
         {
             // The error is retriable.
-            self.answer_producer_id(ctx, &reply, Err(ErrorCode::CoordinatorLoadInProgress));
+            self.respond_init_producer_id(ctx, &reply, Err(ErrorCode::CoordinatorLoadInProgress));
         }
         let ids = &mut self.producer_ids;
         let due = ids.retry_at.is_none_or(|at| at <= now);
@@ -114,18 +114,18 @@ impl Broker {
                 broker_id: self.config.node_id.0,
                 broker_epoch: self.lifecycle.broker_epoch,
             };
-            self.forwarding.ask(ctx, &request, Purpose::ProducerIds, None);
+            self.forwarding.send(ctx, &request, Purpose::ProducerIds, None);
         }
     }
 
     pub(super) fn producer_ids_allocated(
         &mut self,
         ctx: &mut Ctx,
-        question: Question<Purpose>,
+        question: ControllerRequest<Purpose>,
         response: &AllocateProducerIdsResponse,
     ) {
         if response.error_code == ErrorCode::NotController.code() {
-            return self.forwarding.again(ctx, question);
+            return self.forwarding.retry(ctx, question);
         }
         self.producer_ids.asked = false;
         if response.error_code == 0 && response.producer_id_len > 0 {
@@ -139,7 +139,12 @@ impl Broker {
         self.drive_producer_ids(ctx);
     }
 
-    pub(super) fn answer_producer_id(&mut self, ctx: &mut Ctx, reply: &Reply, producer: Result<Producer, ErrorCode>) {
+    pub(super) fn respond_init_producer_id(
+        &mut self,
+        ctx: &mut Ctx,
+        reply: &Reply,
+        producer: Result<Producer, ErrorCode>,
+    ) {
         let response = match producer {
             Ok(Producer { id: producer_id, epoch: producer_epoch }) => {
                 InitProducerIdResponse { producer_id, producer_epoch, ..Default::default() }
@@ -151,6 +156,6 @@ impl Broker {
                 ..Default::default()
             },
         };
-        self.conns.answer::<InitProducerIdRequest>(ctx, reply, &response);
+        self.conns.respond::<InitProducerIdRequest>(ctx, reply, &response);
     }
 }

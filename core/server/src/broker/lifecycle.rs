@@ -1,7 +1,7 @@
 //! The broker lifecycle: register, catch up with the metadata log, get unfenced, send heartbeats, and hand over
 //! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
-use super::{Broker, Purpose, controller_channel::Question};
+use super::{Broker, Purpose, controller_channel::ControllerRequest};
 use crate::metadata::features;
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
@@ -65,7 +65,7 @@ impl Lifecycle {
     }
 
     /// Schedules the next registration or heartbeat immediately.
-    pub fn hurry(&mut self, now: Time) {
+    pub fn schedule_immediately(&mut self, now: Time) {
         self.next_at = now;
     }
 
@@ -85,13 +85,13 @@ impl Broker {
             if !self.replicas.is_behind() {
                 self.lifecycle.ready = true;
                 self.replicas.remove_strays(ctx, &self.image);
-                self.lifecycle.hurry(now);
+                self.lifecycle.schedule_immediately(now);
             }
         }
         self.replicas.check_disk_space(ctx, self.raft.is_disk_full());
         if self.lifecycle.reports_full_disk != self.replicas.wants_handover() {
             self.lifecycle.reports_full_disk = self.replicas.wants_handover();
-            self.lifecycle.hurry(now);
+            self.lifecycle.schedule_immediately(now);
         }
         if now < self.lifecycle.next_at || !self.heartbeats.is_idle() {
             return;
@@ -101,10 +101,10 @@ impl Broker {
         self.lifecycle.next_at = now.plus_ms(self.config.broker_heartbeat_interval_ms);
         if self.lifecycle.is_registered() {
             let request = self.heartbeat();
-            self.heartbeats.ask(ctx, &request, Purpose::Heartbeat, None);
+            self.heartbeats.send(ctx, &request, Purpose::Heartbeat, None);
         } else if !self.lifecycle.wants_shutdown {
             let request = self.registration();
-            self.heartbeats.ask(ctx, &request, Purpose::Register, None);
+            self.heartbeats.send(ctx, &request, Purpose::Register, None);
         }
     }
 
@@ -160,10 +160,10 @@ impl Broker {
         }
     }
 
-    pub(super) fn registered(
+    pub(super) fn handle_registration_response(
         &mut self,
         ctx: &mut Ctx,
-        question: Question<Purpose>,
+        question: ControllerRequest<Purpose>,
         response: &BrokerRegistrationResponse,
     ) {
         let now = ctx.now.mono;
@@ -173,20 +173,25 @@ impl Broker {
                 self.lifecycle.broker_epoch = response.broker_epoch;
                 self.replicas.broker_epoch = response.broker_epoch;
                 self.lifecycle.retry_ms = *RETRY_MS.start();
-                self.lifecycle.hurry(now);
+                self.lifecycle.schedule_immediately(now);
             }
-            ErrorCode::NotController => self.heartbeats.again(ctx, question),
+            ErrorCode::NotController => self.heartbeats.retry(ctx, question),
             error => {
                 // Usually the previous incarnation's broker session has yet to expire. Kafka waits up to half a session
                 // here; a shorter backoff only speeds up the restart.
-                self.note_turned_away(ctx, error);
+                self.trace_rejection(ctx, error);
                 self.lifecycle.next_at = now.plus_ms(self.lifecycle.retry_ms);
                 self.lifecycle.retry_ms = (self.lifecycle.retry_ms * 2).min(*RETRY_MS.end());
             }
         }
     }
 
-    pub(super) fn heard(&mut self, ctx: &mut Ctx, question: Question<Purpose>, response: &BrokerHeartbeatResponse) {
+    pub(super) fn handle_heartbeat_response(
+        &mut self,
+        ctx: &mut Ctx,
+        question: ControllerRequest<Purpose>,
+        response: &BrokerHeartbeatResponse,
+    ) {
         let now = ctx.now.mono;
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
@@ -201,23 +206,23 @@ impl Broker {
                     self.lifecycle.next_at = now.plus_ms(SHUTDOWN_POLL_MS);
                 }
             }
-            ErrorCode::NotController => self.heartbeats.again(ctx, question),
+            ErrorCode::NotController => self.heartbeats.retry(ctx, question),
             // The broker was unregistered, or a newer incarnation has registered. Kafka's broker keeps sending
             // heartbeats, and registers again only after a restart.
             error @ (ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered) => {
-                self.note_turned_away(ctx, error);
+                self.trace_rejection(ctx, error);
                 self.lifecycle.fenced = true;
                 // The broker leads nothing, so it can shut down without a handover.
                 self.lifecycle.may_shut_down |= self.lifecycle.wants_shutdown;
             }
             error => {
-                self.note_turned_away(ctx, error);
+                self.trace_rejection(ctx, error);
                 self.lifecycle.next_at = now.plus_ms(*RETRY_MS.start());
             }
         }
     }
 
-    fn note_turned_away(&self, ctx: &mut Ctx, error: ErrorCode) {
+    fn trace_rejection(&self, ctx: &mut Ctx, error: ErrorCode) {
         if let Some((by, _)) = self.raft.leader() {
             ctx.out.note(|| EventKind::TurnedAway { by, error: error.code() });
         }

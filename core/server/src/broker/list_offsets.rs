@@ -1,7 +1,7 @@
 //! ListOffsets: finds the earliest or latest offset, or one by timestamp (KIP-79, KIP-734). Clients see only committed
 //! offsets.
 
-use super::{Broker, api::Api, once::Once};
+use super::{Broker, api::Api, dedup::Deduplicator};
 use crate::replica::PartitionKey;
 use lab_protocol::{
     authorize::Resource,
@@ -31,7 +31,7 @@ const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
 /// Returns the first request version that supports `timestamp`. Negative timestamps are special values
 /// (`ListOffsetsRequest`).
-fn known_since(timestamp: i64) -> i16 {
+fn min_version_for(timestamp: i64) -> i16 {
     match timestamp {
         EARLIEST_PENDING_UPLOAD => 11,
         LATEST_TIERED => 9,
@@ -46,7 +46,7 @@ impl Api for ListOffsetsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         if !(0..=1).contains(&self.isolation_level) {
             // `IsolationLevel.forId` throws on an unknown level, which fails the whole request.
-            return broker.conns.answer::<Self>(ctx, &reply, &refused_whole(self.topics));
+            return broker.conns.respond::<Self>(ctx, &reply, &error_response(self.topics));
         }
         let (replica, read_committed) = (self.replica_id, self.isolation_level == 1);
         let mut topics = Vec::with_capacity(self.topics.len());
@@ -59,7 +59,7 @@ impl Api for ListOffsetsRequest {
                 } else if twice {
                     Err(ErrorCode::InvalidRequest)
                 } else {
-                    broker.list_one(ctx.disk, &name, &asked, (replica, read_committed), reply.version)
+                    broker.fetch_offset_for_timestamp(ctx.disk, &name, &asked, (replica, read_committed), reply.version)
                 };
                 let mut answer =
                     ListOffsetsPartitionResponse { partition_index: asked.partition_index, ..Default::default() };
@@ -78,13 +78,13 @@ impl Api for ListOffsetsRequest {
             topics.push(ListOffsetsTopicResponse { name, partitions: answers });
         }
         let response = ListOffsetsResponse { topics, ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
 impl Broker {
     /// Looks up the offset in one partition (`Partition.fetchOffsetForTimestamp`).
-    fn list_one(
+    fn fetch_offset_for_timestamp(
         &self,
         disk: &dyn Disk,
         topic: &str,
@@ -92,7 +92,7 @@ impl Broker {
         (replica_id, read_committed): (i32, bool),
         version: i16,
     ) -> Result<Option<TimestampOffset>, ErrorCode> {
-        if version < known_since(asked.timestamp) {
+        if version < min_version_for(asked.timestamp) {
             return Err(ErrorCode::UnsupportedVersion);
         }
         let topic_id = self.image.topic_id(topic).ok_or(ErrorCode::UnknownTopicOrPartition)?;
@@ -136,7 +136,7 @@ impl Broker {
     }
 }
 
-fn refused_whole(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
+fn error_response(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
     let partition = |asked: ListOffsetsPartition| ListOffsetsPartitionResponse {
         partition_index: asked.partition_index,
         error_code: ErrorCode::UnknownServerError.code(),
@@ -152,7 +152,7 @@ fn refused_whole(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
 /// Deduplicates the partitions and flags those that were repeated, which are rejected
 /// (`ListOffsetsRequest.duplicatePartitions`).
 fn by_partition(asked: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
-    let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Once::default());
+    let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Deduplicator::default());
     for ListOffsetsTopic { name, partitions } in asked {
         for asked in partitions {
             let place = once.place(name.clone(), asked.partition_index);

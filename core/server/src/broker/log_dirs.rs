@@ -32,7 +32,7 @@ impl Api for DescribeLogDirsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let described = match &self.topics {
             None => broker.replicas.partitions().filter(|p| p.offline.is_none()).collect(),
-            Some(topics) => broker.asked_for(topics),
+            Some(topics) => broker.requested_partitions(topics),
         };
         // The volume size is not reported, because the core's behavior must depend only on its inputs.
         let dir = DescribeLogDirsResult {
@@ -41,7 +41,7 @@ impl Api for DescribeLogDirsRequest {
             ..Default::default()
         };
         let response = DescribeLogDirsResponse { results: vec![dir], ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -92,13 +92,13 @@ impl Api for AlterReplicaLogDirsRequest {
             })
             .collect();
         let response = AlterReplicaLogDirsResponse { results, ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
 impl Broker {
     /// Returns the requested partitions that this broker hosts, without duplicates.
-    fn asked_for(&self, topics: &[DescribableLogDirTopic]) -> Vec<&Partition> {
+    fn requested_partitions(&self, topics: &[DescribableLogDirTopic]) -> Vec<&Partition> {
         let keys: BTreeSet<PartitionKey> = topics
             .iter()
             .filter_map(|topic| Some((self.image.topic_id(&topic.topic)?, &topic.partitions)))

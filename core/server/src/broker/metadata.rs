@@ -40,13 +40,13 @@ impl Api for MetadataRequest {
         };
         let creates = self.allow_auto_topic_creation && broker.config.auto_create_topics_enable;
         let mut missing = Vec::new();
-        let mut topics = match self.topics.map(|topics| asked(topics, version)) {
+        let mut topics = match self.topics.map(|topics| requested_topics(topics, version)) {
             Some(Err((error, topics))) => {
-                return broker.conns.answer::<Self>(ctx, &reply, &refused_whole(error, topics));
+                return broker.conns.respond::<Self>(ctx, &reply, &error_response(error, topics));
             }
             None => all(),
             Some(Ok(none)) if none.is_empty() && version == 0 => all(),
-            Some(Ok(asked)) => asked.iter().map(|t| broker.one_topic(&reply, t, &mut missing)).collect::<Vec<_>>(),
+            Some(Ok(asked)) => asked.iter().map(|t| broker.topic_metadata(&reply, t, &mut missing)).collect::<Vec<_>>(),
         };
         if creates {
             // A client that may not create the topic gets an authorization error instead of UNKNOWN_TOPIC_OR_PARTITION.
@@ -77,7 +77,7 @@ impl Api for MetadataRequest {
         if self.include_cluster_authorized_operations {
             response.cluster_authorized_operations = broker.authorized_operations(&reply, Resource::Cluster);
         }
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
         if creates {
             broker.auto_create(ctx, missing);
         }
@@ -85,7 +85,7 @@ impl Api for MetadataRequest {
 }
 
 impl Broker {
-    fn one_topic(
+    fn topic_metadata(
         &self,
         reply: &Reply,
         asked: &MetadataRequestTopic,
@@ -122,7 +122,7 @@ impl Broker {
 
     /// Whether the principal may auto-create the topic, which requires the same permission as CreateTopics.
     fn may_create(&self, reply: &Reply, name: &str) -> bool {
-        let may = |resource| self.may_have(reply, ApiKey::CreateTopics, resource);
+        let may = |resource| self.is_authorized_for(reply, ApiKey::CreateTopics, resource);
         may(Resource::Cluster) || may(Resource::Topic(name))
     }
 
@@ -154,7 +154,7 @@ impl Broker {
         };
         self.creating.extend(names.iter().cloned());
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
-        self.forwarding.ask(ctx, &request, Purpose::AutoCreate(names), deadline);
+        self.forwarding.send(ctx, &request, Purpose::AutoCreate(names), deadline);
     }
 
     /// Returns the ID to report as the controller's. Every broker forwards admin requests, so any unfenced one will do,
@@ -171,7 +171,7 @@ pub(super) fn is_internal(topic: &str) -> bool {
 
 /// Validates and deduplicates the requested topics. If any topic ID is given, names are ignored
 /// (`KafkaApis.handleTopicMetadataRequest`). `Err` rejects the whole request.
-fn asked(
+fn requested_topics(
     topics: Vec<MetadataRequestTopic>,
     version: i16,
 ) -> Result<Vec<MetadataRequestTopic>, (ErrorCode, Vec<MetadataRequestTopic>)> {
@@ -190,7 +190,7 @@ fn asked(
 }
 
 /// Builds a response with `error` for each requested topic.
-fn refused_whole(error: ErrorCode, topics: Vec<MetadataRequestTopic>) -> MetadataResponse {
+fn error_response(error: ErrorCode, topics: Vec<MetadataRequestTopic>) -> MetadataResponse {
     let topic = |asked: MetadataRequestTopic| MetadataResponseTopic {
         error_code: error.code(),
         name: Some(asked.name.unwrap_or_default()),

@@ -22,7 +22,7 @@ mod txn_markers;
 mod verification;
 
 // Helpers shared by many APIs.
-mod once;
+mod dedup;
 
 // One file per API.
 mod add_partitions_to_txn;
@@ -62,9 +62,10 @@ use std::{
 use bytes::Bytes;
 
 use self::{
-    add_partitions_to_txn::Adding, api::Asked, clients::Client, controller_channel::ControllerChannel,
-    forward::Forwarded, init_producer_id::ProducerIds, lifecycle::Lifecycle, produce::Validating, shutdown::Shutdown,
-    txn_markers::MarkerChannel, verification::Verifier, write_txn_markers::Marking,
+    add_partitions_to_txn::PendingAddPartitions, api::RawRequest, clients::Client,
+    controller_channel::ControllerChannel, forward::Forwarded, init_producer_id::ProducerIds, lifecycle::Lifecycle,
+    produce::PendingValidation, shutdown::Shutdown, txn_markers::MarkerChannel, verification::Verifier,
+    write_txn_markers::PendingMarkers,
 };
 use crate::{
     controller,
@@ -72,7 +73,7 @@ use crate::{
     metadata::{configs::Layers, image::MetadataImage, loggers::Loggers},
     node::{StartError, check_formatted},
     raft::Raft,
-    replica::manager::{Answer, ReplicaManager},
+    replica::manager::{CompletedResponse, ReplicaManager},
     transaction::{self, TransactionCoordinator},
 };
 use lab_common::bug;
@@ -129,7 +130,7 @@ pub struct Broker {
 
     replicas: ReplicaManager,
     /// Produce requests whose records are being validated by a background job.
-    validating: BTreeMap<Token, Validating>,
+    validating: BTreeMap<Token, PendingValidation>,
 
     /// Registration and heartbeats.
     heartbeats: ControllerChannel<Purpose>,
@@ -146,9 +147,9 @@ pub struct Broker {
     /// Verifies with the transaction coordinator that a partition belongs to a transaction.
     verifier: Verifier,
     /// WriteTxnMarkers requests in progress on this broker.
-    marking: BTreeMap<ConnId, Marking>,
+    marking: BTreeMap<ConnId, PendingMarkers>,
     /// AddPartitionsToTxn requests in progress.
-    adding: BTreeMap<u64, Adding>,
+    adding: BTreeMap<u64, PendingAddPartitions>,
     last_adding: u64,
 
     loggers: Loggers,
@@ -218,7 +219,7 @@ impl Broker {
         };
         broker.apply_connection_limits(ctx);
         broker.observe(ctx);
-        broker.settle(ctx);
+        broker.drain(ctx);
         Ok(broker)
     }
 
@@ -261,7 +262,7 @@ impl Broker {
 
     fn close(&mut self, ctx: &mut Ctx, conn: ConnId) {
         ctx.out.push(Output::Close { conn });
-        self.forget(conn);
+        self.remove_connection(conn);
     }
 
     fn apply_connection_limits(&mut self, ctx: &mut Ctx) {
@@ -271,19 +272,19 @@ impl Broker {
         }
     }
 
-    fn forget(&mut self, conn: ConnId) {
+    fn remove_connection(&mut self, conn: ConnId) {
         self.conns.closed(conn);
-        self.replicas.forget_conn(conn);
+        self.replicas.handle_disconnect(conn);
         self.marking.remove(&conn);
     }
 
     /// Runs all pending work. Must be called after each input.
-    fn settle(&mut self, ctx: &mut Ctx) {
+    fn drain(&mut self, ctx: &mut Ctx) {
         self.tick(ctx);
         loop {
-            self.answer_and_work(ctx);
-            if let Some(question) = self.replicas.isr_question(ctx.now.mono) {
-                self.isrs.ask(ctx, &question, Purpose::AlterPartition, None);
+            self.process_requests(ctx);
+            if let Some(question) = self.replicas.next_alter_partition_request(ctx.now.mono) {
+                self.isrs.send(ctx, &question, Purpose::AlterPartition, None);
             }
             self.replicas.drive_fetchers(ctx, &self.image);
             self.drive_lifecycle(ctx);
@@ -299,26 +300,28 @@ impl Broker {
     }
 
     /// Sends completed responses and handles requests until no more are ready.
-    fn answer_and_work(&mut self, ctx: &mut Ctx) {
+    fn process_requests(&mut self, ctx: &mut Ctx) {
         loop {
             // Drive the coordinators first, because followers wait for their appends as for any producer's.
             // Transactions come before groups, because verified transactional offsets pass on to the group coordinator.
             self.drive_transactions(ctx);
             self.drive_coordinator::<group::Shard>(ctx);
-            self.replicas.settle(ctx, &self.image);
-            for answer in self.replicas.take_answers() {
+            self.replicas.complete_delayed_requests(ctx, &self.image);
+            for answer in self.replicas.take_responses() {
                 match answer {
-                    Answer::Produce(reply, response) => self.answer_produce(ctx, &reply, &response),
-                    Answer::Fetch(reply, response) => self.conns.answer::<FetchRequest>(ctx, &reply, &response),
-                    Answer::DeleteRecords(reply, response) => {
-                        self.conns.answer::<DeleteRecordsRequest>(ctx, &reply, &response);
+                    CompletedResponse::Produce(reply, response) => self.respond_produce(ctx, &reply, &response),
+                    CompletedResponse::Fetch(reply, response) => {
+                        self.conns.respond::<FetchRequest>(ctx, &reply, &response)
+                    }
+                    CompletedResponse::DeleteRecords(reply, response) => {
+                        self.conns.respond::<DeleteRecordsRequest>(ctx, &reply, &response);
                     }
                 }
             }
             let Some((conn, bytes, cause)) = self.conns.next_frame() else { break };
             ctx.out.because(cause);
             // A request that cannot be parsed gets no response. Kafka closes the connection too.
-            if self.request(ctx, conn, bytes.clone()).is_err() {
+            if self.handle_request(ctx, conn, bytes.clone()).is_err() {
                 self.conns.note_rejected(ctx, conn, Listener::Broker, &bytes);
                 self.close(ctx, conn);
             }
@@ -339,18 +342,18 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    fn request(&mut self, ctx: &mut Ctx, conn: ConnId, frame: Bytes) -> Result<(), FrameError> {
+    fn handle_request(&mut self, ctx: &mut Ctx, conn: ConnId, frame: Bytes) -> Result<(), FrameError> {
         let (head, body) = frame::parse_request(&frame)?;
         let (key, version) = (head.api_key, head.api_version);
         if let Some(client) = self.conns.client_mut(conn) {
-            client.asked(&head, ctx.now.mono);
+            client.record_request(&head, ctx.now.mono);
         }
         let mut reply = Reply::new(conn, head, self.principal(conn).to_owned(), ctx.out.cause());
         reply.listener = self.conns.get(conn).and_then(|c| c.session.listener.clone());
         let served = key.served(Listener::Broker).ok_or(FrameError::UnknownApiKey(key.code()))?;
         let handler = api::handler(key).ok_or(FrameError::UnknownApiKey(key.code()))?;
         if served.contains(&version) {
-            return handler(self, ctx, Asked { reply, frame, body });
+            return handler(self, ctx, RawRequest { reply, frame, body });
         }
         // This includes versions that can be decoded but are not stable yet (InitProducerId 6).
         if key != ApiKey::ApiVersions {
@@ -358,12 +361,12 @@ impl Broker {
         }
         // ApiVersions is the only API that responds to an unsupported version (KIP-511).
         reply.version = 0;
-        self.conns.answer::<ApiVersionsRequest>(ctx, &reply, &controller::api_versions::unsupported());
+        self.conns.respond::<ApiVersionsRequest>(ctx, &reply, &controller::api_versions::unsupported());
         Ok(())
     }
 
     /// Handles an event on an inter-broker connection used for transactions. Returns whether `input` belonged to one.
-    fn handle_brokers(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
+    fn handle_inter_broker_input(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
         self.markers.handle(ctx, input) || self.verifier.handle(ctx, input)
     }
 
@@ -380,7 +383,7 @@ impl Broker {
         for purpose in given_up {
             match purpose {
                 Purpose::Forward(forwarded) | Purpose::Relay(forwarded) => {
-                    self.refuse_forwarded(ctx, forwarded, ErrorCode::RequestTimedOut);
+                    self.reject_forwarded(ctx, forwarded, ErrorCode::RequestTimedOut);
                 }
                 Purpose::AutoCreate(topics) => topics.iter().for_each(|name| {
                     self.creating.remove(name);
@@ -391,31 +394,31 @@ impl Broker {
     }
 
     /// Handles a response on one of the controller channels.
-    fn controller_answered(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
+    fn handle_controller_response(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         let Some(channel) = self.channels().into_iter().find(|c| c.owns(conn)) else { return };
         let Some(answer) = channel.handle(ctx, input) else { return };
         match answer.question.purpose.clone() {
             Purpose::Register => match answer.read::<BrokerRegistrationRequest>() {
-                Some(response) => self.registered(ctx, answer.question, &response),
-                None => self.heartbeats.again(ctx, answer.question),
+                Some(response) => self.handle_registration_response(ctx, answer.question, &response),
+                None => self.heartbeats.retry(ctx, answer.question),
             },
             Purpose::Heartbeat => match answer.read::<BrokerHeartbeatRequest>() {
-                Some(response) => self.heard(ctx, answer.question, &response),
-                None => self.heartbeats.again(ctx, answer.question),
+                Some(response) => self.handle_heartbeat_response(ctx, answer.question, &response),
+                None => self.heartbeats.retry(ctx, answer.question),
             },
             Purpose::AlterPartition => match answer.read::<AlterPartitionRequest>() {
                 Some(response) if response.error_code != ErrorCode::NotController.code() => {
-                    self.replicas.isr_answered(ctx, &self.image, Ok(response));
+                    self.replicas.handle_alter_partition_response(ctx, &self.image, Ok(response));
                 }
-                _ => self.isrs.again(ctx, answer.question),
+                _ => self.isrs.retry(ctx, answer.question),
             },
             Purpose::ProducerIds => match answer.read::<AllocateProducerIdsRequest>() {
                 Some(response) => self.producer_ids_allocated(ctx, answer.question, &response),
-                None => self.forwarding.again(ctx, answer.question),
+                None => self.forwarding.retry(ctx, answer.question),
             },
             Purpose::AutoCreate(topics) => match answer.read::<CreateTopicsRequest>() {
                 Some(response) if response.topics.iter().any(|t| t.error_code == ErrorCode::NotController.code()) => {
-                    self.forwarding.again(ctx, answer.question);
+                    self.forwarding.retry(ctx, answer.question);
                 }
                 // Created or rejected: the client finds out when it retries.
                 _ => topics.iter().for_each(|name| {
@@ -424,11 +427,11 @@ impl Broker {
             },
             Purpose::Forward(forwarded) => {
                 let envelope = answer.read::<EnvelopeRequest>();
-                self.envelope_answered(ctx, answer.question, forwarded, envelope);
+                self.handle_envelope_response(ctx, answer.question, forwarded, envelope);
             }
             Purpose::Relay(forwarded) => {
                 let response = answer.read::<DescribeQuorumRequest>();
-                self.relay_answered(ctx, answer.question, forwarded, response);
+                self.handle_relay_response(ctx, answer.question, forwarded, response);
             }
         }
     }
@@ -468,7 +471,7 @@ impl Machine for Broker {
             }
             Input::Opened { conn, .. } if self.raft.owns(conn) => self.raft.handle_input(ctx, &input),
             Input::Opened { conn, .. } => {
-                self.handle_brokers(ctx, &input);
+                self.handle_inter_broker_input(ctx, &input);
                 self.replicas.handle_connection(ctx, conn, &input);
                 for channel in self.channels() {
                     channel.handle(ctx, &input);
@@ -476,8 +479,8 @@ impl Machine for Broker {
             }
             Input::Frame { conn, .. } if self.raft.owns(conn) => self.raft.handle_input(ctx, &input),
             Input::Frame { conn, .. } if conn.is_outbound() => {
-                if !self.handle_brokers(ctx, &input) && !self.replicas.handle_connection(ctx, conn, &input) {
-                    self.controller_answered(ctx, conn, &input);
+                if !self.handle_inter_broker_input(ctx, &input) && !self.replicas.handle_connection(ctx, conn, &input) {
+                    self.handle_controller_response(ctx, conn, &input);
                 }
             }
             Input::Frame { conn, bytes, cause } => {
@@ -488,12 +491,12 @@ impl Machine for Broker {
             }
             Input::Closed { conn } => {
                 self.raft.handle_input(ctx, &input);
-                self.handle_brokers(ctx, &input);
+                self.handle_inter_broker_input(ctx, &input);
                 self.replicas.handle_connection(ctx, conn, &input);
                 for channel in self.channels() {
                     channel.handle(ctx, &input);
                 }
-                self.forget(conn);
+                self.remove_connection(conn);
             }
             Input::Synced { token, ref result } => {
                 if self.raft.owns_token(token) {
@@ -504,7 +507,7 @@ impl Machine for Broker {
             }
             Input::JobDone { token, result } => {
                 if let Some(validating) = self.validating.remove(&token) {
-                    self.validated(ctx, validating, result);
+                    self.handle_validation_result(ctx, validating, result);
                 } else {
                     self.replicas.job_done(ctx, token, result);
                 }
@@ -513,7 +516,7 @@ impl Machine for Broker {
             Input::Writable { .. } | Input::Command(_) => {}
         }
         self.observe(ctx);
-        self.settle(ctx);
+        self.drain(ctx);
     }
 
     fn deadline(&self) -> Option<Time> {

@@ -160,7 +160,7 @@ impl Broker {
         } else {
             delta.configured.iter().for_each(|topic| self.replicas.reconfigure(ctx, &self.image, Some(topic)));
         }
-        self.replicas.told(ctx, &self.image, delta.partitions.iter().copied());
+        self.replicas.enqueue_changes(ctx, &self.image, delta.partitions.iter().copied());
         self.catch_up(ctx);
         ctx.out.because(cause);
         self.groups.topics_deleted(ctx, &self.image, &delta.deleted);
@@ -172,8 +172,8 @@ impl Broker {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);
         ctx.out.because(cause);
-        self.coordinate::<group::Shard>(ctx);
-        self.coordinate::<transaction::Shard>(ctx);
+        self.update_coordinator::<group::Shard>(ctx);
+        self.update_coordinator::<transaction::Shard>(ctx);
     }
 
     /// Snapshots the metadata once enough bytes have been replayed, to bound the size of the local metadata log

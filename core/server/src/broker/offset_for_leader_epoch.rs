@@ -35,7 +35,7 @@ impl Api for OffsetForLeaderEpochRequest {
             OffsetForLeaderTopicResult { partitions: partitions.collect(), topic: topic.topic }
         });
         let response = OffsetForLeaderEpochResponse { topics: topics.collect(), ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 

@@ -3,12 +3,12 @@
 
 use bytes::Bytes;
 
-use super::{Broker, api::Api, metadata::is_internal, once::Once};
+use super::{Broker, api::Api, dedup::Deduplicator, metadata::is_internal};
 use crate::{
     metadata::image::TopicImage,
     replica::{
         PartitionKey,
-        produce::{PlannedAppend, PlannedBatch, PlannedTopic, ProducePlan, Produced},
+        produce::{PlannedAppend, PlannedBatch, PlannedTopic, ProduceOutcome, ProducePlan},
     },
 };
 use lab_common::id::{TopicPartition, Uuid};
@@ -28,7 +28,7 @@ use lab_runtime::{
 };
 use lab_storage::log::{
     RecordRules,
-    refusal::{Refusal, is_transactional, the_batch, throws_early},
+    rejection::{Rejection, is_transactional, request_level_rejection, single_batch},
 };
 
 /// The first version that identifies topics by ID.
@@ -37,14 +37,14 @@ const BY_ID_SINCE: i16 = 13;
 /// A Produce request that is waiting for a validation job. `opened` holds the topic and partition index of each batch,
 /// in the job's order.
 #[derive(Clone, Debug)]
-pub struct Validating {
+pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
 /// The batches to validate in a background job before they are appended, and their positions in the request.
 #[derive(Default)]
-struct LongWork {
+struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
     opened: Vec<(usize, usize)>,
 }
@@ -52,9 +52,9 @@ struct LongWork {
 impl Api for ProduceRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let version = reply.version;
-        let refuse_all = broker.refuse_whole(&self, &reply);
+        let refuse_all = broker.request_level_error(&self, &reply);
         let bad_acks = (!(-1..=1).contains(&self.acks))
-            .then(|| Refusal::new(ErrorCode::InvalidRequiredAcks, "acks must be -1 (all), 0 or 1"));
+            .then(|| Rejection::new(ErrorCode::InvalidRequiredAcks, "acks must be -1 (all), 0 or 1"));
         // Only the coordinators and the admin client may write to internal topics
         // (`ReplicaManager.appendRecordsToLeader`, `AdminUtils`).
         let may_write_internal = reply.client_id.as_deref() == Some("__admin_client");
@@ -71,7 +71,7 @@ impl Api for ProduceRequest {
                     Some(refusal) => Err(refusal.clone()),
                     None if !allowed => {
                         let error = ErrorCode::TopicAuthorizationFailed;
-                        Err(Refusal::new(error, error.message()))
+                        Err(Rejection::new(error, error.message()))
                     }
                     None => broker.check_request(version, key, &data),
                 };
@@ -80,7 +80,7 @@ impl Api for ProduceRequest {
                     Some(refusal) => Some(refusal.clone()),
                     None if is_internal(&name) && !may_write_internal => {
                         let message = format!("Cannot append to internal topic {name}");
-                        Some(Refusal::new(ErrorCode::InvalidTopicException, message))
+                        Some(Rejection::new(ErrorCode::InvalidTopicException, message))
                     }
                     None => None,
                 };
@@ -88,8 +88,8 @@ impl Api for ProduceRequest {
             }
         }
         let mut topics = merged.topics;
-        refuse_all_for_null(&mut topics);
-        let LongWork { jobs, opened } = broker.long_work(ctx, &mut topics);
+        reject_all_if_null_records(&mut topics);
+        let ValidationJobs { jobs, opened } = broker.collect_validation_jobs(ctx, &mut topics);
         let timeout_ms = u64::try_from(self.timeout_ms).unwrap_or(0);
         let transactional_id = self.transactional_id;
         let plan = ProducePlan { reply, acks: self.acks, timeout_ms, version, topics, transactional_id };
@@ -97,15 +97,15 @@ impl Api for ProduceRequest {
             broker.verify_produce(ctx, plan, 0);
         } else {
             let token = ctx.out.job(Job::ValidateBatches { batches: jobs });
-            broker.validating.insert(token, Validating { plan, opened });
+            broker.validating.insert(token, PendingValidation { plan, opened });
         }
     }
 }
 
 impl Broker {
     /// Collects the batches that need a background job, and rejects partitions that this broker does not lead.
-    fn long_work(&self, ctx: &mut Ctx, topics: &mut [PlannedTopic]) -> LongWork {
-        let LongWork { mut jobs, mut opened } = LongWork::default();
+    fn collect_validation_jobs(&self, ctx: &mut Ctx, topics: &mut [PlannedTopic]) -> ValidationJobs {
+        let ValidationJobs { mut jobs, mut opened } = ValidationJobs::default();
         for (topic_index, topic) in topics.iter_mut().enumerate() {
             for (partition_index, planned) in topic.partitions.iter_mut().enumerate() {
                 if let Ok(PlannedBatch { bytes, .. }) = &planned.batch {
@@ -128,7 +128,7 @@ impl Broker {
                 }
             }
         }
-        LongWork { jobs, opened }
+        ValidationJobs { jobs, opened }
     }
 
     /// Checks that the partition exists and the records form a batch, before anything is appended. Null records pass,
@@ -138,8 +138,8 @@ impl Broker {
         version: i16,
         key: Option<PartitionKey>,
         data: &PartitionProduceData,
-    ) -> Result<PlannedBatch, Refusal> {
-        let refuse = |error: ErrorCode| Refusal::new(error, error.message());
+    ) -> Result<PlannedBatch, Rejection> {
+        let refuse = |error: ErrorCode| Rejection::new(error, error.message());
         let unknown_topic =
             if version >= BY_ID_SINCE { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
         let key = key.ok_or_else(|| refuse(unknown_topic))?;
@@ -150,12 +150,12 @@ impl Broker {
         if data.records.is_null() {
             return Ok(PlannedBatch { bytes: Bytes::new(), checked: None, guard: None });
         }
-        let bytes = the_batch(&data.records.bytes(), version)?;
+        let bytes = single_batch(&data.records.bytes(), version)?;
         Ok(PlannedBatch { bytes, checked: None, guard: None })
     }
 
     /// Returns the error that fails the whole request, if there is one (`KafkaApis.handleProduceRequest`).
-    fn refuse_whole(&self, request: &ProduceRequest, reply: &Reply) -> Option<Refusal> {
+    fn request_level_error(&self, request: &ProduceRequest, reply: &Reply) -> Option<Rejection> {
         let version = reply.version;
         let named = request.transactional_id.as_ref().map(|id| Resource::TransactionalId(id));
         let batches =
@@ -166,10 +166,10 @@ impl Broker {
                 // A transactional batch needs a transactional ID that the principal may write to.
                 Ok(true) if !named.is_some_and(|id| self.may(reply, id)) => {
                     let error = ErrorCode::TransactionalIdAuthorizationFailed;
-                    return Some(Refusal::new(error, error.message()));
+                    return Some(Rejection::new(error, error.message()));
                 }
                 Ok(true) => {}
-                Err(refusal) => return Some(Refusal { whole: true, ..refusal }),
+                Err(refusal) => return Some(Rejection { whole: true, ..refusal }),
             }
         }
         // These checks apply only to partitions that exist.
@@ -180,7 +180,7 @@ impl Broker {
             };
             topic.partition_data.iter().filter(is_there)
         });
-        known.find_map(|data| throws_early(&data.records.bytes(), version))
+        known.find_map(|data| request_level_rejection(&data.records.bytes(), version))
     }
 
     fn topic_of(&self, asked: &TopicProduceData, version: i16) -> Option<&TopicImage> {
@@ -190,8 +190,8 @@ impl Broker {
 
     /// Resumes a Produce request after its validation job. Leadership and other state may have changed, so they are
     /// checked again.
-    pub(super) fn validated(&mut self, ctx: &mut Ctx, validating: Validating, result: JobResult) {
-        let Validating { mut plan, opened } = validating;
+    pub(super) fn handle_validation_result(&mut self, ctx: &mut Ctx, validating: PendingValidation, result: JobResult) {
+        let PendingValidation { mut plan, opened } = validating;
         ctx.out.because(plan.reply.cause);
         let JobResult::Validated(verdicts) = result else {
             unreachable!("a Produce request starts only validation jobs")
@@ -204,21 +204,21 @@ impl Broker {
     }
 
     /// Appends the batches, once validation and transaction verification are complete.
-    pub(super) fn store(&mut self, ctx: &mut Ctx, plan: ProducePlan) {
+    pub(super) fn append_records(&mut self, ctx: &mut Ctx, plan: ProducePlan) {
         match self.replicas.produce(ctx, &self.image, plan) {
-            Produced::Answered(reply, response) => self.answer_produce(ctx, &reply, &response),
-            Produced::Parked => {}
-            Produced::Silent(reply, false) => self.conns.done(ctx, reply.conn),
+            ProduceOutcome::Answered(reply, response) => self.respond_produce(ctx, &reply, &response),
+            ProduceOutcome::Parked => {}
+            ProduceOutcome::Silent(reply, false) => self.conns.done(ctx, reply.conn),
             // Closing the connection is the only way to signal an error with `acks=0`
             // (`KafkaApis.handleProduceRequest`).
-            Produced::Silent(reply, true) => self.close(ctx, reply.conn),
+            ProduceOutcome::Silent(reply, true) => self.close(ctx, reply.conn),
         }
     }
 
-    pub(super) fn answer_produce(&mut self, ctx: &mut Ctx, reply: &Reply, response: &ProduceResponse) {
+    pub(super) fn respond_produce(&mut self, ctx: &mut Ctx, reply: &Reply, response: &ProduceResponse) {
         match reply.api_key {
             ApiKey::WriteTxnMarkers => self.markers_written(ctx, reply.conn, response),
-            _ => self.conns.answer::<ProduceRequest>(ctx, reply, response),
+            _ => self.conns.respond::<ProduceRequest>(ctx, reply, response),
         }
     }
 }
@@ -226,12 +226,12 @@ impl Broker {
 /// Rejects every partition if any appendable one has null records. Kafka inspects all batches before the first append
 /// and throws (`ReplicaManager.handleProduceAppend`). It then sends no response, whereas this broker returns an error
 /// for each partition.
-fn refuse_all_for_null(topics: &mut [PlannedTopic]) {
+fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
     if partitions.any(|planned| planned.batch.as_ref().is_ok_and(|batch| batch.bytes.is_empty())) {
         for planned in topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             let why = "records are null, so that nothing of this request was stored";
-            planned.batch = Err(Refusal::new(ErrorCode::InvalidRecord, why));
+            planned.batch = Err(Rejection::new(ErrorCode::InvalidRecord, why));
         }
     }
 }
@@ -240,7 +240,7 @@ fn refuse_all_for_null(topics: &mut [PlannedTopic]) {
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
-    once: Once<(String, Uuid)>,
+    once: Deduplicator<(String, Uuid)>,
 }
 
 impl Merged {
@@ -251,8 +251,8 @@ impl Merged {
         name: &str,
         topic_id: Uuid,
         planned: (i32, Option<PartitionKey>),
-        checked: Result<PlannedBatch, Refusal>,
-        refused: Option<Refusal>,
+        checked: Result<PlannedBatch, Rejection>,
+        refused: Option<Rejection>,
     ) {
         let (index, key) = planned;
         let place = self.once.place((name.to_owned(), topic_id), index);

@@ -31,7 +31,7 @@ impl Api for DescribeClientQuotasRequest {
                 ..Default::default()
             },
         };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -58,7 +58,7 @@ impl Api for DescribeUserScramCredentialsRequest {
             results: scram::describe(broker.image.scram_credentials(), &users),
             ..Default::default()
         };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -68,6 +68,6 @@ impl Guarded for DescribeUserScramCredentialsRequest {
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> DescribeUserScramCredentialsResponse {
-        scram::refuse_all(self, error)
+        scram::error_response(self, error)
     }
 }

@@ -29,7 +29,7 @@ impl Broker {
         self.shutdown = Some(Shutdown::HandingOver { since: now });
         self.lifecycle.wants_shutdown = true;
         self.lifecycle.last_answer = now;
-        self.lifecycle.hurry(now);
+        self.lifecycle.schedule_immediately(now);
         self.drive_shutdown(ctx);
     }
 
@@ -37,7 +37,7 @@ impl Broker {
         let now = ctx.now.mono;
         if let Some(Shutdown::HandingOver { since }) = self.shutdown {
             let pointless = !self.config.controlled_shutdown_enable || !self.lifecycle.is_registered();
-            let given_up = now >= self.hand_over_ends(since);
+            let given_up = now >= self.handover_deadline(since);
             if pointless || given_up || self.lifecycle.may_shut_down {
                 self.shutdown = Some(Shutdown::Flushing { until: now.plus_ms(FLUSH_MAX_MS) });
                 // Close all connections first, because the flush would not cover later appends.
@@ -69,13 +69,13 @@ impl Broker {
         matches!(self.shutdown, Some(Shutdown::Flushing { .. } | Shutdown::Done))
     }
 
-    fn hand_over_ends(&self, since: Time) -> Time {
+    fn handover_deadline(&self, since: Time) -> Time {
         self.lifecycle.last_answer.plus_ms(SILENCE_MAX_MS).min(since.plus_ms(HAND_OVER_MAX_MS))
     }
 
     pub(super) fn shutdown_deadline(&self) -> Option<Time> {
         match self.shutdown? {
-            Shutdown::HandingOver { since } => Some(self.hand_over_ends(since)),
+            Shutdown::HandingOver { since } => Some(self.handover_deadline(since)),
             Shutdown::Flushing { until } => Some(until),
             Shutdown::Done => None,
         }

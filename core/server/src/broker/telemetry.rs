@@ -17,7 +17,7 @@ const MAX_BYTES: i32 = 1 << 20;
 /// zstd, lz4, gzip and snappy. Uncompressed data is always accepted.
 const COMPRESSION_TYPES: [i8; 4] = [4, 3, 1, 2];
 /// The checksum of an empty subscription with the push interval above.
-const NOTHING: u32 = 0xd4c7_5bde;
+const EMPTY_SUBSCRIPTION_CHECKSUM: u32 = 0xd4c7_5bde;
 
 impl Api for GetTelemetrySubscriptionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
@@ -32,7 +32,7 @@ impl Api for GetTelemetrySubscriptionsRequest {
             delta_temporality: true,
             ..Default::default()
         };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -51,7 +51,7 @@ impl Api for PushTelemetryRequest {
             ErrorCode::None
         };
         let response = PushTelemetryResponse { error_code: error.code(), ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -66,5 +66,5 @@ fn random_uuid(rng: &mut fastrand::Rng) -> Uuid {
 /// Kafka: `ClientMetricsManager.computeSubscriptionId`, with Java's hash of the id.
 fn subscription_id(client_instance_id: Uuid) -> i32 {
     let words = client_instance_id.0.chunks_exact(4).map(|word| u32::from_be_bytes(word.try_into().expect("4 bytes")));
-    words.fold(NOTHING, |hash, word| hash ^ word) as i32
+    words.fold(EMPTY_SUBSCRIPTION_CHECKSUM, |hash, word| hash ^ word) as i32
 }

@@ -71,8 +71,8 @@ impl Bench {
         self.handle(Input::Frame { conn: CONN, bytes: bytes.into(), cause: None })
     }
 
-    fn ask<R: Request>(&mut self, version: i16, correlation_id: i32, request: &R) -> Vec<Output> {
-        self.frame(whole(&frame::request_parts(version, correlation_id, "bench", request)))
+    fn send_request<R: Request>(&mut self, version: i16, correlation_id: i32, request: &R) -> Vec<Output> {
+        self.frame(concat_parts(&frame::request_parts(version, correlation_id, "bench", request)))
     }
 
     /// Advances time, waking the broker at each of its deadlines.
@@ -89,7 +89,7 @@ impl Bench {
     }
 }
 
-fn whole(parts: &[Part]) -> Bytes {
+fn concat_parts(parts: &[Part]) -> Bytes {
     let mut bytes = Vec::new();
     for part in parts {
         match part {
@@ -103,7 +103,7 @@ fn whole(parts: &[Part]) -> Bytes {
 /// Frames sent to the client, in order.
 fn sent(outputs: &[Output]) -> Vec<Bytes> {
     let to_client = |o: &Output| match o {
-        Output::Send { conn: CONN, parts, .. } => Some(whole(parts)),
+        Output::Send { conn: CONN, parts, .. } => Some(concat_parts(parts)),
         _ => None,
     };
     outputs.iter().filter_map(to_client).collect()
@@ -121,7 +121,7 @@ fn create_topics() -> CreateTopicsRequest {
 #[test]
 fn says_what_it_speaks_in_any_version() {
     let mut bench = Bench::new();
-    let outputs = bench.ask(0, 7, &ApiVersionsRequest::default());
+    let outputs = bench.send_request(0, 7, &ApiVersionsRequest::default());
     let (id, response) = frame::parse_response::<ApiVersionsRequest>(0, &sent(&outputs)[0]).unwrap();
     assert_eq!((id, response.error_code), (7, 0));
     let produce = response.api_keys.iter().find(|k| k.api_key == ApiKey::Produce.code()).unwrap();
@@ -145,7 +145,10 @@ fn closes_what_it_does_not_understand_and_lives() {
         let outputs = bench.frame(hostile.clone());
         assert!(has(&outputs, &Output::Close { conn: CONN }), "{hostile:?}");
         assert!(sent(&outputs).is_empty(), "{hostile:?}");
-        assert!(sent(&bench.ask(0, 1, &ApiVersionsRequest::default())).is_empty(), "the connection is forgotten");
+        assert!(
+            sent(&bench.send_request(0, 1, &ApiVersionsRequest::default())).is_empty(),
+            "the connection is forgotten"
+        );
     }
     let mut rng = fastrand::Rng::with_seed(5);
     for _ in 0..3000 {
@@ -161,10 +164,10 @@ fn closes_what_it_does_not_understand_and_lives() {
 fn one_request_at_a_time() {
     let mut bench = Bench::new();
     // The request needs a controller and there is none, so the connection is muted until the response is sent.
-    let outputs = bench.ask(7, 1, &create_topics());
+    let outputs = bench.send_request(7, 1, &create_topics());
     assert!(has(&outputs, &Output::Mute { conn: CONN }) && sent(&outputs).is_empty());
     // A request that the driver had already read is queued.
-    assert!(sent(&bench.ask(12, 2, &MetadataRequest { topics: None, ..Default::default() })).is_empty());
+    assert!(sent(&bench.send_request(12, 2, &MetadataRequest { topics: None, ..Default::default() })).is_empty());
     let outputs = bench.run_for(31_000);
     assert!(has(&outputs, &Output::Unmute { conn: CONN }));
     let answers = sent(&outputs);
@@ -178,9 +181,9 @@ fn one_request_at_a_time() {
 #[test]
 fn a_flood_behind_a_parked_request_ends_the_connection() {
     let mut bench = Bench::new();
-    bench.ask(7, 1, &create_topics());
-    let closed =
-        (0..1000).any(|id| has(&bench.ask(0, id, &ApiVersionsRequest::default()), &Output::Close { conn: CONN }));
+    bench.send_request(7, 1, &create_topics());
+    let closed = (0..1000)
+        .any(|id| has(&bench.send_request(0, id, &ApiVersionsRequest::default()), &Output::Close { conn: CONN }));
     assert!(closed);
 }
 
@@ -190,11 +193,11 @@ fn acks_0_is_never_answered_and_an_error_closes() {
     let data = PartitionProduceData { index: 0, records: Bytes::new().into() };
     let topic = TopicProduceData { name: "t".into(), partition_data: vec![data], ..Default::default() };
     let request = ProduceRequest { acks: 0, timeout_ms: 1000, topic_data: vec![topic], transactional_id: None };
-    let outputs = bench.ask(9, 1, &request);
+    let outputs = bench.send_request(9, 1, &request);
     assert!(sent(&outputs).is_empty() && has(&outputs, &Output::Close { conn: CONN }));
 
     let mut bench = Bench::new();
-    let outputs = bench.ask(9, 1, &ProduceRequest { acks: 1, ..request });
+    let outputs = bench.send_request(9, 1, &ProduceRequest { acks: 1, ..request });
     let (_, response) = frame::parse_response::<ProduceRequest>(9, &sent(&outputs)[0]).unwrap();
     let error = response.responses[0].partition_responses[0].error_code;
     assert_eq!(error, ErrorCode::UnknownTopicOrPartition.code());

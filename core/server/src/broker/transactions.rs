@@ -13,7 +13,7 @@ use crate::{
     group::OFFSETS_TOPIC,
     metadata::image::MetadataImage,
     transaction::{
-        Asker, EPOCH_BUMP, Effect, Producer, Shard, TransactionState, add_partitions::Add, end::End,
+        EPOCH_BUMP, Effect, Producer, Requester, Shard, TransactionState, add_partitions::Add, end::End,
         init_producer_id::Init,
     },
 };
@@ -35,7 +35,7 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// The first versions that support `PRODUCER_FENCED`. Older clients get `INVALID_PRODUCER_EPOCH`.
 const FENCED_SINCE: i16 = 2;
-const FENCED_SINCE_OF_INIT: i16 = 4;
+const INIT_FENCED_SINCE: i16 = 4;
 /// The first EndTxn version that bumps the producer epoch after each transaction (KIP-890).
 const EPOCH_BUMP_SINCE: i16 = 5;
 
@@ -46,9 +46,9 @@ impl Coordinator for Shard {
 
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Effect) {
         match effect {
-            Effect::Answer(Asker::Nobody, _) => {}
-            Effect::Answer(Asker::Client(reply), result) => broker.answer_transaction(ctx, &reply, result),
-            Effect::Answer(Asker::Gathered { gather, transaction }, result) => {
+            Effect::Answer(Requester::Nobody, _) => {}
+            Effect::Answer(Requester::Client(reply), result) => broker.respond_transaction(ctx, &reply, result),
+            Effect::Answer(Requester::Gathered { gather, transaction }, result) => {
                 broker.partitions_added(ctx, gather, transaction, result.map(|_| ()));
             }
             Effect::Mark(markers) => broker.markers.send(markers),
@@ -57,32 +57,32 @@ impl Coordinator for Shard {
 }
 
 impl Broker {
-    fn answer_transaction(&mut self, ctx: &mut Ctx, reply: &Reply, result: Result<Producer, ErrorCode>) {
-        let known_since = if reply.api_key == ApiKey::InitProducerId { FENCED_SINCE_OF_INIT } else { FENCED_SINCE };
-        let result = result.map_err(|error| older_fence(error, reply.version < known_since));
+    fn respond_transaction(&mut self, ctx: &mut Ctx, reply: &Reply, result: Result<Producer, ErrorCode>) {
+        let known_since = if reply.api_key == ApiKey::InitProducerId { INIT_FENCED_SINCE } else { FENCED_SINCE };
+        let result = result.map_err(|error| downgrade_fenced_error(error, reply.version < known_since));
         let Producer { id: producer_id, epoch: producer_epoch } = result.unwrap_or(Producer::NONE);
         let error_code = result.err().unwrap_or(ErrorCode::None).code();
         match reply.api_key {
-            ApiKey::InitProducerId => self.answer_producer_id(ctx, reply, result),
+            ApiKey::InitProducerId => self.respond_init_producer_id(ctx, reply, result),
             ApiKey::AddOffsetsToTxn => {
                 let response = AddOffsetsToTxnResponse { error_code, ..Default::default() };
-                self.conns.answer::<AddOffsetsToTxnRequest>(ctx, reply, &response);
+                self.conns.respond::<AddOffsetsToTxnRequest>(ctx, reply, &response);
             }
             _ => {
                 let response = EndTxnResponse { error_code, producer_id, producer_epoch, ..Default::default() };
-                self.conns.answer::<EndTxnRequest>(ctx, reply, &response);
+                self.conns.respond::<EndTxnRequest>(ctx, reply, &response);
             }
         }
     }
 
     pub(super) fn init_transactions(&mut self, ctx: &mut Ctx, reply: Reply, init: Init) {
         let Self { transactions, image, producer_ids, .. } = self;
-        transactions.init(ctx, image, Asker::Client(reply), init, &mut || producer_ids.take());
+        transactions.init(ctx, image, Requester::Client(reply), init, &mut || producer_ids.take());
         self.drive_producer_ids(ctx);
     }
 }
 
-pub(super) fn older_fence(error: ErrorCode, is_old: bool) -> ErrorCode {
+pub(super) fn downgrade_fenced_error(error: ErrorCode, is_old: bool) -> ErrorCode {
     if is_old && error == ErrorCode::ProducerFenced { ErrorCode::InvalidProducerEpoch } else { error }
 }
 
@@ -95,10 +95,10 @@ impl Api for EndTxnRequest {
             transactional_id: self.transactional_id,
         };
         if end.transactional_id.is_empty() {
-            return broker.answer_transaction(ctx, &reply, Err(ErrorCode::InvalidRequest));
+            return broker.respond_transaction(ctx, &reply, Err(ErrorCode::InvalidRequest));
         }
         let Broker { transactions, image, producer_ids, .. } = broker;
-        transactions.end(ctx, image, Asker::Client(reply), end, &mut || producer_ids.take());
+        transactions.end(ctx, image, Requester::Client(reply), end, &mut || producer_ids.take());
         broker.drive_producer_ids(ctx);
     }
 }
@@ -127,7 +127,7 @@ impl Api for AddOffsetsToTxnRequest {
             None
         };
         if let Some(error) = refused {
-            return broker.answer_transaction(ctx, &reply, Err(error));
+            return broker.respond_transaction(ctx, &reply, Err(error));
         }
         let partition = broker.groups.partition_for(&broker.image, &self.group_id);
         let add = Add {
@@ -136,7 +136,7 @@ impl Api for AddOffsetsToTxnRequest {
             partitions: BTreeSet::from([TopicPartition::new(OFFSETS_TOPIC, partition)]),
             transaction_version: 0,
         };
-        broker.transactions.add_partitions(ctx, &broker.image, Asker::Client(reply), add);
+        broker.transactions.add_partitions(ctx, &broker.image, Requester::Client(reply), add);
     }
 }
 
@@ -164,7 +164,7 @@ impl Api for DescribeTransactionsRequest {
         };
         let transaction_states = self.transactional_ids.into_iter().map(describe).collect();
         let response = DescribeTransactionsResponse { transaction_states, ..Default::default() };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }
 
@@ -189,6 +189,6 @@ impl Api for ListTransactionsRequest {
                 ..Default::default()
             },
         };
-        broker.conns.answer::<Self>(ctx, &reply, &response);
+        broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     Broker,
-    broker_channel::{Answer, BrokerChannel},
+    broker_channel::{BrokerChannel, BrokerResponse},
 };
 use crate::transaction::Markers;
 use lab_common::bug;
@@ -28,7 +28,7 @@ const REQUEST_VERSION: i16 = 2;
 
 #[derive(Clone, Debug)]
 pub struct MarkerChannel {
-    channel: BrokerChannel<Addressed>,
+    channel: BrokerChannel<LeaderMarkers>,
     /// Markers whose partition leaders have yet to be looked up.
     unaddressed: Vec<Markers>,
     /// Markers to retry at `retry_at`.
@@ -38,7 +38,7 @@ pub struct MarkerChannel {
 
 /// Markers for the partitions that one broker leads.
 #[derive(Clone, Debug)]
-struct Addressed {
+struct LeaderMarkers {
     markers: Markers,
     coordinator_epoch: i32,
 }
@@ -63,7 +63,7 @@ impl MarkerChannel {
         self.channel.deadline().into_iter().chain(retry).min()
     }
 
-    fn put_off(&mut self, now: Time, markers: Markers) {
+    fn retry_later(&mut self, now: Time, markers: Markers) {
         if self.later.is_empty() {
             self.retry_at = now.plus_ms(RETRY_MS);
         }
@@ -82,18 +82,18 @@ impl Broker {
         }
         let mut learned = false;
         for markers in std::mem::take(&mut self.markers.unaddressed) {
-            learned |= self.address(ctx, markers);
+            learned |= self.route_markers(ctx, markers);
         }
         self.markers.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
-        for answer in self.markers.channel.take_answers() {
-            learned |= self.leader_marked(ctx, answer);
+        for answer in self.markers.channel.take_responses() {
+            learned |= self.handle_markers_response(ctx, answer);
         }
         learned
     }
 
     /// Queues markers by partition leader. A deleted partition needs no marker and counts as completed. Returns whether
     /// there was one.
-    fn address(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
+    fn route_markers(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
         let Some(coordinator_epoch) = self.transactions.epoch(&self.image, &markers.transactional_id) else {
             return false;
         };
@@ -112,20 +112,20 @@ impl Broker {
         for (leader, partitions) in by_leader {
             let markers = Markers { partitions, ..markers.clone() };
             match leader {
-                Some(leader) => self.markers.channel.ask(leader, Addressed { markers, coordinator_epoch }),
-                None => self.markers.put_off(ctx.now.mono, markers),
+                Some(leader) => self.markers.channel.enqueue(leader, LeaderMarkers { markers, coordinator_epoch }),
+                None => self.markers.retry_later(ctx.now.mono, markers),
             }
         }
         if !gone.is_empty() {
-            self.transactions.marked(ctx, &self.image, &markers, &gone);
+            self.transactions.handle_markers_written(ctx, &self.image, &markers, &gone);
         }
         !gone.is_empty()
     }
 
-    fn leader_marked(&mut self, ctx: &mut Ctx, answer: Answer<Addressed>) -> bool {
+    fn handle_markers_response(&mut self, ctx: &mut Ctx, answer: BrokerResponse<LeaderMarkers>) -> bool {
         let errors = answer.read::<WriteTxnMarkersRequest>().map(errors).unwrap_or_default();
         let mut learned = false;
-        for Addressed { markers, .. } in answer.items {
+        for LeaderMarkers { markers, .. } in answer.items {
             let (mut known, mut again) = (BTreeSet::new(), BTreeSet::new());
             let mut is_over = false;
             for partition in &markers.partitions {
@@ -143,19 +143,19 @@ impl Broker {
                 };
             }
             if !known.is_empty() {
-                self.transactions.marked(ctx, &self.image, &markers, &known);
+                self.transactions.handle_markers_written(ctx, &self.image, &markers, &known);
                 learned = true;
             }
             if !again.is_empty() && !is_over {
-                self.markers.put_off(ctx.now.mono, Markers { partitions: again, ..markers });
+                self.markers.retry_later(ctx.now.mono, Markers { partitions: again, ..markers });
             }
         }
         learned
     }
 }
 
-fn request(all: &[Addressed]) -> WriteTxnMarkersRequest {
-    let marker = |Addressed { markers, coordinator_epoch }: &Addressed| {
+fn request(all: &[LeaderMarkers]) -> WriteTxnMarkersRequest {
+    let marker = |LeaderMarkers { markers, coordinator_epoch }: &LeaderMarkers| {
         let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
         for partition in &markers.partitions {
             topics.entry(&partition.topic).or_default().push(partition.partition);

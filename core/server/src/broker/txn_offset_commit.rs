@@ -3,7 +3,7 @@
 use super::{
     Broker,
     api::{Api, Guarded},
-    verification::{Supports, Verification, Verified},
+    verification::{PendingWrite, SupportedOperation, Verification},
 };
 use crate::{group::OFFSETS_TOPIC, metadata::image::MetadataImage, replica::PartitionKey, transaction::Producer};
 use lab_common::id::TopicPartition;
@@ -22,16 +22,16 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 
 impl Api for TxnOffsetCommitRequest {
     fn handle(mut self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        name_topics_once(&mut self, &broker.image);
+        normalize_topics(&mut self, &broker.image);
         let response = broker.check_offsets(&reply, &self);
         let is_refused = |topic: &TxnOffsetCommitResponseTopic| topic.partitions.iter().all(|p| p.error_code != 0);
         if response.topics.iter().all(is_refused) {
-            return broker.conns.answer::<Self>(ctx, &reply, &response);
+            return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         let supports = match reply.version {
-            ..=3 => Supports::Neither,
-            4 => Supports::AbortableErrors,
-            _ => Supports::ImplicitPartitions,
+            ..=3 => SupportedOperation::Neither,
+            4 => SupportedOperation::AbortableErrors,
+            _ => SupportedOperation::ImplicitPartitions,
         };
         let producer = Producer { id: self.producer_id, epoch: self.producer_epoch };
         match broker.verify_offsets(&self.group_id, producer, supports) {
@@ -43,7 +43,7 @@ impl Api for TxnOffsetCommitRequest {
                     producer,
                     supports,
                     partitions: vec![partition],
-                    then: Verified::OffsetCommit(reply, Box::new(self), guard),
+                    then: PendingWrite::OffsetCommit(reply, Box::new(self), guard),
                 };
                 broker.verify(ctx, verification);
             }
@@ -57,14 +57,14 @@ impl Guarded for TxnOffsetCommitRequest {
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> TxnOffsetCommitResponse {
-        answer(self, |_, _| error)
+        build_response(self, |_, _| error)
     }
 }
 
 /// Normalizes the topics as Kafka's response does (`KafkaApis.handleTxnOffsetCommitRequest`). A topic without
 /// partitions is kept only if it is unknown. If any topic or partition is unknown, repeated topics are merged and
 /// unknown partitions come first.
-fn name_topics_once(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
+fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
     request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
     let is_there = |topic: &TxnOffsetCommitRequestTopic| {
         let known = image.topic(&topic.name);
@@ -87,7 +87,7 @@ fn name_topics_once(request: &mut TxnOffsetCommitRequest, image: &MetadataImage)
     request.topics = topics;
 }
 
-fn answer(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) -> ErrorCode) -> TxnOffsetCommitResponse {
+fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) -> ErrorCode) -> TxnOffsetCommitResponse {
     let topics = request.topics.iter().map(|topic| {
         let partition = |partition_index| TxnOffsetCommitResponsePartition {
             partition_index,
@@ -106,11 +106,12 @@ impl Broker {
         &mut self,
         group_id: &str,
         producer: Producer,
-        supports: Supports,
+        supports: SupportedOperation,
     ) -> Result<Option<(u64, TopicPartition)>, ErrorCode> {
         let partition = self.groups.partition_for(&self.image, group_id);
         let is_coordinator = self.groups.runtime.active(partition).is_ok();
-        let Some(topic_id) = self.image.topic_id(OFFSETS_TOPIC).filter(|_| is_coordinator && self.asks(supports))
+        let Some(topic_id) =
+            self.image.topic_id(OFFSETS_TOPIC).filter(|_| is_coordinator && self.requires_verification(supports))
         else {
             return Ok(None);
         };
@@ -119,13 +120,13 @@ impl Broker {
             return Err(ErrorCode::InvalidProducerEpoch);
         }
         let first = (producer.id, producer.epoch, NO_SEQUENCE);
-        Ok(self.replicas.verify_transaction(key, first, supports == Supports::ImplicitPartitions))
+        Ok(self.replicas.verify_transaction(key, first, supports == SupportedOperation::ImplicitPartitions))
     }
 
     fn check_offsets(&self, reply: &Reply, request: &TxnOffsetCommitRequest) -> TxnOffsetCommitResponse {
         let group = Resource::Group(&request.group_id);
         let of_all = (!self.may(reply, group)).then(|| group.denied());
-        answer(request, |topic, partition| match of_all {
+        build_response(request, |topic, partition| match of_all {
             Some(error) => error,
             None if !self.may(reply, Resource::Topic(topic)) => ErrorCode::TopicAuthorizationFailed,
             None if self.image.topic(topic).is_some_and(|topic| topic.partitions.contains_key(&partition)) => {
@@ -159,7 +160,7 @@ impl Broker {
                 let fine =
                     response.topics.iter_mut().flat_map(|topic| &mut topic.partitions).filter(|p| p.error_code == 0);
                 fine.for_each(|partition| partition.error_code = error.code());
-                self.conns.answer::<TxnOffsetCommitRequest>(ctx, &reply, &response);
+                self.conns.respond::<TxnOffsetCommitRequest>(ctx, &reply, &response);
             }
         }
     }

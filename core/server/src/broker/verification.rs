@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::{
     Broker,
-    broker_channel::{Answer, BrokerChannel},
+    broker_channel::{BrokerChannel, BrokerResponse},
 };
 use crate::{
     coordinator::placement,
@@ -28,7 +28,7 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Input, Time},
 };
-use lab_storage::log::refusal::Refusal;
+use lab_storage::log::rejection::Rejection;
 
 const REQUEST_VERSION: i16 = 5;
 /// The backoff before verifying a Produce request again while the previous transaction is still completing. The client
@@ -38,7 +38,7 @@ const RETRIES: u32 = 5;
 
 /// The transaction features that the client's request version supports (`TransactionSupportedOperation`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Supports {
+pub enum SupportedOperation {
     Neither,
     /// The client understands `TRANSACTION_ABORTABLE`.
     AbortableErrors,
@@ -48,7 +48,7 @@ pub enum Supports {
 
 /// The request to resume when the coordinator responds.
 #[derive(Clone, Debug)]
-pub enum Verified {
+pub enum PendingWrite {
     /// A Produce request and its retry count.
     Produce(ProducePlan, u32),
     /// A TxnOffsetCommit request and its verification guard.
@@ -59,9 +59,9 @@ pub enum Verified {
 pub struct Verification {
     pub transactional_id: String,
     pub producer: Producer,
-    pub supports: Supports,
+    pub supports: SupportedOperation,
     pub partitions: Vec<TopicPartition>,
-    pub then: Verified,
+    pub then: PendingWrite,
 }
 
 #[derive(Clone, Debug)]
@@ -91,14 +91,14 @@ type Errors = BTreeMap<TopicPartition, ErrorCode>;
 impl Broker {
     /// Verifies the partitions that this request is the transaction's first to write to, then appends the request.
     pub(super) fn verify_produce(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, retries: u32) {
-        let Some(transactional_id) = plan.transactional_id.clone() else { return self.store(ctx, plan) };
+        let Some(transactional_id) = plan.transactional_id.clone() else { return self.append_records(ctx, plan) };
         let supports = match plan.version {
-            ..=10 => Supports::Neither,
-            11 => Supports::AbortableErrors,
-            _ => Supports::ImplicitPartitions,
+            ..=10 => SupportedOperation::Neither,
+            11 => SupportedOperation::AbortableErrors,
+            _ => SupportedOperation::ImplicitPartitions,
         };
-        if !self.asks(supports) {
-            return self.store(ctx, plan);
+        if !self.requires_verification(supports) {
+            return self.append_records(ctx, plan);
         }
         let (mut partitions, mut producer) = (Vec::new(), None);
         for planned in plan.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
@@ -108,10 +108,10 @@ impl Broker {
                 continue;
             }
             if self.replicas.is_stale_producer_epoch(key, header.producer_id, header.producer_epoch) {
-                planned.batch = Err(refusal(ErrorCode::InvalidProducerEpoch, supports));
+                planned.batch = Err(produce_error(ErrorCode::InvalidProducerEpoch, supports));
                 continue;
             }
-            let epoch_bump = supports == Supports::ImplicitPartitions;
+            let epoch_bump = supports == SupportedOperation::ImplicitPartitions;
             let first = (header.producer_id, header.producer_epoch, header.base_sequence);
             if let Some((guard, partition)) = self.replicas.verify_transaction(key, first, epoch_bump) {
                 batch.guard = Some(guard);
@@ -119,15 +119,15 @@ impl Broker {
                 producer = Some(Producer { id: header.producer_id, epoch: header.producer_epoch });
             }
         }
-        let Some(producer) = producer else { return self.store(ctx, plan) };
-        let then = Verified::Produce(plan, retries);
+        let Some(producer) = producer else { return self.append_records(ctx, plan) };
+        let then = PendingWrite::Produce(plan, retries);
         self.verify(ctx, Verification { transactional_id, producer, supports, partitions, then });
     }
 
     /// Whether verification is required. Clients that rely on the broker to add partitions need it regardless of the
     /// config.
-    pub(super) fn asks(&self, supports: Supports) -> bool {
-        supports == Supports::ImplicitPartitions || self.image.verifies_transactions(&self.config)
+    pub(super) fn requires_verification(&self, supports: SupportedOperation) -> bool {
+        supports == SupportedOperation::ImplicitPartitions || self.image.verifies_transactions(&self.config)
     }
 
     pub(super) fn verify(&mut self, ctx: &mut Ctx, verification: Verification) {
@@ -137,8 +137,8 @@ impl Broker {
             topic.partitions.get(&partition)?.leader()
         });
         match coordinator {
-            Some(coordinator) => self.verifier.channel.ask(coordinator, verification),
-            None => self.verified(ctx, verification, |_| ErrorCode::CoordinatorNotAvailable),
+            Some(coordinator) => self.verifier.channel.enqueue(coordinator, verification),
+            None => self.complete_verification(ctx, verification, |_| ErrorCode::CoordinatorNotAvailable),
         }
     }
 
@@ -156,13 +156,13 @@ impl Broker {
             }
         }
         self.verifier.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
-        for answer in self.verifier.channel.take_answers() {
+        for answer in self.verifier.channel.take_responses() {
             let errors = read(&answer);
             let newest = newest(&answer.items);
             for verification in answer.items {
                 let is_old = verification.producer.epoch < newest[&verification.transactional_id].epoch;
                 let id = verification.transactional_id.clone();
-                self.verified(ctx, verification, |partition| match &errors {
+                self.complete_verification(ctx, verification, |partition| match &errors {
                     Err(error) => *error,
                     Ok(_) if is_old => ErrorCode::ProducerFenced,
                     Ok(errors) => errors.get(&id).and_then(|of| of.get(partition)).copied().unwrap_or(ErrorCode::None),
@@ -171,7 +171,12 @@ impl Broker {
         }
     }
 
-    fn verified(&mut self, ctx: &mut Ctx, verification: Verification, error: impl Fn(&TopicPartition) -> ErrorCode) {
+    fn complete_verification(
+        &mut self,
+        ctx: &mut Ctx,
+        verification: Verification,
+        error: impl Fn(&TopicPartition) -> ErrorCode,
+    ) {
         let errors = verification.partitions.iter().map(|partition| (partition.clone(), error(partition)));
         let errors: Errors = errors.filter(|(_, error)| *error != ErrorCode::None).collect();
         let supports = verification.supports;
@@ -179,27 +184,35 @@ impl Broker {
         let errors = errors.into_iter().map(|(partition, error)| {
             let error = match error {
                 ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
-                ErrorCode::TransactionAbortable if supports == Supports::Neither => ErrorCode::InvalidTxnState,
+                ErrorCode::TransactionAbortable if supports == SupportedOperation::Neither => {
+                    ErrorCode::InvalidTxnState
+                }
                 error => error,
             };
             (partition, error)
         });
         let errors: Errors = errors.collect();
         match verification.then {
-            Verified::Produce(plan, retries)
-                if is_ending && supports == Supports::ImplicitPartitions && retries < RETRIES =>
+            PendingWrite::Produce(plan, retries)
+                if is_ending && supports == SupportedOperation::ImplicitPartitions && retries < RETRIES =>
             {
                 self.verifier.later.push((ctx.now.mono.plus_ms(RETRY_MS), plan, retries + 1));
             }
-            Verified::Produce(plan, _) => self.produce_verified(ctx, plan, &errors, supports),
-            Verified::OffsetCommit(reply, request, guard) => {
+            PendingWrite::Produce(plan, _) => self.produce_verified(ctx, plan, &errors, supports),
+            PendingWrite::OffsetCommit(reply, request, guard) => {
                 let verified = errors.into_values().next().map_or(Ok(guard), Err);
                 self.offset_commit_verified(ctx, reply, &request, verified);
             }
         }
     }
 
-    fn produce_verified(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, errors: &Errors, supports: Supports) {
+    fn produce_verified(
+        &mut self,
+        ctx: &mut Ctx,
+        mut plan: ProducePlan,
+        errors: &Errors,
+        supports: SupportedOperation,
+    ) {
         ctx.out.because(plan.reply.cause);
         for planned in plan.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             let name =
@@ -209,19 +222,19 @@ impl Broker {
                 && !bug!(UnverifiedAppend)
                 && let Some(&error) = errors.get(&partition)
             {
-                planned.batch = Err(refusal(error, supports));
+                planned.batch = Err(produce_error(error, supports));
             }
         }
-        self.store(ctx, plan);
+        self.append_records(ctx, plan);
     }
 }
 
 /// Maps errors that older clients would not retry to one that they do (`ReplicaManager.handleProduceAppend`).
-fn refusal(error: ErrorCode, supports: Supports) -> Refusal {
+fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
     match error {
-        ErrorCode::InvalidTxnState => Refusal::new(error, "Partition was not added to the transaction"),
-        ErrorCode::ConcurrentTransactions if supports == Supports::ImplicitPartitions => {
-            Refusal::new(error, error.message())
+        ErrorCode::InvalidTxnState => Rejection::new(error, "Partition was not added to the transaction"),
+        ErrorCode::ConcurrentTransactions if supports == SupportedOperation::ImplicitPartitions => {
+            Rejection::new(error, error.message())
         }
         ErrorCode::ConcurrentTransactions
         | ErrorCode::NetworkException
@@ -232,9 +245,9 @@ fn refusal(error: ErrorCode, supports: Supports) -> Refusal {
                 "Unable to verify the partition has been added to the transaction. Underlying error: {}",
                 error.name()
             );
-            Refusal::new(ErrorCode::NotEnoughReplicas, why)
+            Rejection::new(ErrorCode::NotEnoughReplicas, why)
         }
-        error => Refusal::new(error, error.message()),
+        error => Rejection::new(error, error.message()),
     }
 }
 
@@ -257,7 +270,7 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
         let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
         let mut verify_only = true;
         for item in of_it {
-            verify_only &= item.supports != Supports::ImplicitPartitions;
+            verify_only &= item.supports != SupportedOperation::ImplicitPartitions;
             for TopicPartition { topic, partition } in &item.partitions {
                 let partitions = topics.entry(topic).or_default();
                 if !partitions.contains(partition) {
@@ -279,7 +292,7 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
 }
 
 /// Returns the partition errors by transactional ID, or the top-level error.
-fn read(answer: &Answer<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
+fn read(answer: &BrokerResponse<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
     let response = answer.read::<AddPartitionsToTxnRequest>().ok_or(ErrorCode::NetworkException)?;
     match ErrorCode::from_code(response.error_code) {
         ErrorCode::None => {}

@@ -12,7 +12,7 @@ impl Broker {
             transactions: self.transactions.views(),
             replicas: self.replicas.partitions().map(|p| p.view(disk, now.mono)).collect(),
             clients: self.client_views(),
-            parked: self.parked(),
+            parked: self.delayed_requests(),
             ..self.bare_view()
         }
     }
@@ -40,7 +40,7 @@ impl Broker {
         }
     }
 
-    fn parked(&self) -> Vec<String> {
+    fn delayed_requests(&self) -> Vec<String> {
         let who = |client: &Option<String>| client.clone().unwrap_or_else(|| "a client".into());
         let produces = self.replicas.purgatory().produces().map(|p| {
             let until: Vec<String> = p.waiting.iter().map(|w| format!("{} HW {}", w.name, w.required_offset)).collect();

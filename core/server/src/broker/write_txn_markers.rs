@@ -11,7 +11,7 @@ use crate::{
     group::{MarkerPart, OFFSETS_TOPIC},
     replica::{
         PartitionKey,
-        produce::{ACKS_ALL, PlannedAppend, PlannedBatch, PlannedTopic, ProducePlan, Produced},
+        produce::{ACKS_ALL, PlannedAppend, PlannedBatch, PlannedTopic, ProduceOutcome, ProducePlan},
     },
 };
 use lab_common::id::{ConnId, TopicPartition};
@@ -35,7 +35,7 @@ const TV_UNKNOWN: i8 = -1;
 
 /// A request that is waiting for its markers to reach all in-sync replicas.
 #[derive(Clone, Debug)]
-pub struct Marking {
+pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
     /// The indexes in `parts` of the markers passed to the replica manager, in order.
@@ -63,7 +63,7 @@ impl Api for WriteTxnMarkersRequest {
         if self.markers.iter().any(is_impossible) {
             // Kafka cannot build such a batch (`MemoryRecordsBuilder.setProducerState`), which fails the whole request.
             let response = self.refuse(reply.version, ErrorCode::UnknownServerError);
-            return broker.conns.answer::<Self>(ctx, &reply, &response);
+            return broker.conns.respond::<Self>(ctx, &reply, &response);
         }
         let conn = reply.conn;
         let mut parts = Vec::new();
@@ -95,16 +95,16 @@ impl Api for WriteTxnMarkersRequest {
                 }
             }
         }
-        broker.marking.insert(conn, Marking { reply: reply.clone(), parts, produced });
+        broker.marking.insert(conn, PendingMarkers { reply: reply.clone(), parts, produced });
         for (partition, end, part) in of_groups {
             broker.groups.complete_transaction(ctx, &broker.image, partition, end, part);
         }
         if topics.is_empty() {
-            return broker.maybe_answer_marking(ctx, conn);
+            return broker.maybe_complete_markers(ctx, conn);
         }
         let timeout_ms = broker.config.request_timeout_ms;
         let plan = ProducePlan { reply, acks: ACKS_ALL, timeout_ms, version: 0, topics, transactional_id: None };
-        if let Produced::Answered(reply, response) = broker.replicas.produce(ctx, &broker.image, plan) {
+        if let ProduceOutcome::Answered(reply, response) = broker.replicas.produce(ctx, &broker.image, plan) {
             broker.markers_written(ctx, reply.conn, &response);
         }
     }
@@ -148,12 +148,12 @@ impl Broker {
         for (&place, error) in marking.produced.iter().zip(errors) {
             marking.parts[place].error = Some(ErrorCode::from_code(error));
         }
-        self.maybe_answer_marking(ctx, conn);
+        self.maybe_complete_markers(ctx, conn);
     }
 
     /// Records the group coordinator's result for a marker. Coordinator errors become NOT_LEADER_OR_FOLLOWER, because
     /// the transaction coordinator knows only about partition leaders.
-    pub(super) fn group_marked(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
+    pub(super) fn group_marker_written(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,
             Err(
@@ -164,15 +164,15 @@ impl Broker {
         if let Some(known) = self.marking.get_mut(&part.conn).and_then(|marking| marking.parts.get_mut(part.part)) {
             known.error = Some(error);
         }
-        self.maybe_answer_marking(ctx, part.conn);
+        self.maybe_complete_markers(ctx, part.conn);
     }
 
-    fn maybe_answer_marking(&mut self, ctx: &mut Ctx, conn: ConnId) {
-        let is_done = |marking: &Marking| marking.parts.iter().all(|part| part.error.is_some());
+    fn maybe_complete_markers(&mut self, ctx: &mut Ctx, conn: ConnId) {
+        let is_done = |marking: &PendingMarkers| marking.parts.iter().all(|part| part.error.is_some());
         if self.marking.get(&conn).is_some_and(is_done)
-            && let Some(Marking { reply, parts, .. }) = self.marking.remove(&conn)
+            && let Some(PendingMarkers { reply, parts, .. }) = self.marking.remove(&conn)
         {
-            self.conns.answer::<WriteTxnMarkersRequest>(ctx, &reply, &response(parts));
+            self.conns.respond::<WriteTxnMarkersRequest>(ctx, &reply, &response(parts));
         }
     }
 }

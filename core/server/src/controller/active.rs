@@ -9,7 +9,7 @@ use super::{
     election, features,
     heartbeat::{self, Sessions},
     index::Index,
-    write::{Batch, MAX_RECORDS, Silence},
+    write::{Batch, MAX_RECORDS, SessionExpiry},
 };
 use crate::{metadata::image::MetadataImage, raft::NotLeader};
 use lab_common::bug;
@@ -32,13 +32,13 @@ pub(super) struct Active {
     pub(super) index: Index,
     pub(super) sessions: Sessions,
     /// Deferred responses, in offset order.
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<DeferredResponse>,
     timers: Timers,
 }
 
 /// A response that must not be sent until the high watermark has passed `offset`.
 #[derive(Clone, Debug)]
-struct Waiting {
+struct DeferredResponse {
     offset: i64,
     to: Reply,
     answer: Vec<Part>,
@@ -119,7 +119,7 @@ impl Controller {
     pub(super) fn resign(&mut self, ctx: &mut Ctx<'_>) {
         let Some(active) = self.active.take() else { return };
         for waiting in active.waiting {
-            self.conns.answer_now(ctx, &waiting.to, waiting.not_controller);
+            self.conns.respond_now(ctx, &waiting.to, waiting.not_controller);
         }
     }
 
@@ -128,38 +128,38 @@ impl Controller {
         let acls = self.config.acls.as_deref();
         let may = |resource: &Resource<'_>| authorize::may(acls, &to.principal, R::KEY, *resource);
         if let Some(resource) = request.needs().filter(|resource| !may(resource)) {
-            return self.conns.answer_now(ctx, &to, to.frame::<R>(&request.refuse(resource.denied())));
+            return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(resource.denied())));
         }
         let refused = |error| to.frame_not_controller::<R>(&request.refuse(error));
         // The deadline has already passed when the event is enqueued (`KafkaEventQueue`).
         if self.active.is_some() && request.timeout_ms() <= 0 {
-            return self.conns.answer_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::RequestTimedOut)));
+            return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::RequestTimedOut)));
         }
         let decide = |state: &mut State<'_>| request.decide(to.version, state);
         let Some(Decision { batch, response }) = self.decide(ctx, Some((&to.principal, R::KEY)), decide) else {
-            self.conns.answer_now(ctx, &to, refused(ErrorCode::NotController));
+            self.conns.respond_now(ctx, &to, refused(ErrorCode::NotController));
             return;
         };
-        for event in self.loggers.take_news() {
+        for event in self.loggers.take_events() {
             ctx.out.note(|| event);
         }
         if R::OF_USERS && batch.len() > MAX_RECORDS {
-            self.conns.answer_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::PolicyViolation)));
+            self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::PolicyViolation)));
             return;
         }
         if self.write(ctx, batch).is_err() {
-            self.conns.answer_now(ctx, &to, refused(ErrorCode::NotController));
+            self.conns.respond_now(ctx, &to, refused(ErrorCode::NotController));
             return;
         }
         let answer = to.frame::<R>(&response);
         let active = self.active.as_mut().expect("only the active controller makes decisions");
         let offset = active.image.offset();
         if offset <= self.committed.offset() || bug!(AnswerBeforeCommit) {
-            self.conns.answer_now(ctx, &to, answer);
+            self.conns.respond_now(ctx, &to, answer);
             return;
         }
         let not_controller = refused(ErrorCode::NotController);
-        active.waiting.push_back(Waiting { offset, to, answer, not_controller });
+        active.waiting.push_back(DeferredResponse { offset, to, answer, not_controller });
     }
 
     /// Runs `decide` on the active state. Returns `None` if this is not the active controller.
@@ -202,13 +202,13 @@ impl Controller {
     }
 
     /// Sends the deferred responses whose records are now committed.
-    pub(super) fn answer_committed(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_committed_responses(&mut self, ctx: &mut Ctx<'_>) {
         let committed = self.committed.offset();
         while let Some(active) = &mut self.active
             && active.waiting.front().is_some_and(|w| w.offset <= committed)
         {
             let waiting = active.waiting.pop_front().expect("the queue is not empty");
-            self.conns.answer_now(ctx, &waiting.to, waiting.answer);
+            self.conns.respond_now(ctx, &waiting.to, waiting.answer);
         }
     }
 
@@ -258,7 +258,7 @@ impl Controller {
                 fenced = state.sessions.find_stale(state.image, state.now, session_ms);
                 if let Some((id, silent_ms)) = fenced {
                     let cause = state.sessions.get(id).and_then(|s| s.cause);
-                    batch.silence = Some(Silence { silent_ms, cause });
+                    batch.silence = Some(SessionExpiry { silent_ms, cause });
                     let broker = state.image.broker(id).expect("stale brokers are registered");
                     heartbeat::fence(broker, state, batch, &format!("sent no heartbeat for {silent_ms} ms"));
                 }

@@ -5,7 +5,7 @@
 use super::{
     api::{Command, Decision, State},
     election::{self, PartitionChange},
-    write::{Batch, Why},
+    write::{Batch, ChangeReason},
 };
 use crate::metadata::{
     image::TopicImage,
@@ -20,7 +20,7 @@ use lab_protocol::wire::{
     },
     error::ErrorCode,
 };
-use lab_runtime::trace::Occasion;
+use lab_runtime::trace::ElectionTrigger;
 
 impl Command for AlterPartitionRequest {
     const OF_USERS: bool = false;
@@ -75,8 +75,8 @@ fn alter(
     if let Some((record, how)) = change.build() {
         let led_by_another = record.leader != NO_LEADER_CHANGE && record.leader != broker.0;
         after.change(&record);
-        let elected = how.elected(Occasion::IsrAltered);
-        batch.push_because(record, Why { text: why(broker, partition, &after), elected });
+        let elected = how.elected(ElectionTrigger::IsrAltered);
+        batch.push_because(record, ChangeReason { text: describe_isr_change(broker, partition, &after), elected });
         if led_by_another {
             return Err(ErrorCode::NewLeaderElected);
         }
@@ -144,7 +144,7 @@ fn check(
     if asked.iter().all(eligible) { Ok(()) } else { Err(ErrorCode::IneligibleReplica) }
 }
 
-fn why(leader: NodeId, before: &PartitionRegistration, after: &PartitionRegistration) -> String {
+fn describe_isr_change(leader: NodeId, before: &PartitionRegistration, after: &PartitionRegistration) -> String {
     let list = |ids: Vec<&NodeId>| ids.iter().map(|id| id.to_string()).collect::<Vec<_>>().join(", ");
     let out: Vec<_> = before.isr.iter().filter(|id| !after.isr.contains(id)).collect();
     let joined: Vec<_> = after.isr.iter().filter(|id| !before.isr.contains(id)).collect();

@@ -3,7 +3,7 @@
 //! change, the controller checks whether all target replicas are in sync (`election`).
 
 use super::{
-    api::{ApiError, Command, Decision, State, error, said_with},
+    api::{ApiError, Command, Decision, State, error, top_level_message},
     election::{Election, PartitionChange},
     partitions::check_assignment,
     reassignment::{Reassignment, target_factor},
@@ -21,7 +21,7 @@ use lab_protocol::wire::{
     },
     error::ErrorCode,
 };
-use lab_runtime::trace::Occasion;
+use lab_runtime::trace::ElectionTrigger;
 
 impl Command for AlterPartitionReassignmentsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
@@ -33,7 +33,7 @@ impl Command for AlterPartitionReassignmentsRequest {
         }
         let mut batch = Batch::default();
         let allow_factor_change = self.allow_replication_factor_change;
-        let responses = answers(self, |topic, partition| {
+        let responses = topic_responses(self, |topic, partition| {
             let changed = alter(topic, partition, allow_factor_change, state, &mut batch);
             changed.err().unwrap_or((ErrorCode::None, None))
         });
@@ -49,15 +49,15 @@ impl Command for AlterPartitionReassignmentsRequest {
     fn refuse(&self, error: ErrorCode) -> AlterPartitionReassignmentsResponse {
         AlterPartitionReassignmentsResponse {
             error_code: error.code(),
-            error_message: said_with(error),
-            responses: answers(self, |_, _| (error, said_with(error))),
+            error_message: top_level_message(error),
+            responses: topic_responses(self, |_, _| (error, top_level_message(error))),
             ..Default::default()
         }
     }
 }
 
 /// Builds a response entry for each partition, in request order.
-fn answers(
+fn topic_responses(
     request: &AlterPartitionReassignmentsRequest,
     mut answer: impl FnMut(&ReassignableTopic, &ReassignablePartition) -> ApiError,
 ) -> Vec<ReassignableTopicResponse> {
@@ -98,7 +98,7 @@ fn alter(
         }
     };
     if let Some((record, how)) = change.build() {
-        batch.push_because(record, how.because(Occasion::Reassigned, &why));
+        batch.push_because(record, how.because(ElectionTrigger::Reassigned, &why));
     }
     Ok(())
 }

@@ -82,18 +82,18 @@ pub(super) fn error<T>(code: ErrorCode, message: impl Into<String>) -> Result<T,
 
 /// The message for a request-level error. Only an authorization failure has one (`ApiError.fromThrowable`,
 /// `AuthHelper.authorizeClusterOperation`).
-pub(super) fn said_with(error: ErrorCode) -> Option<String> {
+pub(super) fn top_level_message(error: ErrorCode) -> Option<String> {
     (error == Resource::Cluster.denied()).then(|| error.message().to_owned())
 }
 
 impl State<'_> {
     /// Whether the request's principal is authorized to call this API on `resource`.
     pub(super) fn may(&self, resource: Resource<'_>) -> bool {
-        self.asker.is_none_or(|(_, api)| self.may_have(api, resource))
+        self.asker.is_none_or(|(_, api)| self.is_authorized_for(api, resource))
     }
 
     /// Whether the request's principal is authorized to call another API, `api`, on `resource`.
-    pub(super) fn may_have(&self, api: ApiKey, resource: Resource<'_>) -> bool {
+    pub(super) fn is_authorized_for(&self, api: ApiKey, resource: Resource<'_>) -> bool {
         let acls = self.config.acls.as_deref();
         self.asker.is_none_or(|(principal, _)| authorize::may(acls, principal, api, resource))
     }

@@ -23,24 +23,24 @@ enum Kind {
     Int,
 }
 
-const OF_USERS_AND_CLIENTS: &[(&str, Kind)] = &[
+const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
     ("producer_byte_rate", Kind::Long),
     ("consumer_byte_rate", Kind::Long),
     ("request_percentage", Kind::Double),
     ("controller_mutation_rate", Kind::Double),
 ];
-const OF_ADDRESSES: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
+const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
 /// The components of a requested entity, one per type, in the order of Kafka's maps.
-type Asked = Vec<(String, Option<String>)>;
+type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
         let mut batch = Batch::default();
-        let mut answers: Vec<(Asked, Result<(), ApiError>)> = Vec::new();
-        let mut places: BTreeMap<Asked, usize> = BTreeMap::new();
+        let mut answers: Vec<(RequestedEntity, Result<(), ApiError>)> = Vec::new();
+        let mut places: BTreeMap<RequestedEntity, usize> = BTreeMap::new();
         for entry in &self.entries {
-            let asked = asked(&entry.entity);
+            let asked = normalize_entity(&entry.entity);
             let keys_repeat = repeats(&entry.ops);
             // A duplicate entity gets an error, but its first occurrence is still applied.
             let known = places.get(&asked).copied();
@@ -60,18 +60,20 @@ impl Command for AlterClientQuotasRequest {
         if self.validate_only {
             batch = Batch::default();
         }
-        let entries = answers.into_iter().map(|(asked, result)| answer(asked, result)).collect();
+        let entries = answers.into_iter().map(|(asked, result)| response_entry(asked, result)).collect();
         Decision { batch, response: AlterClientQuotasResponse { entries, ..Default::default() } }
     }
 
     fn refuse(&self, error: ErrorCode) -> AlterClientQuotasResponse {
-        let refused = |entry: &EntryData| answer(asked(&entry.entity), Err((error, Some(error.message().into()))));
+        let refused = |entry: &EntryData| {
+            response_entry(normalize_entity(&entry.entity), Err((error, Some(error.message().into()))))
+        };
         AlterClientQuotasResponse { entries: self.entries.iter().map(refused).collect(), ..Default::default() }
     }
 }
 
 /// Normalizes a requested entity. If a type appears twice, the last one wins.
-fn asked(entity: &[EntityData]) -> Asked {
+fn normalize_entity(entity: &[EntityData]) -> RequestedEntity {
     let rank = |name: &str| EntityType::from_name(name).map_or((1, None), |kind| (0, Some(kind)));
     let parts: BTreeMap<_, _> =
         entity.iter().map(|e| ((rank(&e.entity_type), e.entity_type.as_str()), e.entity_name.clone())).collect();
@@ -85,19 +87,19 @@ fn repeats(ops: &[OpData]) -> bool {
 }
 
 /// Formats an entity like Java's `ClientQuotaEntity.toString`.
-fn java_text(asked: &Asked) -> String {
+fn java_text(asked: &RequestedEntity) -> String {
     let part = |(kind, name): &(String, Option<String>)| format!("{kind}={}", name.as_deref().unwrap_or("null"));
     format!("ClientQuotaEntity(entries={{{}}})", asked.iter().map(part).collect::<Vec<_>>().join(", "))
 }
 
-fn answer(asked: Asked, result: Result<(), ApiError>) -> ResponseEntryData {
+fn response_entry(asked: RequestedEntity, result: Result<(), ApiError>) -> ResponseEntryData {
     let (error, error_message) = result.err().unwrap_or((ErrorCode::None, None));
     let part = |(entity_type, entity_name)| ResponseEntityData { entity_type, entity_name };
     ResponseEntryData { error_code: error.code(), error_message, entity: asked.into_iter().map(part).collect() }
 }
 
 /// Returns the records for one entry, which is applied entirely or not at all.
-fn alter(asked: &Asked, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
+fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
     let entity = entity(asked)?;
     let keys = keys_of(&entity)?;
     let mut batch = Batch::default();
@@ -118,7 +120,7 @@ fn alter(asked: &Asked, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiE
 }
 
 /// Kafka: `ClientQuotaControlManager.validateEntity`.
-fn entity(asked: &Asked) -> Result<QuotaEntity, ApiError> {
+fn entity(asked: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
     if asked.is_empty() {
         return error(ErrorCode::InvalidRequest, "Invalid empty client quota entity");
     }
@@ -137,7 +139,7 @@ fn entity(asked: &Asked) -> Result<QuotaEntity, ApiError> {
 
 /// Kafka: `ClientQuotaControlManager.configKeysForEntityType`.
 fn keys_of(entity: &QuotaEntity) -> Result<&'static [(&'static str, Kind)], ApiError> {
-    let Some(address) = entity.0.get(&EntityType::Ip) else { return Ok(OF_USERS_AND_CLIENTS) };
+    let Some(address) = entity.0.get(&EntityType::Ip) else { return Ok(USER_AND_CLIENT_KEYS) };
     if entity.0.len() > 1 {
         return error(
             ErrorCode::InvalidRequest,
@@ -148,7 +150,7 @@ fn keys_of(entity: &QuotaEntity) -> Result<&'static [(&'static str, Kind)], ApiE
         Some(address) if !is_address(address) => {
             error(ErrorCode::InvalidRequest, format!("{address} is not a valid IP or resolvable host."))
         }
-        _ => Ok(OF_ADDRESSES),
+        _ => Ok(IP_KEYS),
     }
 }
 

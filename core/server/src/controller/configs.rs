@@ -48,7 +48,7 @@ impl Command for IncrementalAlterConfigsRequest {
     }
 
     fn refuse(&self, error: ErrorCode) -> Self::Response {
-        refuse(self, error)
+        error_response(self, error)
     }
 }
 
@@ -63,11 +63,11 @@ impl Command for AlterConfigsRequest {
     }
 
     fn refuse(&self, error: ErrorCode) -> Self::Response {
-        refuse(self, error)
+        error_response(self, error)
     }
 }
 
-fn refuse<R: AlterRequest>(request: &R, error: ErrorCode) -> R::Response {
+fn error_response<R: AlterRequest>(request: &R, error: ErrorCode) -> R::Response {
     let one = |change: &ResourceChange| ResourceResult::new(change, Err((error, None)));
     R::response(request.changes().iter().map(one).collect())
 }
@@ -75,7 +75,7 @@ fn refuse<R: AlterRequest>(request: &R, error: ErrorCode) -> R::Response {
 fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Response> {
     let changes = request.changes();
     if changes.iter().any(|change| change.kind != LOGGER && meets_unknown_operation(change)) {
-        return refuse(request, ErrorCode::UnknownServerError).into();
+        return error_response(request, ErrorCode::UnknownServerError).into();
     }
     let repeated = repeated(&changes);
     let mut answered = BTreeSet::new();

@@ -4,7 +4,7 @@
 use super::{
     api::{ApiError, Command, Decision, State, error},
     partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
-    placement::{self, MOST_PLACED},
+    placement::{self, MAX_PLACEABLE_PARTITIONS},
     write::{Batch, MAX_RECORDS},
 };
 use crate::metadata::registration::PartitionRegistration;
@@ -37,7 +37,7 @@ impl Command for CreatePartitionsRequest {
             };
             results.push(partitions_result(&topic.name, code, message));
             // Kafka would run out of memory here, which fails the whole request.
-            if code == ErrorCode::UnknownServerError && topic.count > MOST_PLACED as i32 {
+            if code == ErrorCode::UnknownServerError && topic.count > MAX_PLACEABLE_PARTITIONS as i32 {
                 return self.refuse(code).into();
             }
         }

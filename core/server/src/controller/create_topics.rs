@@ -6,11 +6,11 @@ use super::{
     api::{ApiError, Command, Decision, State, error},
     configs,
     partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
-    placement::{self, MOST_PLACED},
+    placement::{self, MAX_PLACEABLE_PARTITIONS},
     write::{Batch, MAX_RECORDS},
 };
 use crate::metadata::{
-    alter_configs::is_unspeakable,
+    alter_configs::is_message_too_long,
     configs::{Source, inherited_raw},
     registration::PartitionRegistration,
     topic_name,
@@ -75,7 +75,7 @@ impl Command for CreateTopicsRequest {
         if topics.iter().any(|topic| topic.error_code == ErrorCode::UnknownServerError.code()) {
             return self.refuse(ErrorCode::UnknownServerError).into();
         }
-        let response = if topics.iter().any(|topic| is_unspeakable(topic.error_message.as_ref())) {
+        let response = if topics.iter().any(|topic| is_message_too_long(topic.error_message.as_ref())) {
             self.refuse(ErrorCode::UnknownServerError)
         } else {
             CreateTopicsResponse { topics, ..Default::default() }
@@ -142,7 +142,7 @@ fn create_topic(topic: &CreatableTopic, state: &mut State<'_>) -> Result<(Batch,
     let result = CreatableTopicResult { name: topic.name.clone(), topic_id, error_message: None, ..Default::default() };
     // Permission to create a topic does not imply permission to describe its configs.
     let resource = Resource::Topic(&topic.name);
-    if !state.may_have(ApiKey::DescribeConfigs, resource) {
+    if !state.is_authorized_for(ApiKey::DescribeConfigs, resource) {
         return Ok((batch, CreatableTopicResult { topic_config_error_code: resource.denied().code(), ..result }));
     }
     let result = CreatableTopicResult {
@@ -188,7 +188,7 @@ fn placed(topic: &CreatableTopic, state: &mut State<'_>) -> Result<Partitions, A
     // The batch size check rejects larger counts. For extreme ones Kafka runs out of memory, which fails the whole
     // request.
     let assignments = placement::place(partitions.min(MAX_RECORDS + 1), factor, state)?;
-    if partitions > MOST_PLACED {
+    if partitions > MAX_PLACEABLE_PARTITIONS {
         return Err((ErrorCode::UnknownServerError, None));
     }
     (0..)

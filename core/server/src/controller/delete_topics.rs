@@ -32,7 +32,7 @@ impl Command for DeleteTopicsRequest {
         }
         let mut batch = Batch::default();
         let mut responses = Vec::new();
-        let (names, ids) = Provided::sort_out(self, &mut responses);
+        let (names, ids) = Provided::from_request(self, &mut responses);
         // Kafka resolves names and IDs on the controller, which times out immediately.
         if self.timeout_ms <= 0 && !(names.once.is_empty() && ids.once.is_empty()) {
             return self.refuse(ErrorCode::RequestTimedOut).into();
@@ -85,7 +85,7 @@ impl Command for DeleteTopicsRequest {
     }
 
     fn refuse(&self, error: ErrorCode) -> DeleteTopicsResponse {
-        let responses = asked_to_delete(self)
+        let responses = requested_topics(self)
             .map(|(name, id)| DeletableTopicResult { error_message: None, ..not_deleted(name, id, error, None) })
             .collect();
         DeleteTopicsResponse { responses, ..Default::default() }
@@ -93,7 +93,7 @@ impl Command for DeleteTopicsRequest {
 }
 
 /// Returns the requested topics as name and ID pairs. Version 6 supports both.
-fn asked_to_delete(request: &DeleteTopicsRequest) -> impl Iterator<Item = (Option<&str>, Uuid)> {
+fn requested_topics(request: &DeleteTopicsRequest) -> impl Iterator<Item = (Option<&str>, Uuid)> {
     let by_name = request.topic_names.iter().map(|name| (Some(name.as_str()), Uuid::ZERO));
     by_name.chain(request.topics.iter().map(|t| (t.name.as_deref(), t.topic_id)))
 }
@@ -124,13 +124,13 @@ impl<T: Ord + Copy> Provided<T> {
 
 impl Provided<Uuid> {
     /// Splits the request into names and IDs. Rejects duplicates, and entries that have both or neither.
-    fn sort_out<'a>(
+    fn from_request<'a>(
         request: &'a DeleteTopicsRequest,
         responses: &mut Vec<DeletableTopicResult>,
     ) -> (Provided<&'a str>, Self) {
         let (mut names, mut ids) = (Provided::new(), Self::new());
         let mut refuse = |name, id, why| responses.push(not_deleted(name, id, ErrorCode::InvalidRequest, Some(why)));
-        for asked in asked_to_delete(request) {
+        for asked in requested_topics(request) {
             match asked {
                 (None, Uuid::ZERO) => refuse(None, Uuid::ZERO, "Neither topic name nor id were specified."),
                 (None, id) => ids.add(id),

@@ -23,11 +23,11 @@ impl Controller {
                     "The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER";
                 // Version 0 predates endpoint types (KIP-919).
                 let code = if to.version == 0 { ErrorCode::InvalidRequest } else { ErrorCode::MismatchedEndpointType };
-                return refused(code, message);
+                return error_response(code, message);
             }
             other => {
                 let message = format!("Unsupported endpoint type {other}");
-                return refused(ErrorCode::UnsupportedEndpointType, &message);
+                return error_response(ErrorCode::UnsupportedEndpointType, &message);
             }
         };
         DescribeClusterResponse {
@@ -54,6 +54,6 @@ fn described(voter: &Voter) -> DescribeClusterBroker {
     }
 }
 
-fn refused(code: ErrorCode, message: &str) -> DescribeClusterResponse {
+fn error_response(code: ErrorCode, message: &str) -> DescribeClusterResponse {
     DescribeClusterResponse { error_code: code.code(), error_message: Some(message.into()), ..Default::default() }
 }

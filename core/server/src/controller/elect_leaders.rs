@@ -2,7 +2,7 @@
 //! replica if none is in sync (KIP-460; Kafka: `ReplicationControlManager.electLeaders`).
 
 use super::{
-    api::{ApiError, Command, Decision, State, said_with},
+    api::{ApiError, Command, Decision, State, top_level_message},
     election::{Election, PartitionChange},
     write::Batch,
 };
@@ -11,7 +11,7 @@ use lab_protocol::wire::{
     elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult},
     error::ErrorCode,
 };
-use lab_runtime::trace::Occasion;
+use lab_runtime::trace::ElectionTrigger;
 
 impl Command for ElectLeadersRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
@@ -26,7 +26,7 @@ impl Command for ElectLeadersRequest {
             1 => Election::Unclean,
             other => {
                 let message = format!("Unknown election type {other}");
-                return refusal(self, ErrorCode::InvalidRequest, Some(&message)).into();
+                return error_response(self, ErrorCode::InvalidRequest, Some(&message)).into();
             }
         };
         let mut batch = Batch::default();
@@ -65,12 +65,12 @@ impl Command for ElectLeadersRequest {
     }
 
     fn refuse(&self, error: ErrorCode) -> ElectLeadersResponse {
-        refusal(self, error, said_with(error).as_deref())
+        error_response(self, error, top_level_message(error).as_deref())
     }
 }
 
 /// Builds a response with `error` for every requested partition (Kafka: `ElectLeadersRequest.getErrorResponse`).
-fn refusal(request: &ElectLeadersRequest, error: ErrorCode, message: Option<&str>) -> ElectLeadersResponse {
+fn error_response(request: &ElectLeadersRequest, error: ErrorCode, message: Option<&str>) -> ElectLeadersResponse {
     let error_code = error.code();
     let refused =
         |&partition_id: &i32| PartitionResult { partition_id, error_code, error_message: message.map(Into::into) };
@@ -106,6 +106,6 @@ fn elect(name: &str, index: i32, election: Election, state: &State<'_>, batch: &
         };
         return Err((code, Some(message.into())));
     };
-    batch.push_because(record, how.because(Occasion::Asked, "an operator requested an election"));
+    batch.push_because(record, how.because(ElectionTrigger::Asked, "an operator requested an election"));
     Ok(())
 }

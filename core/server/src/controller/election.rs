@@ -6,7 +6,7 @@ use super::{
     index,
     partitions::default_dir,
     reassignment::Reassignment,
-    write::{Batch, Why},
+    write::{Batch, ChangeReason},
 };
 use crate::metadata::{
     image::{MetadataImage, TopicImage},
@@ -15,7 +15,7 @@ use crate::metadata::{
 use lab_common::bug;
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::metadata_records::PartitionChangeRecord;
-use lab_runtime::trace::{Claim, Elected, Occasion};
+use lab_runtime::trace::{Elected, ElectionBasis, ElectionTrigger};
 
 /// Kafka: `PartitionChangeBuilder.Election`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub(super) struct PartitionChange<'a> {
 
 /// The rule by which the leader was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Found {
+enum ElectionResult {
     Stays,
     Preferred,
     InSync,
@@ -60,30 +60,30 @@ enum Found {
     Nobody,
 }
 
-impl Found {
-    fn claim(self) -> Option<Claim> {
+impl ElectionResult {
+    fn claim(self) -> Option<ElectionBasis> {
         match self {
             Self::Stays | Self::Nobody => None,
-            Self::Preferred | Self::InSync => Some(Claim::Isr),
-            Self::Eligible => Some(Claim::Elr),
-            Self::LastKnown => Some(Claim::LastKnown),
-            Self::Unclean => Some(Claim::Unclean),
+            Self::Preferred | Self::InSync => Some(ElectionBasis::Isr),
+            Self::Eligible => Some(ElectionBasis::Elr),
+            Self::LastKnown => Some(ElectionBasis::LastKnown),
+            Self::Unclean => Some(ElectionBasis::Unclean),
         }
     }
 }
 
 /// The election's part of a [`Why`]. The caller adds what triggered the change.
-pub(super) struct How {
+pub(super) struct ElectionReason {
     text: String,
-    claim: Option<Claim>,
+    claim: Option<ElectionBasis>,
 }
 
-impl How {
-    pub(super) fn because(self, occasion: Occasion, what: &str) -> Why {
-        Why { elected: self.elected(occasion), text: format!("{what}; {}", self.text) }
+impl ElectionReason {
+    pub(super) fn because(self, occasion: ElectionTrigger, what: &str) -> ChangeReason {
+        ChangeReason { elected: self.elected(occasion), text: format!("{what}; {}", self.text) }
     }
 
-    pub(super) fn elected(&self, occasion: Occasion) -> Option<Elected> {
+    pub(super) fn elected(&self, occasion: ElectionTrigger) -> Option<Elected> {
         self.claim.map(|claim| Elected { claim, occasion })
     }
 }
@@ -114,7 +114,7 @@ impl<'a> PartitionChange<'a> {
     }
 
     /// Builds the change record and the reason for its leader. Returns `None` if nothing changes.
-    pub(super) fn build(mut self) -> Option<(PartitionChangeRecord, How)> {
+    pub(super) fn build(mut self) -> Option<(PartitionChangeRecord, ElectionReason)> {
         let before = self.partition;
         let mut record = PartitionChangeRecord {
             topic_id: self.topic_id,
@@ -126,10 +126,10 @@ impl<'a> PartitionChange<'a> {
         let completed = self.complete_reassignment();
         let mut elr = self.target_elr();
         let (leader, found) = self.elect(&elr);
-        let clean = !matches!(found, Found::LastKnown | Found::Unclean);
+        let clean = !matches!(found, ElectionResult::LastKnown | ElectionResult::Unclean);
         if leader != before.leader {
             record.leader = leader;
-            if found == Found::Eligible {
+            if found == ElectionResult::Eligible {
                 self.target_isr = vec![NodeId(leader)];
                 elr.retain(|&r| r.0 != leader);
             } else if !clean {
@@ -167,7 +167,7 @@ impl<'a> PartitionChange<'a> {
             text = format!("the reassignment is complete; {text}");
         }
         let claim = found.claim().filter(|_| leader != before.leader);
-        (!is_no_op(&record)).then_some((record, How { text, claim }))
+        (!is_no_op(&record)).then_some((record, ElectionReason { text, claim }))
     }
 
     /// Completes the reassignment once all target replicas are in sync (`completeReassignmentIfNeeded`).
@@ -213,28 +213,28 @@ impl<'a> PartitionChange<'a> {
         elr
     }
 
-    fn elect(&self, elr: &[NodeId]) -> (i32, Found) {
+    fn elect(&self, elr: &[NodeId]) -> (i32, ElectionResult) {
         let acceptable = |r: NodeId| (self.acceptable)(r);
         let in_sync = |r: NodeId| self.target_isr.contains(&r);
         let eligible = |r: NodeId| self.target_isr.is_empty() && elr.contains(&r);
         let may_lead = |r: NodeId| (in_sync(r) || eligible(r) || bug!(ElectionOfAnybody)) && acceptable(r);
-        let how = |r: NodeId| if in_sync(r) { Found::InSync } else { Found::Eligible };
+        let how = |r: NodeId| if in_sync(r) { ElectionResult::InSync } else { ElectionResult::Eligible };
 
         let replicas = &self.target.replicas;
         if self.election == Election::Preferred
             && let Some(&preferred) = replicas.first().filter(|&&r| may_lead(r) || bug!(PreferredOutOfSync))
         {
             let found = if preferred.0 == self.partition.leader {
-                Found::Stays
+                ElectionResult::Stays
             } else if eligible(preferred) {
-                Found::Eligible
+                ElectionResult::Eligible
             } else {
-                Found::Preferred
+                ElectionResult::Preferred
             };
             return (preferred.0, found);
         }
         if let Some(leader) = self.partition.leader().filter(|&l| may_lead(l)) {
-            return (leader.0, Found::Stays);
+            return (leader.0, ElectionResult::Stays);
         }
         let by_isr = bug!(ElectionByIsrOrder) && !self.target_isr.is_empty();
         let in_order = if by_isr { &self.target_isr } else { replicas };
@@ -246,14 +246,14 @@ impl<'a> PartitionChange<'a> {
             && (elr.is_empty() || bug!(LastLeaderBeforeElr))
             && (self.elr_enabled && self.target_isr.is_empty() && acceptable(last))
         {
-            return (last.0, Found::LastKnown);
+            return (last.0, ElectionResult::LastKnown);
         }
         if self.election == Election::Unclean
             && let Some(alive) = replicas.iter().find(|&&r| acceptable(r))
         {
-            return (alive.0, Found::Unclean);
+            return (alive.0, ElectionResult::Unclean);
         }
-        (NO_LEADER, Found::Nobody)
+        (NO_LEADER, ElectionResult::Nobody)
     }
 
     /// Records the last known leader when the ISR becomes empty, and clears it once there is a leader again.
@@ -285,27 +285,29 @@ fn is_no_op(record: &PartitionChangeRecord) -> bool {
     *record == nothing
 }
 
-fn explain(leader: i32, found: Found, before: i32) -> String {
+fn explain(leader: i32, found: ElectionResult, before: i32) -> String {
     match found {
-        Found::Stays => format!("broker {leader} remains the leader"),
-        Found::Preferred => format!("broker {leader} is the preferred leader (first in the assignment) and in sync"),
-        Found::InSync => format!("broker {leader} is the first live in-sync replica in assignment order"),
-        Found::Eligible => {
+        ElectionResult::Stays => format!("broker {leader} remains the leader"),
+        ElectionResult::Preferred => {
+            format!("broker {leader} is the preferred leader (first in the assignment) and in sync")
+        }
+        ElectionResult::InSync => format!("broker {leader} is the first live in-sync replica in assignment order"),
+        ElectionResult::Eligible => {
             format!("no ISR member is alive; broker {leader} is in the ELR and has every committed record")
         }
-        Found::LastKnown => {
+        ElectionResult::LastKnown => {
             format!("the ISR and ELR are empty; broker {leader} is the last known leader, records may be lost")
         }
-        Found::Unclean => {
+        ElectionResult::Unclean => {
             format!("unclean election: broker {leader} is alive but was not in sync, records may be lost")
         }
-        Found::Nobody if before == NO_LEADER => "there is still no electable replica".into(),
-        Found::Nobody => "no live replica is in the ISR or ELR, so the partition is offline".into(),
+        ElectionResult::Nobody if before == NO_LEADER => "there is still no electable replica".into(),
+        ElectionResult::Nobody => "no live replica is in the ISR or ELR, so the partition is offline".into(),
     }
 }
 
 /// Removes a broker from every ISR and moves its leaderships.
-pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
         state,
@@ -322,7 +324,7 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
 /// Removes a broker from every ISR that has another active member, and moves the leaderships of those partitions
 /// (KIP-858). Kafka's `ReplicationControlManager.handleDirectoriesOffline` also removes the last member; here it keeps
 /// serving reads.
-pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
         state,
@@ -338,7 +340,12 @@ pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, wh
 
 /// Removes a broker from every ISR and ELR after an unclean shutdown, because it may have lost acknowledged records
 /// (KIP-966; Kafka: `ReplicationControlManager.handleBrokerShutdown`).
-pub(super) fn forget_unclean(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+pub(super) fn handle_unclean_shutdown(
+    broker: NodeId,
+    state: &State<'_>,
+    batch: &mut Batch,
+    why: (ElectionTrigger, &str),
+) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
         state,
@@ -355,7 +362,12 @@ pub(super) fn forget_unclean(broker: NodeId, state: &State<'_>, batch: &mut Batc
 
 /// Removes an unregistered broker from every ISR, and re-evaluates the partitions that have it in their ELR (Kafka:
 /// `ReplicationControlManager.handleBrokerUnregistered`).
-pub(super) fn forget(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+pub(super) fn handle_broker_unregistered(
+    broker: NodeId,
+    state: &State<'_>,
+    batch: &mut Batch,
+    why: (ElectionTrigger, &str),
+) {
     remove_from_isrs(broker, state, batch, why);
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -370,7 +382,7 @@ pub(super) fn forget(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: 
 
 /// Retries the election for leaderless partitions, treating `broker` as alive although the image still shows it as
 /// fenced.
-pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r == broker || state.image.is_active(r);
     for_partitions(
         state,
@@ -394,7 +406,7 @@ pub(super) fn balance_leaders(state: &State<'_>, batch: &mut Batch) {
             if batch.len() < MAX_ELECTIONS {
                 let mut change = PartitionChange::new(partition, topic, id, &acceptable, state);
                 change.election = Election::Preferred;
-                push(change, batch, (Occasion::Balanced, "automatic leader rebalancing ran"));
+                push(change, batch, (ElectionTrigger::Balanced, "automatic leader rebalancing ran"));
             }
         },
     );
@@ -410,7 +422,7 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
         |topic, id, partition| {
             let change = PartitionChange::new(partition, topic, id, &acceptable, state);
             if change.election == Election::Unclean && batch.len() < MAX_ELECTIONS {
-                push(change, batch, (Occasion::UncleanAllowed, "unclean.leader.election.enable is set"));
+                push(change, batch, (ElectionTrigger::UncleanAllowed, "unclean.leader.election.enable is set"));
             }
         },
     );
@@ -437,7 +449,7 @@ fn for_partitions(
     }
 }
 
-fn push(change: PartitionChange<'_>, batch: &mut Batch, why: (Occasion, &str)) {
+fn push(change: PartitionChange<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     if let Some((record, how)) = change.build() {
         batch.push_because(record, how.because(why.0, why.1));
     }

@@ -20,8 +20,8 @@ impl Controller {
     /// Handles the enclosed request as if the client had sent it directly. Returns `None` if the envelope itself is
     /// malformed.
     pub(super) fn open_envelope(&mut self, ctx: &mut Ctx<'_>, to: Reply, body: &Bytes) -> Option<()> {
-        if !self.may(&to, ApiKey::Envelope) {
-            self.conns.answer_now(ctx, &to, to.frame_refused(Resource::Cluster.denied()));
+        if !self.is_authorized(&to, ApiKey::Envelope) {
+            self.conns.respond_now(ctx, &to, to.frame_envelope_error(Resource::Cluster.denied()));
             return Some(());
         }
         let envelope: EnvelopeRequest = decode_body(to.version, body).ok()?;
@@ -30,10 +30,10 @@ impl Controller {
                 let to = to.within(opened.head, opened.principal);
                 // The enclosed request is malformed, so fail the envelope instead of closing the broker's connection.
                 if self.dispatch(ctx, to.clone(), &opened.body).is_none() {
-                    self.conns.answer_now(ctx, &to, to.frame_refused(ErrorCode::InvalidRequest));
+                    self.conns.respond_now(ctx, &to, to.frame_envelope_error(ErrorCode::InvalidRequest));
                 }
             }
-            Err(error) => self.conns.answer_now(ctx, &to, to.frame_refused(error)),
+            Err(error) => self.conns.respond_now(ctx, &to, to.frame_envelope_error(error)),
         }
         Some(())
     }

@@ -19,7 +19,7 @@ use lab_protocol::wire::{
     error::ErrorCode,
     metadata_records::BrokerRegistrationChangeRecord,
 };
-use lab_runtime::{seam::Time, trace::Occasion};
+use lab_runtime::{seam::Time, trace::ElectionTrigger};
 
 /// A broker's soft state. It is not in the metadata log, and each new active controller rebuilds it.
 #[derive(Clone, Debug)]
@@ -150,7 +150,7 @@ impl Command for BrokerHeartbeatRequest {
                 id,
                 state,
                 &mut batch,
-                (Occasion::DiskFull, &format!("the disk of broker {id} is full")),
+                (ElectionTrigger::DiskFull, &format!("the disk of broker {id} is full")),
             );
         }
         let end_of_batch = state.next_offset + batch.len() as i64 - 1;
@@ -225,7 +225,7 @@ impl NextState for BrokerHeartbeatRequest {
 pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch, how: &str) {
     let why = format!("broker {} {how}", broker.id);
     if !bug!(FencedInIsr) {
-        election::remove_from_isrs(broker.id, state, batch, (Occasion::Fenced, &why));
+        election::remove_from_isrs(broker.id, state, batch, (ElectionTrigger::Fenced, &why));
     }
     batch.push(BrokerRegistrationChangeRecord { fenced: 1, ..change_of(broker) });
 }
@@ -234,7 +234,7 @@ pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut 
 fn unfence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     batch.push(BrokerRegistrationChangeRecord { fenced: -1, ..change_of(broker) });
     let why = format!("broker {} was unfenced", broker.id);
-    election::elect_leaderless(broker.id, state, batch, (Occasion::Unfenced, &why));
+    election::elect_leaderless(broker.id, state, batch, (ElectionTrigger::Unfenced, &why));
 }
 
 /// Moves the broker's leaderships and removes it from every ISR while it is still serving (Kafka:
@@ -244,7 +244,7 @@ fn begin_controlled_shutdown(broker: &BrokerRegistration, state: &State<'_>, bat
         batch.push(BrokerRegistrationChangeRecord { in_controlled_shutdown: 1, ..change_of(broker) });
     }
     let why = format!("broker {} is shutting down", broker.id);
-    election::remove_from_isrs(broker.id, state, batch, (Occasion::ControlledShutdown, &why));
+    election::remove_from_isrs(broker.id, state, batch, (ElectionTrigger::ControlledShutdown, &why));
 }
 
 fn change_of(broker: &BrokerRegistration) -> BrokerRegistrationChangeRecord {

@@ -59,7 +59,7 @@ impl Index {
     }
 
     /// Updates the index for `change`, which has already been applied to `image`.
-    pub(super) fn follow(&mut self, change: &Change, image: &MetadataImage) {
+    pub(super) fn apply_change(&mut self, change: &Change, image: &MetadataImage) {
         match change {
             Change::TopicCreated(id) => self.add_topic(image.topic_by_id(*id).expect("it was just created")),
             Change::TopicDeleted(topic) => {

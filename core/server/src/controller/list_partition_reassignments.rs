@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::api::{Command, Decision, State, said_with};
+use super::api::{Command, Decision, State, top_level_message};
 use crate::metadata::{image::TopicImage, registration::numbers};
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -31,7 +31,7 @@ impl Command for ListPartitionReassignmentsRequest {
     fn refuse(&self, error: ErrorCode) -> ListPartitionReassignmentsResponse {
         ListPartitionReassignmentsResponse {
             error_code: error.code(),
-            error_message: said_with(error),
+            error_message: top_level_message(error),
             ..Default::default()
         }
     }

@@ -58,7 +58,7 @@ use self::{active::Active, api::Command, snapshots::Snapshots};
 use crate::{
     metadata::{
         configs::Layers,
-        describe_configs::{self, Asked},
+        describe_configs::{self, DescribeContext},
         image::{Change, MetadataImage},
         loggers::Loggers,
         record::MetadataRecord,
@@ -106,7 +106,13 @@ pub const METADATA_DIR: &str = "__cluster_metadata-0";
 
 /// Builds the error response for a forwarded request that got no response from the controller, with `error` for every
 /// item. Returns `None` if the request is malformed or is not a controller API.
-pub fn refusal(key: ApiKey, version: i16, correlation_id: i32, body: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
+pub fn error_response(
+    key: ApiKey,
+    version: i16,
+    correlation_id: i32,
+    body: &Bytes,
+    error: ErrorCode,
+) -> Option<Vec<Part>> {
     fn of<R: Command>(version: i16, correlation_id: i32, body: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
         let request: R = decode_body(version, body).ok()?;
         Some(response_parts::<R>(version, correlation_id, &request.refuse(error)))
@@ -124,8 +130,8 @@ pub fn refusal(key: ApiKey, version: i16, correlation_id: i32, body: &Bytes, err
         ApiKey::ListPartitionReassignments => of::<ListPartitionReassignmentsRequest>,
         ApiKey::UpdateFeatures => of::<UpdateFeaturesRequest>,
         ApiKey::UnregisterBroker => of::<UnregisterBrokerRequest>,
-        ApiKey::AddRaftVoter => raft_voters::addition_refused,
-        ApiKey::RemoveRaftVoter => raft_voters::removal_refused,
+        ApiKey::AddRaftVoter => raft_voters::add_voter_error_response,
+        ApiKey::RemoveRaftVoter => raft_voters::remove_voter_error_response,
         _ => return None,
     };
     refuse(version, correlation_id, body, error)
@@ -181,7 +187,7 @@ impl Controller {
         // Listen immediately: voters need each other to elect a leader, and brokers discover the leader here.
         ctx.out.push(Output::Listen);
         controller.apply_connection_limits(ctx);
-        controller.settle(ctx);
+        controller.drain_raft_events(ctx);
         Ok(controller)
     }
 
@@ -227,11 +233,11 @@ impl Machine for Controller {
             }
             input => self.raft.handle_input(ctx, &input),
         }
-        self.work(ctx);
+        self.process_requests(ctx);
         // Timer work is not caused by whichever input happened to arrive at the same time.
         ctx.out.because(None);
         self.run_timers(ctx);
-        self.work(ctx);
+        self.process_requests(ctx);
         self.maybe_snapshot(ctx);
         let ended = self.failure().is_some() || (self.shutting_down && self.raft.shutdown_complete());
         if ended && !self.exited {
@@ -252,14 +258,14 @@ impl Machine for Controller {
 
 impl Controller {
     /// Handles requests and Raft events until none are ready.
-    fn work(&mut self, ctx: &mut Ctx<'_>) {
+    fn process_requests(&mut self, ctx: &mut Ctx<'_>) {
         loop {
             while let Some((conn, bytes, cause)) = self.conns.next_frame() {
                 ctx.out.because(cause);
                 self.handle_frame(ctx, conn, &bytes);
                 self.conns.mute_busy(ctx);
             }
-            self.settle(ctx);
+            self.drain_raft_events(ctx);
             self.conns.admit(ctx);
             // A response that was just sent may have unblocked the next request on its connection.
             if !self.conns.has_ready() {
@@ -303,7 +309,7 @@ impl Controller {
             | ApiKey::Vote
             | ApiKey::BeginQuorumEpoch
             | ApiKey::EndQuorumEpoch
-            | ApiKey::DescribeQuorum => self.ask_quorum(ctx, &to, body),
+            | ApiKey::DescribeQuorum => self.handle_raft_request(ctx, &to, body),
             ApiKey::BrokerRegistration => {
                 self.read_from_broker(ctx, to, body, |request: &BrokerRegistrationRequest| request.broker_id)
             }
@@ -328,31 +334,32 @@ impl Controller {
             ApiKey::AlterClientQuotas => self.read::<AlterClientQuotasRequest>(ctx, to, body),
             ApiKey::AlterUserScramCredentials => self.read::<AlterUserScramCredentialsRequest>(ctx, to, body),
             // Kafka's controller advertises this API but fails it. Only brokers serve it.
-            ApiKey::DescribeUserScramCredentials => {
-                self.answer(ctx, &to, body, |_, request| scram::refuse_all(request, ErrorCode::UnknownServerError))
-            }
+            ApiKey::DescribeUserScramCredentials => self.respond_locally(ctx, &to, body, |_, request| {
+                scram::error_response(request, ErrorCode::UnknownServerError)
+            }),
             api if security::APIS.contains(&api) => {
-                let asked = security::Asked { reply: &to, config: &self.config, listener: Listener::Controller };
-                let parts = security::answer(asked, body)?;
-                self.conns.answer_now(ctx, &to, parts);
+                let asked =
+                    security::SecurityContext { reply: &to, config: &self.config, listener: Listener::Controller };
+                let parts = security::respond(asked, body)?;
+                self.conns.respond_now(ctx, &to, parts);
                 Some(())
             }
             ApiKey::Envelope => self.open_envelope(ctx, to, body),
             ApiKey::ApiVersions => self.api_versions(ctx, &to, body),
             ApiKey::DescribeCluster => {
-                self.answer(ctx, &to, body, |controller, request| controller.describe_cluster(&to, request))
+                self.respond_locally(ctx, &to, body, |controller, request| controller.describe_cluster(&to, request))
             }
-            ApiKey::DescribeConfigs => self.answer(ctx, &to, body, |controller, request| {
+            ApiKey::DescribeConfigs => self.respond_locally(ctx, &to, body, |controller, request| {
                 let (image, node, loggers) = (&controller.committed, &*controller.config, &controller.loggers);
-                describe_configs::describe(&Asked { image, node, loggers, principal: &to.principal }, request)
+                describe_configs::describe(&DescribeContext { image, node, loggers, principal: &to.principal }, request)
             }),
             _ => None,
         }
     }
 
-    fn ask_quorum(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
-        if !self.may(to, to.api_key) {
-            self.conns.answer_now(ctx, to, raft::refusal(to, Resource::Cluster.denied())?);
+    fn handle_raft_request(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
+        if !self.is_authorized(to, to.api_key) {
+            self.conns.respond_now(ctx, to, raft::refusal(to, Resource::Cluster.denied())?);
             return Some(());
         }
         // The Raft layer sends the response itself, and no further request is read until it has.
@@ -361,7 +368,7 @@ impl Controller {
     }
 
     /// Whether the request's principal is authorized to call `api` on the cluster.
-    fn may(&self, to: &Reply, api: ApiKey) -> bool {
+    fn is_authorized(&self, to: &Reply, api: ApiKey) -> bool {
         authorize::may(self.config.acls.as_deref(), &to.principal, api, Resource::Cluster)
     }
 
@@ -386,7 +393,7 @@ impl Controller {
     }
 
     /// Responds immediately, from this controller's local state.
-    fn answer<R: Request>(
+    fn respond_locally<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
         to: &Reply,
@@ -395,35 +402,35 @@ impl Controller {
     ) -> Option<()> {
         let request: R = decode_body(to.version, body).ok()?;
         let response = response(self, &request);
-        self.conns.answer_now(ctx, to, to.frame::<R>(&response));
+        self.conns.respond_now(ctx, to, to.frame::<R>(&response));
         Some(())
     }
 
     fn api_versions(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         if !ApiKey::ApiVersions.versions()?.contains(&to.version) {
             let parts = response_parts::<ApiVersionsRequest>(0, to.correlation_id, &api_versions::unsupported());
-            self.conns.answer_now(ctx, to, parts);
+            self.conns.respond_now(ctx, to, parts);
             return Some(());
         }
-        self.answer(ctx, to, body, |controller, request| {
+        self.respond_locally(ctx, to, body, |controller, request| {
             api_versions::describe(&controller.committed, to.version, request, Listener::Controller)
         })
     }
 
     /// Handles Raft events until none remain.
-    fn settle(&mut self, ctx: &mut Ctx<'_>) {
+    fn drain_raft_events(&mut self, ctx: &mut Ctx<'_>) {
         loop {
             let events = self.raft.take_events();
             if events.is_empty() || self.failure.is_some() {
                 return;
             }
             for event in events {
-                self.take_event(ctx, event);
+                self.handle_raft_event(ctx, event);
             }
         }
     }
 
-    fn take_event(&mut self, ctx: &mut Ctx<'_>, event: RaftEvent) {
+    fn handle_raft_event(&mut self, ctx: &mut Ctx<'_>, event: RaftEvent) {
         match event {
             RaftEvent::Committed { base_offset, last_offset, epoch, records, .. } => {
                 self.committed_epoch = epoch;
@@ -433,7 +440,7 @@ impl Controller {
                     is_reconfigured |= matches!(self.replay(offset, value), Some(Change::Config { .. }));
                 }
                 self.committed.advance(last_offset);
-                self.answer_committed(ctx);
+                self.send_committed_responses(ctx);
                 if is_reconfigured {
                     self.apply_connection_limits(ctx);
                 }

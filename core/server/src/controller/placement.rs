@@ -11,7 +11,7 @@ use lab_common::{id::NodeId, random};
 use lab_protocol::wire::error::ErrorCode;
 
 /// The most partitions of one topic that Kafka can place before rejecting the request. With more it runs out of memory.
-pub(super) const MOST_PLACED: usize = 100_000_000;
+pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;
 
 /// Returns one replica list per partition.
 pub(super) fn place(

@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 
-use super::{Controller, api::said_with};
+use super::{Controller, api::top_level_message};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     authorize::Resource,
@@ -29,16 +29,32 @@ const LISTENER: &str = "CONTROLLER";
 type Refusal = (ErrorCode, String);
 
 /// Builds the AddRaftVoter error response for a request that could not be forwarded.
-pub(super) fn addition_refused(version: i16, correlation_id: i32, _: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
-    let response =
-        AddRaftVoterResponse { error_code: error.code(), error_message: said_with(error), ..Default::default() };
+pub(super) fn add_voter_error_response(
+    version: i16,
+    correlation_id: i32,
+    _: &Bytes,
+    error: ErrorCode,
+) -> Option<Vec<Part>> {
+    let response = AddRaftVoterResponse {
+        error_code: error.code(),
+        error_message: top_level_message(error),
+        ..Default::default()
+    };
     Some(response_parts::<AddRaftVoterRequest>(version, correlation_id, &response))
 }
 
 /// Builds the RemoveRaftVoter error response for a request that could not be forwarded.
-pub(super) fn removal_refused(version: i16, correlation_id: i32, _: &Bytes, error: ErrorCode) -> Option<Vec<Part>> {
-    let response =
-        RemoveRaftVoterResponse { error_code: error.code(), error_message: said_with(error), ..Default::default() };
+pub(super) fn remove_voter_error_response(
+    version: i16,
+    correlation_id: i32,
+    _: &Bytes,
+    error: ErrorCode,
+) -> Option<Vec<Part>> {
+    let response = RemoveRaftVoterResponse {
+        error_code: error.code(),
+        error_message: top_level_message(error),
+        ..Default::default()
+    };
     Some(response_parts::<RemoveRaftVoterRequest>(version, correlation_id, &response))
 }
 
@@ -46,27 +62,28 @@ impl Controller {
     /// Handles a voter change request. Returns `None` if it is malformed.
     pub(super) fn change_voters(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         let denied = Resource::Cluster.denied();
-        let allowed = if self.may(to, to.api_key) { Ok(()) } else { Err((denied, denied.message().to_owned())) };
+        let allowed =
+            if self.is_authorized(to, to.api_key) { Ok(()) } else { Err((denied, denied.message().to_owned())) };
         match to.api_key {
             ApiKey::AddRaftVoter => {
                 let request: AddRaftVoterRequest = decode_body(to.version, body).ok()?;
-                let (error, message) = allowed.err().unwrap_or_else(|| self.refuse_addition(&request));
+                let (error, message) = allowed.err().unwrap_or_else(|| self.add_voter_error(&request));
                 let response = AddRaftVoterResponse {
                     error_code: error.code(),
                     error_message: Some(message),
                     ..Default::default()
                 };
-                self.answer_voters::<AddRaftVoterRequest>(ctx, to, error, &response);
+                self.respond_voter_change::<AddRaftVoterRequest>(ctx, to, error, &response);
             }
             ApiKey::RemoveRaftVoter => {
                 let request: RemoveRaftVoterRequest = decode_body(to.version, body).ok()?;
-                let (error, message) = allowed.err().unwrap_or_else(|| self.refuse_removal(&request));
+                let (error, message) = allowed.err().unwrap_or_else(|| self.remove_voter_error(&request));
                 let response = RemoveRaftVoterResponse {
                     error_code: error.code(),
                     error_message: Some(message),
                     ..Default::default()
                 };
-                self.answer_voters::<RemoveRaftVoterRequest>(ctx, to, error, &response);
+                self.respond_voter_change::<RemoveRaftVoterRequest>(ctx, to, error, &response);
             }
             _ => {
                 let request: UpdateRaftVoterRequest = decode_body(to.version, body).ok()?;
@@ -74,7 +91,7 @@ impl Controller {
                 let error_code = checked.err().unwrap_or(ErrorCode::None).code();
                 let current_leader = self.current_leader();
                 let response = UpdateRaftVoterResponse { error_code, current_leader, ..Default::default() };
-                self.conns.answer_now(ctx, to, to.frame::<UpdateRaftVoterRequest>(&response));
+                self.conns.respond_now(ctx, to, to.frame::<UpdateRaftVoterRequest>(&response));
             }
         }
         Some(())
@@ -82,16 +99,22 @@ impl Controller {
 
     /// Sends the response. If this node is not the leader, a forwarding broker gets NOT_CONTROLLER and finds the leader
     /// itself.
-    fn answer_voters<R: Request>(&mut self, ctx: &mut Ctx<'_>, to: &Reply, error: ErrorCode, response: &R::Response) {
+    fn respond_voter_change<R: Request>(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        to: &Reply,
+        error: ErrorCode,
+        response: &R::Response,
+    ) {
         let frame = match error {
             ErrorCode::NotLeaderOrFollower => to.frame_not_controller::<R>(response),
             _ => to.frame::<R>(response),
         };
-        self.conns.answer_now(ctx, to, frame);
+        self.conns.respond_now(ctx, to, frame);
     }
 
-    fn refuse_addition(&self, request: &AddRaftVoterRequest) -> Refusal {
-        if let Err(refusal) = self.check_asker(request.cluster_id.as_deref()) {
+    fn add_voter_error(&self, request: &AddRaftVoterRequest) -> Refusal {
+        if let Err(refusal) = self.check_cluster_and_leader(request.cluster_id.as_deref()) {
             return refusal;
         }
         if !is_voter_key(request.voter_id, request.voter_directory_id) {
@@ -113,8 +136,8 @@ impl Controller {
         (ErrorCode::UnsupportedVersion, message.into())
     }
 
-    fn refuse_removal(&self, request: &RemoveRaftVoterRequest) -> Refusal {
-        if let Err(refusal) = self.check_asker(request.cluster_id.as_deref()) {
+    fn remove_voter_error(&self, request: &RemoveRaftVoterRequest) -> Refusal {
+        if let Err(refusal) = self.check_cluster_and_leader(request.cluster_id.as_deref()) {
             return refusal;
         }
         if !is_voter_key(request.voter_id, request.voter_directory_id) {
@@ -124,7 +147,7 @@ impl Controller {
         (ErrorCode::UnsupportedVersion, message.into())
     }
 
-    fn check_asker(&self, cluster_id: Option<&str>) -> Result<(), Refusal> {
+    fn check_cluster_and_leader(&self, cluster_id: Option<&str>) -> Result<(), Refusal> {
         self.check_cluster(cluster_id)?;
         if self.raft.is_leader() { Ok(()) } else { Err((ErrorCode::NotLeaderOrFollower, String::new())) }
     }

@@ -16,7 +16,7 @@ use lab_protocol::wire::{
     error::ErrorCode,
     metadata_records::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord},
 };
-use lab_runtime::trace::Occasion;
+use lab_runtime::trace::ElectionTrigger;
 
 /// The epoch used when there is no previous registration. It never matches a clean shutdown marker.
 const UNKNOWN_EPOCH: i64 = -2;
@@ -39,7 +39,7 @@ impl Command for BrokerRegistrationRequest {
             record.fenced = broker.fenced;
             record.in_controlled_shutdown = broker.in_controlled_shutdown;
         } else {
-            leave_behind(self, existing.as_ref(), state, &mut batch);
+            handle_previous_incarnation(self, existing.as_ref(), state, &mut batch);
             record.broker_epoch = state.next_offset;
         }
         let broker_epoch = record.broker_epoch;
@@ -102,7 +102,7 @@ fn is_reserved(directory: Uuid) -> bool {
 
 /// Removes the previous incarnation from all ISRs, and from all ELRs if its shutdown was unclean.
 /// `previous_broker_epoch` comes from the clean shutdown marker (KIP-966).
-fn leave_behind(
+fn handle_previous_incarnation(
     request: &BrokerRegistrationRequest,
     existing: Option<&BrokerRegistration>,
     state: &State<'_>,
@@ -111,10 +111,15 @@ fn leave_behind(
     let id = NodeId(request.broker_id);
     let clean = request.previous_broker_epoch == existing.map_or(UNKNOWN_EPOCH, |b| b.epoch);
     if clean || !state.elr_enabled() || bug!(UncleanStopTrusted) {
-        election::remove_from_isrs(id, state, batch, (Occasion::Restarted, &format!("broker {id} was restarted")));
+        election::remove_from_isrs(
+            id,
+            state,
+            batch,
+            (ElectionTrigger::Restarted, &format!("broker {id} was restarted")),
+        );
     } else {
         let why = format!("broker {id} restarted after an unclean shutdown and may have lost its last writes");
-        election::forget_unclean(id, state, batch, (Occasion::Restarted, &why));
+        election::handle_unclean_shutdown(id, state, batch, (ElectionTrigger::Restarted, &why));
     }
 }
 

@@ -3,7 +3,7 @@
 //! running broker is not consulted: its heartbeats are rejected until it restarts and registers again.
 
 use super::{
-    api::{Command, Decision, State, said_with},
+    api::{Command, Decision, State, top_level_message},
     election,
     write::Batch,
 };
@@ -13,7 +13,7 @@ use lab_protocol::wire::{
     metadata_records::UnregisterBrokerRecord,
     unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse},
 };
-use lab_runtime::trace::Occasion;
+use lab_runtime::trace::ElectionTrigger;
 
 impl Command for UnregisterBrokerRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {
@@ -25,12 +25,16 @@ impl Command for UnregisterBrokerRequest {
         };
         let mut batch = Batch::default();
         let why = format!("broker {id} was unregistered");
-        election::forget(id, state, &mut batch, (Occasion::Unregistered, &why));
+        election::handle_broker_unregistered(id, state, &mut batch, (ElectionTrigger::Unregistered, &why));
         batch.push(UnregisterBrokerRecord { broker_id: self.broker_id, broker_epoch });
         Decision { batch, response: UnregisterBrokerResponse::default() }
     }
 
     fn refuse(&self, error: ErrorCode) -> UnregisterBrokerResponse {
-        UnregisterBrokerResponse { error_code: error.code(), error_message: said_with(error), ..Default::default() }
+        UnregisterBrokerResponse {
+            error_code: error.code(),
+            error_message: top_level_message(error),
+            ..Default::default()
+        }
     }
 }

@@ -5,12 +5,12 @@
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
 use super::{
-    api::{Command, Decision, State, said_with},
+    api::{Command, Decision, State, top_level_message},
     features,
     write::Batch,
 };
 use crate::metadata::{
-    alter_configs::is_unspeakable,
+    alter_configs::is_message_too_long,
     configs,
     features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, SUPPORTED},
     registration::SupportedFeature,
@@ -47,7 +47,7 @@ impl Command for UpdateFeaturesRequest {
                 let message =
                     format!("The update failed for all features since the following feature had an error: {why}");
                 let message = Some(message);
-                return if is_unspeakable(message.as_ref()) {
+                return if is_message_too_long(message.as_ref()) {
                     self.refuse(ErrorCode::UnknownServerError).into()
                 } else {
                     let error_code = ErrorCode::InvalidUpdateVersion.code();
@@ -75,7 +75,11 @@ impl Command for UpdateFeaturesRequest {
     }
 
     fn refuse(&self, error: ErrorCode) -> UpdateFeaturesResponse {
-        UpdateFeaturesResponse { error_code: error.code(), error_message: said_with(error), ..Default::default() }
+        UpdateFeaturesResponse {
+            error_code: error.code(),
+            error_message: top_level_message(error),
+            ..Default::default()
+        }
     }
 }
 

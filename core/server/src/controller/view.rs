@@ -113,7 +113,7 @@ fn record_views(batch: &Batch, image: &MetadataImage, views: &mut Vec<MetadataRe
             control_text(record.key.as_deref().and_then(ControlType::from_key))
         } else {
             match MetadataRecord::decode(&value) {
-                Ok(record) => (record.mark(), sentence(&record, image)),
+                Ok(record) => (record.mark(), describe_record(&record, image)),
                 Err(error) => ("??", error.to_string()),
             }
         };
@@ -130,7 +130,7 @@ fn control_text(kind: Option<ControlType>) -> (&'static str, String) {
 }
 
 /// Summarizes a record: its type, its subject and the values it sets.
-fn sentence(record: &MetadataRecord, image: &MetadataImage) -> String {
+fn describe_record(record: &MetadataRecord, image: &MetadataImage) -> String {
     let topic = |id: Uuid| image.topic_by_id(id).map_or_else(|| id.to_string(), |t| t.name.clone());
     let what = match record {
         MetadataRecord::RegisterBroker(r) => format!("broker {} registers, epoch {}", r.broker_id, r.broker_epoch),

@@ -24,21 +24,21 @@ pub(super) const MAX_RECORDS: usize = 10_000;
 pub(super) struct Batch {
     records: Vec<MetadataRecord>,
     /// The reason for each record, empty if the record needs no explanation.
-    why: Vec<Why>,
+    why: Vec<ChangeReason>,
     /// If this batch fences a broker whose session expired: the time since its last heartbeat, and that heartbeat's
     /// event.
-    pub silence: Option<Silence>,
+    pub silence: Option<SessionExpiry>,
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Silence {
+pub(super) struct SessionExpiry {
     pub silent_ms: u64,
     pub cause: Option<EventId>,
 }
 
 /// The reason for a record, as shown in trace events.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Why {
+pub(super) struct ChangeReason {
     pub text: String,
     pub elected: Option<Elected>,
 }
@@ -46,10 +46,10 @@ pub(super) struct Why {
 impl Batch {
     pub(super) fn push(&mut self, record: impl Into<MetadataRecord>) {
         self.records.push(record.into());
-        self.why.push(Why::default());
+        self.why.push(ChangeReason::default());
     }
 
-    pub(super) fn push_because(&mut self, record: impl Into<MetadataRecord>, why: Why) {
+    pub(super) fn push_because(&mut self, record: impl Into<MetadataRecord>, why: ChangeReason) {
         self.records.push(record.into());
         self.why.push(why);
     }
@@ -96,7 +96,7 @@ impl Batch {
         for (offset, record) in (base_offset..).zip(&self.records) {
             let change = image.apply(record, offset);
             let change = change.expect("the controller only writes records that fit its image");
-            index.follow(&change, image);
+            index.apply_change(&change, image);
             changes.push(change);
         }
         let cause = self.silence.map_or_else(|| out.cause(), |s| s.cause);
@@ -211,7 +211,7 @@ fn partition_changed(
     partition: TopicPartition,
     before: &PartitionRegistration,
     after: &PartitionRegistration,
-    why: &Why,
+    why: &ChangeReason,
 ) -> EventKind {
     EventKind::PartitionChanged {
         partition,

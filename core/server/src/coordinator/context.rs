@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use super::{Append, CoordinatorRecord, CoordinatorShard, Env, Within, error::client_error};
+use super::{Append, CoordinatorRecord, CoordinatorShard, Env, WriteKind, error::client_error};
 use lab_common::bug;
 use lab_common::id::EventId;
 use lab_protocol::wire::{
@@ -92,20 +92,20 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {
-            Err(error) => return self.go_on(env, then, Err(error)),
+            Err(error) => return self.complete_write(env, then, Err(error)),
             Ok(None) => {}
             Ok(Some(end)) => {
                 self.last_written = end;
                 let first = end - records.len() as i64;
                 for (offset, record) in (first..).zip(records) {
                     match within {
-                        Within::Transaction { producer_id, .. } => {
+                        WriteKind::Transaction { producer_id, .. } => {
                             self.shard.replay_in_transaction(offset, producer_id, record, env.ctx.now.wall_ms);
                         }
                         _ => self.shard.written(env, offset, record),
                     }
                 }
-                if let Within::End { marker, .. } = within {
+                if let WriteKind::End { marker, .. } = within {
                     self.shard.transaction_ended(end - 1, marker.producer_id, marker.committed);
                 }
             }
@@ -113,20 +113,20 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         let required_offset = if bug!(GroupAnswersEarly) { 0 } else { self.last_written };
         let deadline = env.now().plus_ms(S::write_timeout_ms(env.config));
         self.writes.push_back(Write { required_offset, deadline, then, cause: env.ctx.out.cause() });
-        self.settle(env);
+        self.complete_committed_writes(env);
     }
 
     /// Updates the high watermark and completes the writes that it covers.
-    pub(super) fn reached(&mut self, env: &mut Env<S>, high_watermark: i64) {
+    pub(super) fn update_high_watermark(&mut self, env: &mut Env<S>, high_watermark: i64) {
         self.high_watermark = self.high_watermark.max(high_watermark);
-        self.settle(env);
+        self.complete_committed_writes(env);
     }
 
-    fn settle(&mut self, env: &mut Env<S>) {
+    fn complete_committed_writes(&mut self, env: &mut Env<S>) {
         let high_watermark = self.high_watermark;
         self.shard.safe_before(high_watermark);
         while let Some(write) = self.writes.pop_front_if(|w| w.required_offset <= high_watermark) {
-            self.go_on(env, write.then, Ok(()));
+            self.complete_write(env, write.then, Ok(()));
         }
     }
 
@@ -135,7 +135,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         let now = env.now();
         while let Some(write) = self.writes.pop_front_if(|w| w.deadline <= now) {
             env.ctx.out.because(write.cause);
-            self.go_on(env, write.then, Err(ErrorCode::RequestTimedOut));
+            self.complete_write(env, write.then, Err(ErrorCode::RequestTimedOut));
         }
     }
 
@@ -146,12 +146,12 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         let waiting = std::mem::take(&mut self.writes).into_iter().map(|write| (write.then, write.cause));
         for (then, cause) in waiting.chain(unwritten.into_iter().map(|append| (append.then, append.cause))) {
             env.ctx.out.because(cause);
-            self.go_on(env, then, Err(ErrorCode::NotCoordinator));
+            self.complete_write(env, then, Err(ErrorCode::NotCoordinator));
         }
     }
 
     /// Runs the continuation of a write that was committed or failed with a log error.
-    fn go_on(&mut self, env: &mut Env<S>, then: S::Then, result: Result<(), ErrorCode>) {
+    fn complete_write(&mut self, env: &mut Env<S>, then: S::Then, result: Result<(), ErrorCode>) {
         self.shard.go_on(env, then, result.map_err(client_error));
     }
 }

@@ -32,7 +32,7 @@ pub enum Effect<S: CoordinatorShard> {
 
 /// The transactional context of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Within {
+pub enum WriteKind {
     Nothing,
     /// The records take effect when this producer's transaction commits. `guard` is set if the partition was verified
     /// with the transaction coordinator.
@@ -53,7 +53,7 @@ pub enum Within {
 pub struct Append<S: CoordinatorShard> {
     pub partition: i32,
     pub records: Vec<S::Record>,
-    pub within: Within,
+    pub within: WriteKind,
     pub then: S::Then,
     pub cause: Option<EventId>,
 }
@@ -67,18 +67,18 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
     /// writes, so that no response exposes state that could still be lost
     /// (`CoordinatorRuntime.scheduleWriteOperation`).
     pub fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
-        self.append_within(Within::Nothing, records, then);
+        self.append_within(WriteKind::Nothing, records, then);
     }
 
     /// Like [`Self::append`], for a transactional write or a marker (`scheduleTransactionalWriteOperation`,
     /// `scheduleTransactionCompletion`).
-    pub fn append_within(&mut self, within: Within, records: Vec<S::Record>, then: S::Then) {
+    pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
     }
 
     /// Emits an effect immediately, without waiting for pending writes.
-    pub fn tell(&mut self, effect: S::Effect) {
+    pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
 
@@ -102,11 +102,11 @@ impl<S: CoordinatorShard> Append<S> {
     /// `None` if there are no records.
     pub fn batch(&self, now_ms: i64) -> Option<BatchBuilder> {
         let mut batch = match self.within {
-            Within::Nothing => BatchBuilder::new(),
-            Within::Transaction { producer_id, producer_epoch, .. } => {
+            WriteKind::Nothing => BatchBuilder::new(),
+            WriteKind::Transaction { producer_id, producer_epoch, .. } => {
                 BatchBuilder::new().producer(producer_id, producer_epoch, NO_SEQUENCE).transactional()
             }
-            Within::End { marker, .. } => return Some(marker.batch(now_ms)),
+            WriteKind::End { marker, .. } => return Some(marker.batch(now_ms)),
         };
         for record in &self.records {
             batch.push(now_ms, Some(&record.encode_key()), record.encode_value().as_deref(), &[]);

@@ -24,7 +24,7 @@ mod tests;
 
 pub use self::{
     context::CoordinatorContext,
-    env::{Append, Effect, Env, Within},
+    env::{Append, Effect, Env, WriteKind},
     runtime::CoordinatorRuntime,
     shard::{CoordinatorRecord, CoordinatorShard},
 };

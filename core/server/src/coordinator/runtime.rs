@@ -52,19 +52,19 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         step: impl FnOnce(&mut S, &mut Env<S>),
     ) -> Result<(), ErrorCode> {
         self.active(partition)?;
-        self.at(ctx, image, partition, |context, env| step(&mut context.shard, env));
+        self.with_context(ctx, image, partition, |context, env| step(&mut context.shard, env));
         Ok(())
     }
 
     /// Runs an operation on every loaded shard (`scheduleWriteAllOperation`).
     pub fn serve_all(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut step: impl FnMut(&mut S, &mut Env<S>)) {
         for partition in self.partitions(CoordinatorContext::is_active) {
-            self.at(ctx, image, partition, |context, env| step(&mut context.shard, env));
+            self.with_context(ctx, image, partition, |context, env| step(&mut context.shard, env));
         }
     }
 
     /// Emits an effect that does not involve a shard.
-    pub fn tell(&mut self, effect: S::Effect) {
+    pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
 
@@ -109,7 +109,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     /// Replays the next batches of a partition's log. `end` is true if they are the last.
     pub fn replay(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, batches: &[Batch], end: bool) {
-        self.at(ctx, image, partition, |context, env| context.replay(env, batches, end));
+        self.with_context(ctx, image, partition, |context, env| context.replay(env, batches, end));
     }
 
     /// Reports the result of an [`Effect::Append`]: the new log end offset, `None` if there were no records, or the
@@ -121,7 +121,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         append: Append<S>,
         end: Result<Option<i64>, ErrorCode>,
     ) {
-        self.at(ctx, image, append.partition, |context, env| context.appended(env, append, end));
+        self.with_context(ctx, image, append.partition, |context, env| context.appended(env, append, end));
     }
 
     /// The partitions with writes above the high watermark.
@@ -129,8 +129,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.partitions(CoordinatorContext::is_waiting)
     }
 
-    pub fn reached(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, high_watermark: i64) {
-        self.at(ctx, image, partition, |context, env| context.reached(env, high_watermark));
+    pub fn update_high_watermark(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, high_watermark: i64) {
+        self.with_context(ctx, image, partition, |context, env| context.update_high_watermark(env, high_watermark));
     }
 
     /// Takes the pending effects, in order.
@@ -151,10 +151,10 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         let cause = ctx.out.cause();
         while let Some(((partition, timer), set_by)) = self.timers.pop(now) {
             ctx.out.because(set_by);
-            self.at(ctx, image, partition, |context, env| context.shard.timer_due(env, timer));
+            self.with_context(ctx, image, partition, |context, env| context.shard.timer_due(env, timer));
         }
         for partition in self.partitions(|context| context.deadline().is_some_and(|at| at <= now)) {
-            self.at(ctx, image, partition, CoordinatorContext::expire_writes);
+            self.with_context(ctx, image, partition, CoordinatorContext::expire_writes);
         }
         ctx.out.because(cause);
     }
@@ -166,7 +166,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
     }
 
     /// Runs `step` on a partition's context, if it is loaded or loading.
-    fn at(
+    fn with_context(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,

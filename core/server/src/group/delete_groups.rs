@@ -1,6 +1,6 @@
 //! DeleteGroups: deletes empty groups and their offsets (KIP-229; `GroupCoordinatorShard.deleteGroups`).
 
-use super::{Env, Part, Then, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
+use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, group_records::GroupMetadataKey};
 
 impl Shard {
@@ -20,7 +20,7 @@ impl Shard {
             DeletableGroupResult { group_id, error_code: error.code() }
         });
         let part = Part::Deleted(results.collect());
-        env.append(records, Then::Part { gather, part });
+        env.append(records, Continuation::Part { gather, part });
     }
 }
 

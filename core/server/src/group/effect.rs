@@ -21,7 +21,7 @@ use lab_runtime::reply::Reply;
 
 #[derive(Clone, Debug)]
 pub enum Effect {
-    Answer(Reply, Answer),
+    Answer(Reply, GroupResponse),
     /// One part of a multi-group response is ready.
     Gathered(u64, Part),
     /// The result of writing a transaction marker to a `__consumer_offsets` partition.
@@ -30,7 +30,7 @@ pub enum Effect {
 
 /// A complete response to one of the group APIs.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Answer {
+pub enum GroupResponse {
     Join(JoinGroupResponse),
     Sync(SyncGroupResponse),
     Heartbeat(HeartbeatResponse),
@@ -44,11 +44,11 @@ pub enum Answer {
 
 /// The action to take once a write is replicated to all in-sync replicas, or has failed.
 #[derive(Clone, Debug)]
-pub enum Then {
+pub enum Continuation {
     /// No request is waiting.
     Nothing,
     /// Send the response, with the error set throughout if the write failed.
-    Answer(Reply, Answer),
+    Answer(Reply, GroupResponse),
     /// A JoinGroup created this group. Remove it if the write fails.
     NewGroup { group: String },
     /// Distribute the leader's assignment to the members.
@@ -82,7 +82,7 @@ pub enum Part {
 
 macro_rules! answers {
     ($($variant:ident($response:ident);)*) => {
-        $(impl From<$response> for Answer {
+        $(impl From<$response> for GroupResponse {
             fn from(response: $response) -> Self {
                 Self::$variant(response)
             }
@@ -102,7 +102,7 @@ answers! {
     DeleteGroups(DeleteGroupsResponse);
 }
 
-impl Answer {
+impl GroupResponse {
     /// Converts the response into an error response to the same request.
     pub fn with_error(self, error: ErrorCode) -> Self {
         let error_code = error.code();

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    Env, Then,
+    Continuation, Env,
     classic::{ClassicGroup, State},
     delete_groups::group_tombstone,
     offset_delete::tombstone,
@@ -42,7 +42,7 @@ impl Shard {
         }
         while !records.is_empty() {
             let rest = records.split_off(records.len().min(RECORDS_MAX));
-            env.append(std::mem::replace(&mut records, rest), Then::Nothing);
+            env.append(std::mem::replace(&mut records, rest), Continuation::Nothing);
         }
     }
 
@@ -56,17 +56,17 @@ impl Shard {
         let gone: BTreeSet<_> = gone.map(|(group, partition, _)| (group, partition)).collect();
         let records: Vec<_> = gone.into_iter().map(|(group, partition)| tombstone(group, partition)).collect();
         if !records.is_empty() {
-            env.append(records, Then::Nothing);
+            env.append(records, Continuation::Nothing);
         }
     }
 }
 
 /// Returns the time from which an offset's retention period is measured.
-type Since = fn(&ClassicGroup, &OffsetAndMetadata) -> i64;
+type RetentionStart = fn(&ClassicGroup, &OffsetAndMetadata) -> i64;
 
 impl ClassicGroup {
     /// Returns the group's expiration rule, or `None` if its offsets cannot expire in the current state.
-    fn expiration(&self) -> Option<Since> {
+    fn expiration(&self) -> Option<RetentionStart> {
         match (&self.protocol_type, self.state) {
             // A simple group: measure from each offset's commit.
             (None, _) => Some(|_, offset| offset.commit_timestamp_ms),

@@ -29,15 +29,15 @@ mod txn_offset_commit;
 pub mod effect;
 pub mod service;
 
+pub mod multi_group;
 mod requests;
-pub mod several;
 mod view;
 
 #[cfg(test)]
 mod tests;
 
 pub use self::{
-    effect::{Answer, Effect, Part, Then},
+    effect::{Continuation, Effect, GroupResponse, Part},
     service::GroupCoordinator,
     shard::Shard,
     txn_offset_commit::MarkerPart,
@@ -64,9 +64,9 @@ pub(crate) type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 
 impl Env<'_, '_> {
     /// Responds immediately, without waiting for a write.
-    pub fn answer(&mut self, mut reply: Reply, answer: impl Into<Answer>) {
+    pub fn respond(&mut self, mut reply: Reply, respond: impl Into<GroupResponse>) {
         reply.cause = self.ctx.out.cause();
-        self.tell(Effect::Answer(reply, answer.into()));
+        self.emit(Effect::Answer(reply, respond.into()));
     }
 
     /// Generates a new member id (`ClassicGroup.generateMemberId`).

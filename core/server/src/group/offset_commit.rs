@@ -1,7 +1,7 @@
 //! OffsetCommit: stores a group's consumed offsets (`OffsetMetadataManager.commitOffset`).
 
 use super::{
-    Env, Then,
+    Continuation, Env,
     classic::{ClassicGroup, State},
     record::GroupRecord,
     shard::Shard,
@@ -38,8 +38,8 @@ impl Shard {
                 member: member.clone(),
                 error: error.code(),
             });
-            let answer = super::Answer::from(response).with_error(error);
-            return env.answer(reply, answer);
+            let answer = super::GroupResponse::from(response).with_error(error);
+            return env.respond(reply, answer);
         }
         let now_ms = env.ctx.now.wall_ms;
         let mut records = Vec::new();
@@ -70,7 +70,7 @@ impl Shard {
                 records.push(GroupRecord::Offset(key, Some(value)));
             }
         }
-        env.append(records, Then::Answer(reply, response.into()));
+        env.append(records, Continuation::Answer(reply, response.into()));
     }
 
     fn check_offset_commit(

@@ -1,7 +1,7 @@
 //! OffsetDelete: deletes the offsets of topics that the group does not subscribe to (KIP-496;
 //! `OffsetMetadataManager.deleteOffsets`).
 
-use super::{Env, Then, classic::State, record::GroupRecord, shard::Shard};
+use super::{Continuation, Env, classic::State, record::GroupRecord, shard::Shard};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -34,7 +34,7 @@ impl Shard {
             Ok(group) => group,
             Err(error) => {
                 let error_code = error.code();
-                return env.answer(reply, OffsetDeleteResponse { error_code, ..Default::default() });
+                return env.respond(reply, OffsetDeleteResponse { error_code, ..Default::default() });
             }
         };
         let (mut records, known) = (Vec::new(), self.offsets.partitions_of(&request.group_id));
@@ -49,7 +49,7 @@ impl Shard {
                 }
             }
         }
-        env.append(records, Then::Answer(reply, response.into()));
+        env.append(records, Continuation::Answer(reply, response.into()));
     }
 }
 

@@ -29,7 +29,7 @@ impl Shard {
         let topics = match topics {
             Some(topics) => {
                 let topic = |topic: &OffsetFetchRequestTopics| match Resource::Topic(&topic.name) {
-                    resource if !topic.name.is_empty() && !may(resource) => refused_topic(topic, resource.denied()),
+                    resource if !topic.name.is_empty() && !may(resource) => topic_error(topic, resource.denied()),
                     _ => self.fetch_topic(group_id, topic, latest),
                 };
                 topics.iter().map(topic).collect()
@@ -82,12 +82,12 @@ impl Shard {
 }
 
 /// Builds a group-level error response. Only version 1 serializes the per-partition errors.
-pub(super) fn refused(group: &OffsetFetchRequestGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
-    let topics = group.topics.iter().flatten().map(|topic| refused_topic(topic, error)).collect();
+pub(super) fn group_error(group: &OffsetFetchRequestGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
+    let topics = group.topics.iter().flatten().map(|topic| topic_error(topic, error)).collect();
     OffsetFetchResponseGroup { group_id: group.group_id.clone(), topics, error_code: error.code() }
 }
 
-fn refused_topic(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetchResponseTopics {
+fn topic_error(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetchResponseTopics {
     OffsetFetchResponseTopics {
         name: topic.name.clone(),
         topic_id: topic.topic_id,

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::txn_offset_commit::Waiting;
+use super::txn_offset_commit::PendingOffsets;
 use lab_common::bug;
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::wire::group_records::{OffsetCommitKey, OffsetCommitValue};
@@ -22,16 +22,16 @@ pub struct OffsetAndMetadata {
     pub at: i64,
 }
 
-type OfGroup = BTreeMap<TopicPartition, OffsetAndMetadata>;
+type GroupOffsets = BTreeMap<TopicPartition, OffsetAndMetadata>;
 
 #[derive(Clone, Debug, Default)]
 pub struct Offsets {
-    latest: BTreeMap<String, OfGroup>,
-    committed: BTreeMap<String, OfGroup>,
+    latest: BTreeMap<String, GroupOffsets>,
+    committed: BTreeMap<String, GroupOffsets>,
     /// Changes that are written but not yet replicated to all in-sync replicas, in log order.
     pending: VecDeque<Pending>,
     /// Offsets in open transactions, by producer id.
-    transactional: BTreeMap<i64, Waiting>,
+    transactional: BTreeMap<i64, PendingOffsets>,
 }
 
 #[derive(Clone, Debug)]
@@ -66,7 +66,7 @@ impl Offsets {
     }
 
     /// Adds a pending offset, which takes effect when the transaction of `producer_id` commits.
-    pub fn wait(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
+    pub fn add_transactional(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
     }
@@ -143,7 +143,7 @@ impl Offsets {
 }
 
 fn set(
-    offsets: &mut BTreeMap<String, OfGroup>,
+    offsets: &mut BTreeMap<String, GroupOffsets>,
     group: &str,
     partition: TopicPartition,
     value: Option<OffsetAndMetadata>,

@@ -4,8 +4,8 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    Answer, Caller, Env, GroupCoordinator, Then, UNKNOWN_MEMBER_ID,
-    classic::{ClassicGroup, leave::leave_response, rebalance::refuse_join},
+    Caller, Continuation, Env, GroupCoordinator, GroupResponse, UNKNOWN_MEMBER_ID,
+    classic::{ClassicGroup, leave::leave_response, rebalance::join_error},
     record::GroupRecord,
     shard::Shard,
 };
@@ -34,14 +34,14 @@ impl GroupCoordinator {
         };
         let partition = self.runtime.partition_for(image, &request.group_id);
         if let Some(error) = refused {
-            let refusal = refuse_join(&request.member_id, error);
-            return self.answer(ctx, caller.reply, refusal);
+            let refusal = join_error(&request.member_id, error);
+            return self.respond(ctx, caller.reply, refusal);
         }
         let reply = caller.reply.clone();
         let served = self.runtime.serve(ctx, image, partition, |shard, env| shard.join(env, caller, request));
         if let Err(error) = served {
             let refusal = JoinGroupResponse { error_code: error.code(), ..Default::default() };
-            self.answer(ctx, reply, refusal);
+            self.respond(ctx, reply, refusal);
         }
     }
 
@@ -49,16 +49,16 @@ impl GroupCoordinator {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let refusal = |error: ErrorCode| SyncGroupResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.answer(ctx, reply, refusal(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, refusal(ErrorCode::InvalidGroupId));
         }
         let again = reply.clone();
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| match shard.groups.get_mut(&request.group_id) {
                 Some(group) => group.sync(env, reply, request),
-                None => env.answer(reply, refusal(ErrorCode::UnknownMemberId)),
+                None => env.respond(reply, refusal(ErrorCode::UnknownMemberId)),
             });
         if let Err(error) = served {
-            self.answer(ctx, again, refusal(error));
+            self.respond(ctx, again, refusal(error));
         }
     }
 
@@ -66,7 +66,7 @@ impl GroupCoordinator {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let response = |error: ErrorCode| HeartbeatResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.answer(ctx, reply, response(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, response(ErrorCode::InvalidGroupId));
         }
         let again = reply.clone();
         let served = self.runtime.serve(ctx, image, partition, |shard, env| {
@@ -76,16 +76,16 @@ impl GroupCoordinator {
             };
             match error {
                 ErrorCode::None | ErrorCode::RebalanceInProgress => {
-                    env.append(Vec::new(), Then::Answer(reply, response(error).into()));
+                    env.append(Vec::new(), Continuation::Answer(reply, response(error).into()));
                 }
-                error => env.answer(reply, response(error)),
+                error => env.respond(reply, response(error)),
             }
         });
         match served {
             Ok(()) => {}
             // Report success while loading, so that members stay in the group.
-            Err(ErrorCode::CoordinatorLoadInProgress) => self.answer(ctx, again, response(ErrorCode::None)),
-            Err(error) => self.answer(ctx, again, response(error)),
+            Err(ErrorCode::CoordinatorLoadInProgress) => self.respond(ctx, again, response(ErrorCode::None)),
+            Err(error) => self.respond(ctx, again, response(error)),
         }
     }
 
@@ -93,7 +93,7 @@ impl GroupCoordinator {
         let partition = self.runtime.partition_for(image, &request.group_id);
         let refusal = |error: ErrorCode| LeaveGroupResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.answer(ctx, reply, refusal(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, refusal(ErrorCode::InvalidGroupId));
         }
         let (again, version) = (reply.clone(), reply.version);
         let members = if version < 3 {
@@ -106,15 +106,15 @@ impl GroupCoordinator {
             Some(group) => {
                 let response = group.leave(env, version, members);
                 // Respond only after the records that the leave caused are committed.
-                env.append(Vec::new(), Then::Answer(reply, response.into()));
+                env.append(Vec::new(), Continuation::Answer(reply, response.into()));
             }
             None => {
                 let unknown = members.into_iter().map(|m| (m, ErrorCode::UnknownMemberId)).collect();
-                env.answer(reply, leave_response(version, unknown));
+                env.respond(reply, leave_response(version, unknown));
             }
         });
         if let Err(error) = served {
-            self.answer(ctx, again, refusal(error));
+            self.respond(ctx, again, refusal(error));
         }
     }
 
@@ -129,11 +129,11 @@ impl GroupCoordinator {
         response: OffsetCommitResponse,
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let (again, refused) = (reply.clone(), Answer::from(response.clone()));
+        let (again, refused) = (reply.clone(), GroupResponse::from(response.clone()));
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.offset_commit(env, reply, request, response));
         if let Err(error) = served {
-            self.answer(ctx, again, refused.with_error(error));
+            self.respond(ctx, again, refused.with_error(error));
         }
     }
 
@@ -149,12 +149,12 @@ impl GroupCoordinator {
         let again = reply.clone();
         let refusal = |error: ErrorCode| OffsetDeleteResponse { error_code: error.code(), ..Default::default() };
         if request.group_id.is_empty() {
-            return self.answer(ctx, reply, refusal(ErrorCode::InvalidGroupId));
+            return self.respond(ctx, reply, refusal(ErrorCode::InvalidGroupId));
         }
         let served =
             self.runtime.serve(ctx, image, partition, |shard, env| shard.offset_delete(env, reply, request, response));
         if let Err(error) = served {
-            self.answer(ctx, again, refusal(error));
+            self.respond(ctx, again, refusal(error));
         }
     }
 }
@@ -168,12 +168,12 @@ impl Shard {
         }
         // Only a member without an id can create a group.
         if request.member_id != UNKNOWN_MEMBER_ID {
-            return env.answer(caller.reply, refuse_join(&request.member_id, ErrorCode::UnknownMemberId));
+            return env.respond(caller.reply, join_error(&request.member_id, ErrorCode::UnknownMemberId));
         }
         let mut group = ClassicGroup::new(id, env.ctx.now.wall_ms);
         group.join(env, caller, request);
         let (key, value) = ClassicGroup::new(id, env.ctx.now.wall_ms).to_record(&BTreeMap::new());
         self.groups.insert(id.to_owned(), group);
-        env.append(vec![GroupRecord::Group(key, Some(value))], Then::NewGroup { group: id.to_owned() });
+        env.append(vec![GroupRecord::Group(key, Some(value))], Continuation::NewGroup { group: id.to_owned() });
     }
 }

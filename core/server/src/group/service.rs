@@ -4,9 +4,9 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    Answer, Effect, Shard,
-    several::Gather,
-    timer::{GroupTimer, What},
+    Effect, GroupResponse, Shard,
+    multi_group::PendingResponse,
+    timer::{GroupTimer, GroupTimerKind},
 };
 use crate::{
     coordinator::{CoordinatorContext, CoordinatorRuntime},
@@ -23,7 +23,7 @@ use lab_runtime::{
 pub struct GroupCoordinator {
     pub(super) config: Arc<NodeConfig>,
     pub(crate) runtime: CoordinatorRuntime<Shard>,
-    pub(super) gathers: BTreeMap<u64, Gather>,
+    pub(super) gathers: BTreeMap<u64, PendingResponse>,
     pub(super) last_gather: u64,
     next_expiry: Time,
 }
@@ -53,7 +53,7 @@ impl GroupCoordinator {
 
     /// Returns the time at which the member's session expires without another heartbeat.
     pub fn session_ends(&self, partition: i32, group: &str, member: &str) -> Option<Time> {
-        let what = What::Session { member: member.to_owned() };
+        let what = GroupTimerKind::Session { member: member.to_owned() };
         self.runtime.timer(partition, &GroupTimer { group: group.to_owned(), what })
     }
 
@@ -77,8 +77,8 @@ impl GroupCoordinator {
     }
 
     /// Responds immediately, without going through a shard.
-    pub(super) fn answer(&mut self, ctx: &mut Ctx, mut reply: Reply, answer: impl Into<Answer>) {
+    pub(super) fn respond(&mut self, ctx: &mut Ctx, mut reply: Reply, respond: impl Into<GroupResponse>) {
         reply.cause = ctx.out.cause();
-        self.runtime.tell(Effect::Answer(reply, answer.into()));
+        self.runtime.emit(Effect::Answer(reply, respond.into()));
     }
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Env, OFFSETS_TOPIC, Then,
+    Continuation, Env, OFFSETS_TOPIC,
     classic::ClassicGroup,
     effect::{Effect, Part},
     offsets::Offsets,
     record::GroupRecord,
-    timer::{GroupTimer, What},
+    timer::{GroupTimer, GroupTimerKind},
 };
 use crate::coordinator::{self, CoordinatorShard};
 use lab_common::bug;
@@ -57,7 +57,7 @@ impl CoordinatorShard for Shard {
     const TOPIC: &'static str = OFFSETS_TOPIC;
 
     type Record = GroupRecord;
-    type Then = Then;
+    type Then = Continuation;
     type Timer = GroupTimer;
     type Effect = Effect;
 
@@ -88,7 +88,7 @@ impl CoordinatorShard for Shard {
     fn replay_in_transaction(&mut self, offset: i64, producer_id: i64, record: GroupRecord, now_ms: i64) {
         if let GroupRecord::Offset(key, Some(value)) = record {
             self.groups.entry(key.group.clone()).or_insert_with(|| ClassicGroup::new(&key.group, now_ms));
-            self.offsets.wait(offset, producer_id, key, value);
+            self.offsets.add_transactional(offset, producer_id, key, value);
         }
     }
 
@@ -132,17 +132,17 @@ impl CoordinatorShard for Shard {
         env.ctx.out.because(cause);
     }
 
-    fn go_on(&mut self, env: &mut Env, then: Then, result: Result<(), ErrorCode>) {
+    fn go_on(&mut self, env: &mut Env, then: Continuation, result: Result<(), ErrorCode>) {
         match then {
-            Then::Nothing => {}
-            Then::Answer(reply, answer) => {
+            Continuation::Nothing => {}
+            Continuation::Answer(reply, answer) => {
                 let answer = match result {
                     Ok(()) => answer,
                     Err(error) => answer.with_error(error),
                 };
-                env.answer(reply, answer);
+                env.respond(reply, answer);
             }
-            Then::NewGroup { group } => {
+            Continuation::NewGroup { group } => {
                 if let Err(error) = result
                     && let Some(mut group) = self.remove_group(&group, env.ctx.now.wall_ms)
                 {
@@ -150,23 +150,23 @@ impl CoordinatorShard for Shard {
                     env.cancel_timers(|timer| timer.group == group.id);
                 }
             }
-            Then::Assignment { group, generation, assignments } => {
+            Continuation::Assignment { group, generation, assignments } => {
                 if let Some(group) = self.groups.get_mut(&group) {
                     group.assignment_stored(env, generation, &assignments, result);
                 }
             }
-            Then::StaticRejoin(rejoin) => {
+            Continuation::StaticRejoin(rejoin) => {
                 if let Some(group) = self.groups.get_mut(&rejoin.group) {
                     group.static_rejoined(env, &rejoin, result);
                 }
             }
-            Then::Marked(part) => env.tell(Effect::Marked(part, result)),
-            Then::Part { gather, part } => {
+            Continuation::Marked(part) => env.emit(Effect::Marked(part, result)),
+            Continuation::Part { gather, part } => {
                 let part = match result {
                     Ok(()) => part,
                     Err(error) => part.with_error(error),
                 };
-                env.tell(Effect::Gathered(gather, part));
+                env.emit(Effect::Gathered(gather, part));
             }
         }
     }
@@ -175,9 +175,9 @@ impl CoordinatorShard for Shard {
         let Some(group) = self.groups.get_mut(&timer.group) else { return };
         // No request is waiting for the result. Kafka only logs that the new generation could not start.
         let _ = match &timer.what {
-            What::Join => group.join_timed_out(env),
-            What::Sync => group.sync_timed_out(env),
-            What::Session { member } => group.session_timed_out(env, member),
+            GroupTimerKind::Join => group.join_timed_out(env),
+            GroupTimerKind::Sync => group.sync_timed_out(env),
+            GroupTimerKind::Session { member } => group.session_timed_out(env, member),
         };
     }
 

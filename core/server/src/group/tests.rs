@@ -5,9 +5,9 @@ mod script;
 
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
-use super::{Answer, Effect, GroupCoordinator, Shard, record::GroupRecord, several::Gathered};
+use super::{Effect, GroupCoordinator, GroupResponse, Shard, multi_group::Gathered, record::GroupRecord};
 use crate::{
-    coordinator::{self, Append, Within},
+    coordinator::{self, Append, WriteKind},
     metadata::image::MetadataImage,
 };
 use lab_common::id::{NodeId, NodeKind};
@@ -68,15 +68,15 @@ impl World {
         f(&mut self.coordinator, &mut ctx, &MetadataImage::default());
         for output in self.out.drain().collect::<Vec<_>>() {
             if let Output::Trace { kind, .. } = output {
-                let text = self.short(&kind.text(NodeId(1), &(NodeId(1), NodeKind::Broker)));
+                let text = self.shorten_member_ids(&kind.text(NodeId(1), &(NodeId(1), NodeKind::Broker)));
                 writeln!(self.printed, "  {text}").unwrap();
             }
         }
     }
 
-    fn lose_the_rest(&mut self) {
+    fn resign_and_truncate(&mut self) {
         self.with(|c, ctx, image| c.runtime.resigned(ctx, image, 0));
-        self.settle();
+        self.drain();
         let high_watermark = self.high_watermark;
         self.log.retain(|b| b.header.next_offset() <= high_watermark);
         self.end = high_watermark;
@@ -87,18 +87,18 @@ impl World {
         self.with(|c, ctx, image| {
             c.runtime.elected(ctx.now.mono, 0, 1, 0);
             c.runtime.replay(ctx, image, 0, &log, true);
-            c.runtime.reached(ctx, image, 0, high_watermark);
+            c.runtime.update_high_watermark(ctx, image, 0, high_watermark);
         });
-        self.settle();
+        self.drain();
     }
 
     /// Appends, replicates and prints until nothing is left to do.
-    fn settle(&mut self) {
+    fn drain(&mut self) {
         loop {
             if !self.held && self.high_watermark < self.end {
                 self.high_watermark = self.end;
                 let high_watermark = self.end;
-                self.with(|c, ctx, image| c.runtime.reached(ctx, image, 0, high_watermark));
+                self.with(|c, ctx, image| c.runtime.update_high_watermark(ctx, image, 0, high_watermark));
             }
             let effects = self.coordinator.runtime.take_effects();
             if effects.is_empty() {
@@ -113,7 +113,7 @@ impl World {
                         };
                         self.with(|c, ctx, image| c.runtime.appended(ctx, image, append, end));
                     }
-                    coordinator::Effect::Own(Effect::Answer(reply, answer)) => self.print_answer(&reply, answer),
+                    coordinator::Effect::Own(Effect::Answer(reply, answer)) => self.print_response(&reply, answer),
                     coordinator::Effect::Own(Effect::Marked(_, result)) => {
                         writeln!(self.printed, "marked {}", name(result.err().unwrap_or(ErrorCode::None).code()))
                             .unwrap();
@@ -122,7 +122,7 @@ impl World {
                         match self.coordinator.gathered(id, part, None) {
                             Some(Gathered::Deleted(reply, response)) => {
                                 for r in response.results {
-                                    self.say(&reply, &format!("{} {}", r.group_id, name(r.error_code)));
+                                    self.print_line(&reply, &format!("{} {}", r.group_id, name(r.error_code)));
                                 }
                             }
                             Some(Gathered::Fetched(reply, groups)) => {
@@ -138,7 +138,7 @@ impl World {
 
     fn append(&mut self, append: &Append<Shard>) -> Option<i64> {
         let batch = append.batch(self.now_ms as i64)?;
-        if let Within::End { marker, .. } = append.within {
+        if let WriteKind::End { marker, .. } = append.within {
             let kind = if marker.committed { "committed" } else { "aborted" };
             writeln!(self.printed, "  log {}: producer {} {kind}", self.end, marker.producer_id).unwrap();
             self.end += 1;
@@ -165,7 +165,7 @@ impl World {
     }
 
     /// Replaces member ids, which end in a random UUID, with the client name and a sequence number.
-    fn short(&mut self, text: &str) -> String {
+    fn shorten_member_ids(&mut self, text: &str) -> String {
         let mut text = text.to_owned();
         for (id, short) in &self.names {
             text = text.replace(id, short);
@@ -183,15 +183,15 @@ impl World {
         text
     }
 
-    fn say(&mut self, reply: &Reply, text: &str) {
-        let text = self.short(text);
+    fn print_line(&mut self, reply: &Reply, text: &str) {
+        let text = self.shorten_member_ids(text);
         writeln!(self.printed, "{}: {text}", reply.client_id.as_deref().unwrap_or("?")).unwrap();
     }
 
-    fn print_answer(&mut self, reply: &Reply, answer: Answer) {
+    fn print_response(&mut self, reply: &Reply, answer: GroupResponse) {
         let who = reply.client_id.clone().unwrap_or_default();
         let text = match answer {
-            Answer::Join(r) => {
+            GroupResponse::Join(r) => {
                 if !r.member_id.is_empty() && (r.error_code == 0 || r.error_code == ErrorCode::MemberIdRequired.code())
                 {
                     self.members.insert(who, (r.member_id.clone(), r.generation_id));
@@ -211,30 +211,30 @@ impl World {
                     )
                 }
             }
-            Answer::Sync(r) if r.error_code == 0 => format!("synced {}", String::from_utf8_lossy(&r.assignment)),
-            Answer::Sync(r) => format!("sync {}", name(r.error_code)),
-            Answer::Heartbeat(r) => format!("heartbeat {}", name(r.error_code)),
-            Answer::Leave(r) if r.members.is_empty() => format!("leave {}", name(r.error_code)),
-            Answer::Leave(r) => {
+            GroupResponse::Sync(r) if r.error_code == 0 => format!("synced {}", String::from_utf8_lossy(&r.assignment)),
+            GroupResponse::Sync(r) => format!("sync {}", name(r.error_code)),
+            GroupResponse::Heartbeat(r) => format!("heartbeat {}", name(r.error_code)),
+            GroupResponse::Leave(r) if r.members.is_empty() => format!("leave {}", name(r.error_code)),
+            GroupResponse::Leave(r) => {
                 let one = |m: &lab_protocol::wire::leave_group::MemberResponse| {
                     let instance = m.group_instance_id.clone().unwrap_or_default();
                     format!("{}/{instance} {}", m.member_id, name(m.error_code))
                 };
                 format!("leave {}", r.members.iter().map(one).collect::<Vec<_>>().join(", "))
             }
-            Answer::OffsetCommit(r) => {
+            GroupResponse::OffsetCommit(r) => {
                 let all = r.topics.iter().flat_map(|t| {
                     t.partitions.iter().map(|p| format!("{}-{} {}", t.name, p.partition_index, name(p.error_code)))
                 });
                 format!("commit {}", all.collect::<Vec<_>>().join(", "))
             }
-            Answer::TxnOffsetCommit(r) => {
+            GroupResponse::TxnOffsetCommit(r) => {
                 let all = r.topics.iter().flat_map(|t| {
                     t.partitions.iter().map(|p| format!("{}-{} {}", t.name, p.partition_index, name(p.error_code)))
                 });
                 format!("txn-commit {}", all.collect::<Vec<_>>().join(", "))
             }
-            Answer::OffsetDelete(r) => {
+            GroupResponse::OffsetDelete(r) => {
                 let all = r.topics.iter().flat_map(|t| {
                     t.partitions.iter().map(|p| format!("{}-{} {}", t.name, p.partition_index, name(p.error_code)))
                 });
@@ -242,7 +242,7 @@ impl World {
             }
             other => format!("{other:?}"),
         };
-        self.say(reply, &text);
+        self.print_line(reply, &text);
     }
 
     fn print_fetch(&mut self, reply: &Reply, group: &OffsetFetchResponseGroup) {
@@ -254,7 +254,7 @@ impl World {
             })
         });
         let text = format!("offsets {} {}", name(group.error_code), all.collect::<Vec<_>>().join(", "));
-        self.say(reply, &text);
+        self.print_line(reply, &text);
     }
 }
 
@@ -277,7 +277,7 @@ fn name(code: i16) -> &'static str {
 
 #[test]
 fn groups_do_as_it_is_written() {
-    lab_testkit::play("group", || {
+    lab_testkit::run_scripts("group", || {
         let mut world = World::new();
         move |command| {
             world.run(command);

@@ -3,13 +3,13 @@
 //! `OffsetMetadataManager.commitTransactionalOffset`, `replayEndTransactionMarker`).
 
 use super::{
-    Answer, Effect, Env, GroupCoordinator, Then,
+    Continuation, Effect, Env, GroupCoordinator, GroupResponse,
     classic::{ClassicGroup, State},
     offset_commit,
     record::GroupRecord,
     shard::Shard,
 };
-use crate::{coordinator::Within, metadata::image::MetadataImage};
+use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 use lab_common::id::{ConnId, TopicPartition};
 use lab_protocol::wire::{
     batch::EndMarker,
@@ -39,10 +39,10 @@ impl GroupCoordinator {
         guard: Option<u64>,
     ) {
         let partition = self.runtime.partition_for(image, &request.group_id);
-        let (again, refused) = (reply.clone(), Answer::from(response.clone()));
+        let (again, refused) = (reply.clone(), GroupResponse::from(response.clone()));
         let step = |shard: &mut Shard, env: &mut Env| shard.txn_offset_commit(env, reply, request, response, guard);
         if let Err(error) = self.runtime.serve(ctx, image, partition, step) {
-            self.answer(ctx, again, refused.with_error(error));
+            self.respond(ctx, again, refused.with_error(error));
         }
     }
 
@@ -56,10 +56,10 @@ impl GroupCoordinator {
         (marker, transaction_version): (EndMarker, i8),
         part: MarkerPart,
     ) {
-        let within = Within::End { marker, transaction_version };
-        let step = |_: &mut Shard, env: &mut Env| env.append_within(within, Vec::new(), Then::Marked(part));
+        let within = WriteKind::End { marker, transaction_version };
+        let step = |_: &mut Shard, env: &mut Env| env.append_within(within, Vec::new(), Continuation::Marked(part));
         if let Err(error) = self.runtime.serve(ctx, image, partition, step) {
-            self.runtime.tell(Effect::Marked(part, Err(error)));
+            self.runtime.emit(Effect::Marked(part, Err(error)));
         }
     }
 }
@@ -74,7 +74,7 @@ impl Shard {
         guard: Option<u64>,
     ) {
         if let Err(error) = self.check_txn_offset_commit(request) {
-            return env.answer(reply, Answer::from(response).with_error(error));
+            return env.respond(reply, GroupResponse::from(response).with_error(error));
         }
         let now_ms = env.ctx.now.wall_ms;
         let mut records = Vec::new();
@@ -104,8 +104,8 @@ impl Shard {
             }
         }
         let TxnOffsetCommitRequest { producer_id, producer_epoch, .. } = *request;
-        let within = Within::Transaction { producer_id, producer_epoch, guard };
-        env.append_within(within, records, Then::Answer(reply, response.into()));
+        let within = WriteKind::Transaction { producer_id, producer_epoch, guard };
+        env.append_within(within, records, Continuation::Answer(reply, response.into()));
     }
 
     /// `OffsetMetadataManager.validateTransactionalOffsetCommit`.
@@ -137,4 +137,4 @@ impl ClassicGroup {
 }
 
 /// Pending offsets of open transactions.
-pub(super) type Waiting = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;
+pub(super) type PendingOffsets = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;

@@ -11,7 +11,7 @@ pub const DELETE: i8 = 1;
 pub const APPEND: i8 = 2;
 pub const SUBTRACT: i8 = 3;
 
-pub type Refusal = (ErrorCode, Option<String>);
+pub type Rejection = (ErrorCode, Option<String>);
 
 /// A requested change to one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub struct ResourceResult {
 }
 
 impl ResourceResult {
-    pub fn new(change: &ResourceChange, result: Result<(), Refusal>) -> Self {
+    pub fn new(change: &ResourceChange, result: Result<(), Rejection>) -> Self {
         let (code, error_message) = result.err().unwrap_or((ErrorCode::None, None));
         Self { kind: change.kind, name: change.name.clone(), error_code: code.code(), error_message }
     }
@@ -88,7 +88,7 @@ macro_rules! alter_request {
             }
 
             fn response(mut results: Vec<ResourceResult>) -> Self::Response {
-                fail_if_unspeakable(&mut results);
+                fail_all_if_message_too_long(&mut results);
                 let one = |r: ResourceResult| $module::AlterConfigsResourceResponse {
                     error_code: r.error_code,
                     error_message: r.error_message,
@@ -117,12 +117,12 @@ alter_request!(whole::AlterConfigsRequest, AlterConfigsResponse, true, |_c| SET)
 
 /// Whether an error message exceeds the protocol's maximum string length, as when it quotes a very long value. Kafka
 /// cannot serialize such a response, and reports every resource as failed, whatever its actual result.
-pub fn is_unspeakable(message: Option<&String>) -> bool {
+pub fn is_message_too_long(message: Option<&String>) -> bool {
     message.is_some_and(|text| text.len() > i16::MAX as usize)
 }
 
-fn fail_if_unspeakable(results: &mut [ResourceResult]) {
-    if results.iter().any(|result| is_unspeakable(result.error_message.as_ref())) {
+fn fail_all_if_message_too_long(results: &mut [ResourceResult]) {
+    if results.iter().any(|result| is_message_too_long(result.error_message.as_ref())) {
         for result in results {
             (result.error_code, result.error_message) = (ErrorCode::UnknownServerError.code(), None);
         }
@@ -139,7 +139,7 @@ pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
 ///
 /// # Errors
 /// A key is duplicated or has no value.
-pub fn check_keys(change: &ResourceChange) -> Result<(), Refusal> {
+pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     let refuse = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let mut seen = BTreeSet::new();
     if !change.keys.iter().all(|key| seen.insert(key.name.as_str())) {

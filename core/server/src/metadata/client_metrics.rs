@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::alter_configs::Refusal;
+use super::alter_configs::Rejection;
 use lab_common::pattern::{Pattern, PatternError};
 use lab_protocol::{
     config::{
@@ -23,7 +23,7 @@ const PARAMETERS: [&str; 6] = [
 ];
 
 /// Kafka: `ClientMetricsConfigs.validate`.
-pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Refusal> {
+pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Rejection> {
     let request = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let invalid = |why: String| (ErrorCode::InvalidConfig, Some(why));
     if name.is_empty() {

@@ -72,7 +72,7 @@ pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeCon
     let key = table::key(Scope::Topic, key)?;
     image
         .config(&ConfigResource::topic(topic), key.name)
-        .map(|value| read(key, value))
+        .map(|value| normalize(key, value))
         .or_else(|| inherited(image, key, node))
 }
 
@@ -81,7 +81,7 @@ pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeCon
 pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> Option<String> {
     match inherited_raw(image, key, node) {
         (Some(value), Source::Default) => Some(value),
-        (value, _) => value.map(|value| read(key, &value)),
+        (value, _) => value.map(|value| normalize(key, &value)),
     }
 }
 
@@ -125,7 +125,7 @@ fn converted(synonym: &Synonym, text: &str) -> String {
 }
 
 /// Normalizes a value. An invalid value, which validation should have rejected, is returned unchanged.
-fn read(key: &ConfigKey, value: &str) -> String {
+fn normalize(key: &ConfigKey, value: &str) -> String {
     key.parse(value).unwrap_or_else(|_| value.to_owned())
 }
 
@@ -134,7 +134,7 @@ pub fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node:
     let mut synonyms = key.synonyms.first().map_or_else(Vec::new, |s| Layers::of(image, node).candidates(s.name));
     let set = image.config(&ConfigResource::topic(topic), key.name);
     // Kafka reports the raw text of an internal key.
-    let set = set.map(|value| if key.internal { value.to_owned() } else { read(key, value) });
+    let set = set.map(|value| if key.internal { value.to_owned() } else { normalize(key, value) });
     if let Some(value) = set.clone() {
         synonyms.insert(0, Candidate { name: key.name.into(), value, source: Source::Topic });
     }
@@ -147,7 +147,7 @@ pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node:
         Some(synonym) => Layers::of(image, node).candidates(synonym.name),
         None => key.default.map_or_else(Vec::new, |value| vec![of_default(key.name, value)]),
     };
-    let set = image.config(&ConfigResource::group(group), key.name).map(|value| read(key, value));
+    let set = image.config(&ConfigResource::group(group), key.name).map(|value| normalize(key, value));
     if let Some(value) = set.clone() {
         synonyms.insert(0, Candidate { name: key.name.into(), value, source: Source::Group });
     }
@@ -156,7 +156,7 @@ pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node:
 
 /// Describes a client metrics key (Kafka: `ConfigHelper.createClientMetricsConfigEntry`).
 pub fn describe_client_metrics(image: &MetadataImage, name: &str, key: &ConfigKey) -> Value {
-    let set = image.config(&ConfigResource::client_metrics(name), key.name).map(|value| read(key, value));
+    let set = image.config(&ConfigResource::client_metrics(name), key.name).map(|value| normalize(key, value));
     let of = |value: &String| Candidate { name: key.name.into(), value: value.clone(), source: Source::ClientMetrics };
     Value { synonyms: set.iter().map(of).collect(), value: set.or_else(|| key.default.map(str::to_owned)) }
 }
@@ -186,7 +186,7 @@ impl<'a> Layers<'a> {
         let key = table::key(Scope::Broker, name);
         let default = || key.and_then(|key| key.default).map(str::to_owned);
         let read = |value: &str| match key {
-            Some(key) if !key.internal => Some(self.clamped(key, read(key, value))),
+            Some(key) if !key.internal => Some(self.clamped(key, normalize(key, value))),
             _ => Some(value.to_owned()),
         };
         for layer in [self.broker, self.cluster] {

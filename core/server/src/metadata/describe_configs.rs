@@ -30,7 +30,7 @@ const LOGGER: i8 = 8;
 
 /// The context of a DescribeConfigs request: the serving node's metadata image, static configuration and loggers.
 #[derive(Clone, Copy, Debug)]
-pub struct Asked<'a> {
+pub struct DescribeContext<'a> {
     pub image: &'a MetadataImage,
     pub node: &'a NodeConfig,
     pub loggers: &'a Loggers,
@@ -38,10 +38,10 @@ pub struct Asked<'a> {
     pub principal: &'a str,
 }
 
-type Refusal = (ErrorCode, String);
+type Rejection = (ErrorCode, String);
 
 /// Builds the DescribeConfigs response.
-pub fn describe(asked: &Asked<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
+pub fn describe(asked: &DescribeContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
     let is_known =
         |r: &DescribeConfigsResource| r.resource_type == LOGGER || ResourceType::from_code(r.resource_type).is_some();
     // A resource of unknown type cannot be authorized, so it fails the whole request.
@@ -72,9 +72,9 @@ pub fn describe(asked: &Asked<'_>, request: &DescribeConfigsRequest) -> Describe
     DescribeConfigsResponse { results: resources.into_iter().map(result).collect(), ..Default::default() }
 }
 
-impl Asked<'_> {
+impl DescribeContext<'_> {
     /// Checks that the principal is authorized to describe `resource`.
-    fn check(&self, resource: &DescribeConfigsResource) -> Result<(), Refusal> {
+    fn check(&self, resource: &DescribeConfigsResource) -> Result<(), Rejection> {
         let kind = ResourceType::from_code(resource.resource_type);
         let what = kind.map_or(Resource::Cluster, |kind| kind.authorized_as(&resource.resource_name));
         if authorize::may(self.node.acls.as_deref(), self.principal, ApiKey::DescribeConfigs, what) {
@@ -86,13 +86,13 @@ impl Asked<'_> {
 }
 
 fn entries(
-    asked: &Asked<'_>,
+    asked: &DescribeContext<'_>,
     request: &DescribeConfigsRequest,
     resource: &DescribeConfigsResource,
-) -> Result<Vec<DescribeConfigsResourceResult>, Refusal> {
+) -> Result<Vec<DescribeConfigsResourceResult>, Rejection> {
     let name = resource.resource_name.as_str();
     let refuse = |why: &str| Err((ErrorCode::InvalidRequest, why.to_owned()));
-    let view = View { asked, request, resource };
+    let view = ResourceQuery { asked, request, resource };
     match ResourceType::from_code(resource.resource_type) {
         None if name.is_empty() => refuse("Broker id must not be empty"),
         None => {
@@ -127,7 +127,7 @@ fn entries(
 }
 
 /// Checks that `name` is this node's id, because a broker can describe only its own configuration.
-fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Refusal> {
+fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),
         Some(_) => {
@@ -139,13 +139,13 @@ fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Refusal> {
 }
 
 /// Builds the config entries of one requested resource.
-struct View<'a> {
-    asked: &'a Asked<'a>,
+struct ResourceQuery<'a> {
+    asked: &'a DescribeContext<'a>,
     request: &'a DescribeConfigsRequest,
     resource: &'a DescribeConfigsResource,
 }
 
-impl View<'_> {
+impl ResourceQuery<'_> {
     /// Whether the request includes this key. A null or empty key list selects all keys.
     fn wants(&self, name: &str) -> bool {
         let keys = self.resource.configuration_keys.as_deref().unwrap_or_default();

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{alter_configs::Refusal, configs::Layers, dynamic_listeners};
+use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 use lab_protocol::{
     config::{
         table::{self, Scope, Update},
@@ -24,11 +24,11 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
     // Config providers are resolved rather than set (Kafka: `resolveVariableConfigs`).
     let names = || proposed.keys().map(String::as_str).filter(|name| !name.starts_with("config.providers"));
     let updates = |name: &str| table::broker_key(name).map(|key| key.update);
-    refuse_some(
+    reject_if_any(
         names().filter(|name| updates(name) == Some(Update::ReadOnly)),
         "Cannot update these configs dynamically",
     )?;
-    refuse_some(
+    reject_if_any(
         names().filter(|name| updates(name) == Some(Update::PerListener)),
         "These security configs can be dynamically updated only per-listener using the listener prefix",
     )?;
@@ -43,7 +43,7 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
         None => updates(name) == Some(Update::PerBroker),
     };
     if !per_broker {
-        refuse_some(
+        reject_if_any(
             names().filter(of_one_broker),
             "Cannot update these configs at default cluster level, broker id must be specified",
         )?;
@@ -56,7 +56,7 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
     })
 }
 
-fn refuse_some<'a>(names: impl Iterator<Item = &'a str>, why: &str) -> Result<(), String> {
+fn reject_if_any<'a>(names: impl Iterator<Item = &'a str>, why: &str) -> Result<(), String> {
     let names: Vec<&str> = names.collect();
     if names.is_empty() { Ok(()) } else { Err(format!("{why}: [{}]", names.join(", "))) }
 }
@@ -302,7 +302,11 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
 ///
 /// # Errors
 /// The key is unknown or is not a list. As in Kafka, an unset key with no default fails without a message.
-pub fn list_before<'a>(set: &'a BTreeMap<String, String>, name: &str, what: &str) -> Result<Option<&'a str>, Refusal> {
+pub fn list_before<'a>(
+    set: &'a BTreeMap<String, String>,
+    name: &str,
+    what: &str,
+) -> Result<Option<&'a str>, Rejection> {
     let refuse = |why: String| Err((ErrorCode::InvalidConfig, Some(why)));
     let Some(key) = table::key(Scope::Broker, name) else { return refuse(format!("Unknown config name: {name}")) };
     if key.kind != table::Kind::List {

@@ -103,7 +103,7 @@ fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
     let mut ports = BTreeSet::new();
     let mut shared_port = false;
     for listener in &listeners {
-        let Some((name, port)) = parsed(listener) else {
+        let Some((name, port)) = parse_listener(listener) else {
             return wrong(format!("Unable to parse {listener} to a broker endpoint"));
         };
         if name.is_empty() {
@@ -125,7 +125,7 @@ fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
 }
 
 /// Parses the name and port from `NAME://HOST:PORT`.
-fn parsed(listener: &str) -> Option<(String, i64)> {
+fn parse_listener(listener: &str) -> Option<(String, i64)> {
     let (name, address) = listener.rsplit_once("://")?;
     let (host, port) = address.rsplit_once(':')?;
     let host = host.strip_prefix('[').unwrap_or(host);

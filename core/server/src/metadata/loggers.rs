@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::alter_configs::{APPEND, DELETE, KeyChange, Refusal, SET, SUBTRACT};
+use super::alter_configs::{APPEND, DELETE, KeyChange, Rejection, SET, SUBTRACT};
 use lab_common::id::NodeId;
 use lab_protocol::{config::value, wire::error::ErrorCode};
 use lab_runtime::trace::EventKind;
@@ -31,7 +31,7 @@ impl Loggers {
     }
 
     /// Takes the events for the level changes since the last call.
-    pub fn take_news(&mut self) -> Vec<EventKind> {
+    pub fn take_events(&mut self) -> Vec<EventKind> {
         std::mem::take(&mut self.news)
     }
 
@@ -45,11 +45,11 @@ impl Loggers {
         resource: &str,
         changes: &[KeyChange],
         validate_only: bool,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Rejection> {
         match value::int(resource) {
-            None => return refuse(format!("Node id must be an integer, but it is: {resource}")),
+            None => return reject(format!("Node id must be an integer, but it is: {resource}")),
             Some(id) if id != node.0 => {
-                return refuse(format!("Unexpected node id. Expected {node}, but received {id}"));
+                return reject(format!("Unexpected node id. Expected {node}, but received {id}"));
             }
             Some(_) => {}
         }
@@ -70,9 +70,9 @@ impl Loggers {
         Ok(())
     }
 
-    fn check(&self, KeyChange { name, operation, value }: &KeyChange) -> Result<(), Refusal> {
+    fn check(&self, KeyChange { name, operation, value }: &KeyChange) -> Result<(), Rejection> {
         let not_allowed =
-            |operation: &str| refuse(format!("{operation} operation is not allowed for the BROKER_LOGGER resource"));
+            |operation: &str| reject(format!("{operation} operation is not allowed for the BROKER_LOGGER resource"));
         match *operation {
             SET | DELETE => {}
             APPEND => return not_allowed("APPEND"),
@@ -84,7 +84,7 @@ impl Loggers {
         }
         if *operation == DELETE {
             return match name.as_str() {
-                ROOT => refuse("Removing the log level of the root logger is not allowed".into()),
+                ROOT => reject("Removing the log level of the root logger is not allowed".into()),
                 _ => Ok(()),
             };
         }
@@ -100,6 +100,6 @@ impl Loggers {
     }
 }
 
-fn refuse(why: String) -> Result<(), Refusal> {
+fn reject(why: String) -> Result<(), Rejection> {
     Err((ErrorCode::InvalidRequest, Some(why)))
 }

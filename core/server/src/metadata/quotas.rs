@@ -57,7 +57,7 @@ impl QuotaEntity {
         ClientQuotaRecord { entity, key: key.into(), value: value.unwrap_or_default(), remove: value.is_none() }
     }
 
-    pub fn to_answer(&self) -> Vec<alter_client_quotas::ResponseEntityData> {
+    pub fn to_response(&self) -> Vec<alter_client_quotas::ResponseEntityData> {
         let part = |(kind, name): (&EntityType, &Option<String>)| alter_client_quotas::ResponseEntityData {
             entity_type: kind.name().into(),
             entity_name: name.clone(),
@@ -80,23 +80,23 @@ impl fmt::Display for QuotaEntity {
 pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
 /// The entity names that a filter component matches.
-enum Wanted {
+enum NameFilter {
     /// Matches this name; `None` matches the default entity.
     Exactly(Option<String>),
     Any,
 }
 
-type Refused = (ErrorCode, String);
+type Rejection = (ErrorCode, String);
 
 /// Kafka: `ClientQuotasImage.describe`.
 pub fn describe(
     quotas: &Quotas,
     request: &describe::DescribeClientQuotasRequest,
-) -> Result<Vec<describe::EntryData>, Refused> {
+) -> Result<Vec<describe::EntryData>, Rejection> {
     let filter = filter(&request.components)?;
     let matches = |entity: &QuotaEntity| {
         let wanted = filter.iter().all(|(kind, wanted)| match (entity.0.get(kind), wanted) {
-            (Some(name), Wanted::Exactly(exactly)) => name == exactly,
+            (Some(name), NameFilter::Exactly(exactly)) => name == exactly,
             (found, _) => found.is_some(),
         });
         wanted && (!request.strict || entity.0.keys().all(|kind| filter.contains_key(kind)))
@@ -115,7 +115,7 @@ pub fn describe(
     Ok(quotas.iter().filter(|(entity, _)| matches(entity)).map(entry).collect())
 }
 
-fn filter(components: &[describe::ComponentData]) -> Result<BTreeMap<EntityType, Wanted>, Refused> {
+fn filter(components: &[describe::ComponentData]) -> Result<BTreeMap<EntityType, NameFilter>, Rejection> {
     let invalid = |why: String| Err((ErrorCode::InvalidRequest, why));
     let mut filter = BTreeMap::new();
     for component in components {
@@ -130,13 +130,13 @@ fn filter(components: &[describe::ComponentData]) -> Result<BTreeMap<EntityType,
             return invalid(format!("Entity type {name} cannot appear more than once in the filter."));
         }
         let wanted = match (component.match_type, &component.match_) {
-            (0, Some(exactly)) => Wanted::Exactly(Some(exactly.clone())),
+            (0, Some(exactly)) => NameFilter::Exactly(Some(exactly.clone())),
             (0, None) => return invalid("Request specified MATCH_TYPE_EXACT, but set match string to null.".into()),
-            (1, None) => Wanted::Exactly(None),
+            (1, None) => NameFilter::Exactly(None),
             (1, Some(_)) => {
                 return invalid("Request specified MATCH_TYPE_DEFAULT, but also specified a match string.".into());
             }
-            (2, None) => Wanted::Any,
+            (2, None) => NameFilter::Any,
             (2, Some(_)) => {
                 return invalid("Request specified MATCH_TYPE_SPECIFIED, but also specified a match string.".into());
             }

@@ -105,7 +105,7 @@ impl MetadataImage {
         Arc::make_mut(&mut self.topics_by_name).remove(&topic.name);
         let of_topic = (topic.id, i32::MIN)..=(topic.id, i32::MAX);
         let ended: Vec<(Uuid, i32)> = self.reassigning.range(of_topic).copied().collect();
-        ended.into_iter().for_each(|(id, partition)| self.note_reassignment(id, partition, false));
+        ended.into_iter().for_each(|(id, partition)| self.set_reassigning(id, partition, false));
         let resource = ConfigResource::topic(topic.name.as_str());
         if self.configs.contains_key(&resource) {
             Arc::make_mut(&mut self.configs).remove(&resource);
@@ -119,7 +119,7 @@ impl MetadataImage {
         let new = PartitionRegistration::from_record(r);
         let is_reassigning = new.is_reassigning();
         let before = Arc::make_mut(topic).partitions.insert(r.partition_id, new);
-        self.note_reassignment(r.topic_id, r.partition_id, is_reassigning);
+        self.set_reassigning(r.topic_id, r.partition_id, is_reassigning);
         Ok(Change::Partition { topic_id: r.topic_id, partition: r.partition_id, before })
     }
 
@@ -131,11 +131,11 @@ impl MetadataImage {
         let before = partition.clone();
         partition.change(r);
         let is_reassigning = partition.is_reassigning();
-        self.note_reassignment(r.topic_id, r.partition_id, is_reassigning);
+        self.set_reassigning(r.topic_id, r.partition_id, is_reassigning);
         Ok(Change::Partition { topic_id: r.topic_id, partition: r.partition_id, before: Some(before) })
     }
 
-    fn note_reassignment(&mut self, topic_id: Uuid, partition: i32, is_reassigning: bool) {
+    fn set_reassigning(&mut self, topic_id: Uuid, partition: i32, is_reassigning: bool) {
         let key = (topic_id, partition);
         if self.reassigning.contains(&key) != is_reassigning {
             let reassigning = Arc::make_mut(&mut self.reassigning);

@@ -49,7 +49,7 @@ pub type ScramCredentials = BTreeMap<String, BTreeMap<i8, ScramCredential>>;
 
 /// Builds a response with `error` at the top level and for each requested user (Kafka:
 /// `DescribeUserScramCredentialsRequest.getErrorResponse`).
-pub fn refuse_all(
+pub fn error_response(
     request: &DescribeUserScramCredentialsRequest,
     error: ErrorCode,
 ) -> DescribeUserScramCredentialsResponse {
@@ -77,7 +77,7 @@ pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<Describ
             Some(_) => {
                 let why =
                     format!("Cannot describe SCRAM credentials for the same user twice in a single request: {user}");
-                results.push(refused(user, ErrorCode::DuplicateResource, why));
+                results.push(error_result(user, ErrorCode::DuplicateResource, why));
             }
         }
     }
@@ -87,7 +87,7 @@ pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<Describ
 fn describe_user(credentials: &ScramCredentials, user: &str) -> DescribeUserScramCredentialsResult {
     let Some(mechanisms) = credentials.get(user) else {
         let why = format!("Attempt to describe a user credential that does not exist: {user}");
-        return refused(user, ErrorCode::ResourceNotFound, why);
+        return error_result(user, ErrorCode::ResourceNotFound, why);
     };
     let info = |(&mechanism, credential): (&i8, &ScramCredential)| CredentialInfo {
         mechanism,
@@ -101,7 +101,7 @@ fn describe_user(credentials: &ScramCredentials, user: &str) -> DescribeUserScra
     }
 }
 
-fn refused(user: &str, error: ErrorCode, why: String) -> DescribeUserScramCredentialsResult {
+fn error_result(user: &str, error: ErrorCode, why: String) -> DescribeUserScramCredentialsResult {
     DescribeUserScramCredentialsResult {
         user: user.into(),
         error_code: error.code(),

@@ -4,7 +4,7 @@
 use super::{
     Raft, Role,
     quorum_state_file::ReplicaKey,
-    requests::{Ask, InFlight},
+    requests::{InFlight, RequestKind},
     respond::{LISTENER, TOPIC},
 };
 use lab_common::id::{NodeId, Uuid};
@@ -40,7 +40,7 @@ impl Raft {
                     .map(|(_, at)| begin::LeaderEndpoint { name: LISTENER.into(), host: at.host, port: at.port })
                     .collect(),
             };
-            self.ask(ctx, voter, Ask::BeginQuorumEpoch, &request);
+            self.send_request(ctx, voter, RequestKind::BeginQuorumEpoch, &request);
         }
     }
 
@@ -53,7 +53,7 @@ impl Raft {
     ) {
         let partition = response.topics.first().and_then(|topic| topic.partitions.first());
         let heard = partition.map(|p| (p.leader_epoch, p.leader_id, p.error_code));
-        if !self.is_taken_in(ctx, from, request, heard) {
+        if !self.handle_announcement_response(ctx, from, request, heard) {
             return;
         }
         let again = self.now.plus_ms(self.config.controller_quorum_fetch_timeout_ms / 2);
@@ -90,7 +90,7 @@ impl Raft {
                 } else if !self.is_local_voter(request.voter_id, partition.voter_directory_id) {
                     ErrorCode::InvalidVoterKey
                 } else {
-                    self.learn(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
+                    self.maybe_transition(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
                     ErrorCode::None
                 };
                 let partition = begin::ResponsePartitionData {
@@ -140,7 +140,7 @@ impl Raft {
                     .map(|(_, at)| end::LeaderEndpoint { name: LISTENER.into(), host: at.host, port: at.port })
                     .collect(),
             };
-            self.ask(ctx, voter, Ask::EndQuorumEpoch, &request);
+            self.send_request(ctx, voter, RequestKind::EndQuorumEpoch, &request);
         }
     }
 
@@ -153,7 +153,7 @@ impl Raft {
     ) {
         let partition = response.topics.first().and_then(|topic| topic.partitions.first());
         let heard = partition.map(|p| (p.leader_epoch, p.leader_id, p.error_code));
-        if !self.is_taken_in(ctx, from, request, heard) {
+        if !self.handle_announcement_response(ctx, from, request, heard) {
             return;
         }
         if let Role::Resigned { unacked, .. } = &mut self.role {
@@ -181,7 +181,7 @@ impl Raft {
                 } else if partition.leader_id < 0 {
                     ErrorCode::InvalidRequest
                 } else {
-                    self.learn(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
+                    self.maybe_transition(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
                     self.prepare_succession(partition);
                     ErrorCode::None
                 };
@@ -207,7 +207,7 @@ impl Raft {
 
     /// Handles the leader epoch, leader id and error code of a BeginQuorumEpoch or EndQuorumEpoch response. Returns
     /// whether the voter acknowledged the request.
-    fn is_taken_in(
+    fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,
         from: NodeId,
@@ -218,7 +218,7 @@ impl Raft {
             self.back_off(from);
             return false;
         };
-        self.learn(ctx, leader_epoch, Some(NodeId(leader_id)));
+        self.maybe_transition(ctx, leader_epoch, Some(NodeId(leader_id)));
         if request.round != self.round {
             return false;
         }
@@ -226,7 +226,7 @@ impl Raft {
             self.back_off(from);
             return false;
         }
-        self.answered_well(from);
+        self.reset_backoff(from);
         true
     }
 

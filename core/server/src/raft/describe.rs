@@ -16,7 +16,7 @@ use lab_protocol::wire::{
 use lab_runtime::{reply::Reply, seam::Ctx};
 
 /// `DescribeQuorumRequest.getPartitionLevelErrorResponse`.
-fn not_ours(asked: &TopicData) -> ResponseTopicData {
+fn unknown_partition_response(asked: &TopicData) -> ResponseTopicData {
     let error = ErrorCode::UnknownTopicOrPartition;
     let partition = |asked: &PartitionData| ResponsePartitionData {
         partition_index: asked.partition_index,
@@ -48,7 +48,7 @@ impl Raft {
             };
             response.nodes = self.config.voters.iter().map(node).collect();
         } else {
-            response.topics = request.topics.iter().map(not_ours).collect();
+            response.topics = request.topics.iter().map(unknown_partition_response).collect();
         }
         self.respond::<DescribeQuorumRequest>(ctx, to, &response);
     }

@@ -25,7 +25,7 @@ impl Raft {
         self.expire_requests(ctx);
         // An observer casts no vote, so a full disk need not stop it from following.
         if self.store.is_durable() || (!self.is_voter && self.store.is_full()) {
-            self.ask_peers(ctx);
+            self.send_requests(ctx);
         }
         // The broker reports this for its observer.
         let full = self.is_disk_full();
@@ -35,13 +35,13 @@ impl Raft {
         self.deliver(ctx);
         self.finish_shutdown();
         if cfg!(debug_assertions) {
-            self.invariants();
+            self.assert_invariants();
         }
     }
 
     /// Asserts the invariants that hold after every input. The simulator's checkers detect a violation; this finds the
     /// step that caused it.
-    fn invariants(&self) {
+    fn assert_invariants(&self) {
         if self.failure.is_some() {
             return;
         }
@@ -89,7 +89,7 @@ impl Raft {
                 let Some(epoch) = self.next_epoch(ctx) else { return };
                 let deadline = self.election_deadline();
                 let election = ElectionState { epoch, leader: None, voted: None };
-                self.enter(ctx, election, Role::Unattached { deadline });
+                self.transition_to(ctx, election, Role::Unattached { deadline });
             }
         }
     }
@@ -100,7 +100,7 @@ impl Raft {
             Some(leader) if self.peers.contains_key(&leader) => self.follower(),
             _ => Role::Unattached { deadline },
         };
-        self.enter(ctx, self.election, role);
+        self.transition_to(ctx, self.election, role);
         if self.role.deadline(self.now) <= self.now {
             self.expire_role(ctx);
         }

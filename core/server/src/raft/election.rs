@@ -3,7 +3,7 @@
 use super::{
     Raft, Role,
     quorum_state_file::{ElectionState, ReplicaKey},
-    requests::{Ask, InFlight},
+    requests::{InFlight, RequestKind},
     respond::TOPIC,
 };
 use lab_common::bug;
@@ -18,7 +18,7 @@ use lab_runtime::{reply::Reply, seam::Ctx, trace::EventKind};
 
 impl Raft {
     /// Sends Vote requests to the voters that have not responded yet. A pre-vote uses the current epoch.
-    pub(super) fn ask_for_votes(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_vote_requests(&mut self, ctx: &mut Ctx<'_>) {
         let (ballots, pre_vote) = match &self.role {
             Role::Prospective { ballots, .. } => (ballots, true),
             Role::Candidate { ballots, .. } => (ballots, false),
@@ -46,7 +46,7 @@ impl Raft {
                 voter_id: voter.0,
                 topics: vec![TopicData { topic_name: TOPIC.into(), partitions: vec![partition] }],
             };
-            self.ask(ctx, voter, if pre_vote { Ask::PreVote } else { Ask::Vote }, &request);
+            self.send_request(ctx, voter, if pre_vote { RequestKind::PreVote } else { RequestKind::Vote }, &request);
         }
     }
 
@@ -70,13 +70,13 @@ impl Raft {
         } else {
             ErrorCode::None
         };
-        let granted = error == ErrorCode::None && self.consider(ctx, partition);
+        let granted = error == ErrorCode::None && self.decide_vote(ctx, partition);
         self.respond_vote(ctx, to, error, granted);
     }
 
     /// Decides whether to grant the vote and traces the decision. A granted vote is durable before the response is sent
     /// ([`Self::respond`]).
-    fn consider(&mut self, ctx: &mut Ctx<'_>, request: &PartitionData) -> bool {
+    fn decide_vote(&mut self, ctx: &mut Ctx<'_>, request: &PartitionData) -> bool {
         let epoch = request.replica_epoch;
         if epoch > self.election.epoch {
             // This applies to a pre-vote too, since it carries an epoch that another node has already started.
@@ -84,7 +84,7 @@ impl Raft {
         }
         let candidate = ReplicaKey { id: NodeId(request.replica_id), directory_id: request.replica_directory_id };
         let pre_vote = request.pre_vote;
-        match self.grants(candidate, (request.last_offset_epoch, request.last_offset), pre_vote) {
+        match self.can_grant_vote(candidate, (request.last_offset_epoch, request.last_offset), pre_vote) {
             Ok(()) => {
                 if !pre_vote && self.election.voted.is_none() {
                     self.vote_for(ctx, candidate);
@@ -101,7 +101,7 @@ impl Raft {
 
     /// Checks whether the vote can be granted (`EpochState.canGrantVote` of each state, and
     /// `unattachedOrProspectiveCanGrantVote`).
-    fn grants(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
+    fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
             if its_log >= own_log || (bug!(VoteForLongerLog) && its_log.1 > own_log.1) {
@@ -146,7 +146,7 @@ impl Raft {
             Role::Prospective { ballots, .. } => Role::Prospective { ballots: ballots.clone(), deadline },
             _ => Role::Unattached { deadline },
         };
-        self.enter(ctx, election, role);
+        self.transition_to(ctx, election, role);
     }
 
     pub(super) fn handle_vote_response(
@@ -161,14 +161,14 @@ impl Raft {
         };
         let error = ErrorCode::from_code(partition.error_code);
         let is_current = request.round == self.round;
-        self.learn(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
+        self.maybe_transition(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
         if !is_current || request.round != self.round {
             return;
         }
         if error != ErrorCode::None {
             return self.back_off(from);
         }
-        self.answered_well(from);
+        self.reset_backoff(from);
         let (Role::Prospective { ballots, .. } | Role::Candidate { ballots, .. }) = &mut self.role else { return };
         if partition.vote_granted {
             ballots.granted.insert(from);

@@ -26,14 +26,14 @@ pub(super) const FETCH_MAX_BYTES: i32 = 8 << 20;
 #[derive(Clone, Debug)]
 pub(super) struct ParkedFetch {
     pub(super) to: Reply,
-    asked: Asked,
+    asked: FetchParams,
     pub(super) deadline: Time,
     cause: Option<EventId>,
 }
 
 /// The relevant fields of a Fetch request.
 #[derive(Clone, Copy, Debug)]
-struct Asked {
+struct FetchParams {
     replica: ReplicaKey,
     offset: i64,
     last_fetched_epoch: i32,
@@ -69,7 +69,7 @@ impl Raft {
         };
         let replica_id = if to.version < 15 { request.replica_id } else { request.replica_state.replica_id };
         self.identify(ctx, to.conn, replica_id);
-        let asked = Asked {
+        let asked = FetchParams {
             replica: ReplicaKey { id: NodeId(replica_id), directory_id: partition.replica_directory_id },
             offset: partition.fetch_offset,
             last_fetched_epoch: partition.last_fetched_epoch,
@@ -87,7 +87,7 @@ impl Raft {
             return;
         }
         let answer = self.try_fetch(ctx, asked);
-        if request.max_wait_ms == 0 || self.says_something(&answer, asked) {
+        if request.max_wait_ms == 0 || self.must_respond_now(&answer, asked) {
             self.respond_fetch(ctx, to, answer);
         } else {
             let deadline = self.now.plus_ms(request.max_wait_ms as u64);
@@ -97,7 +97,7 @@ impl Raft {
     }
 
     /// Whether the response carries an error or anything new, and so must be sent immediately.
-    fn says_something(&self, answer: &PartitionData, asked: Asked) -> bool {
+    fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()
             || answer.diverging_epoch.epoch >= 0
@@ -106,11 +106,11 @@ impl Raft {
     }
 
     /// Builds the response from the current state, and records the replica's progress if the fetch is valid.
-    fn try_fetch(&mut self, ctx: &mut Ctx<'_>, asked: Asked) -> PartitionData {
+    fn try_fetch(&mut self, ctx: &mut Ctx<'_>, asked: FetchParams) -> PartitionData {
         if let Err(error) = self.check_leader(asked.current_leader_epoch) {
             return self.fetch_partition(error);
         }
-        match self.locate(asked.offset, asked.last_fetched_epoch) {
+        match self.validate_offset_and_epoch(asked.offset, asked.last_fetched_epoch) {
             Position::Snapshot { end_offset, epoch } => {
                 self.note_fetch(ctx, asked.replica, None);
                 PartitionData { snapshot_id: SnapshotId { end_offset, epoch }, ..self.fetch_partition(ErrorCode::None) }
@@ -146,7 +146,7 @@ impl Raft {
 
     /// Checks that the fetch offset and the epoch of the record before it match this log
     /// (`ReplicatedLog.validateOffsetAndEpoch`).
-    fn locate(&self, offset: i64, last_fetched_epoch: i32) -> Position {
+    fn validate_offset_and_epoch(&self, offset: i64, last_fetched_epoch: i32) -> Position {
         if let (Some(latest), Some(oldest)) = (self.log.latest_snapshot(), self.log.oldest_snapshot()) {
             let start = self.log.start_offset();
             if offset == 0
@@ -191,7 +191,7 @@ impl Raft {
     }
 
     /// Fails all delayed fetches after losing leadership, so that the replicas find the new leader.
-    pub(super) fn refuse_parked(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn reject_parked(&mut self, ctx: &mut Ctx<'_>) {
         for fetch in std::mem::take(&mut self.parked) {
             let error = self.check_leader(fetch.asked.current_leader_epoch).err();
             let answer = self.fetch_partition(error.unwrap_or(ErrorCode::NotLeaderOrFollower));

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use super::{
     Raft, Role,
     fetch::FETCH_MAX_BYTES,
-    requests::{Ask, InFlight},
+    requests::{InFlight, RequestKind},
     respond::TOPIC,
     snapshot::SnapshotKey,
     view::batch_texts,
@@ -41,7 +41,7 @@ impl Raft {
             return;
         }
         let to = loop {
-            let Some(next) = to.or_else(|| self.someone_to_ask()) else { return };
+            let Some(next) = to.or_else(|| self.pick_voter()) else { return };
             if self.is_ready(ctx, next) {
                 break next;
             }
@@ -75,7 +75,7 @@ impl Raft {
             }],
             ..Default::default()
         };
-        self.ask(ctx, to, Ask::Fetch, &request);
+        self.send_request(ctx, to, RequestKind::Fetch, &request);
     }
 
     pub(super) fn handle_fetch_response(
@@ -94,7 +94,7 @@ impl Raft {
         };
         let error = ErrorCode::from_code(partition.error_code);
         let leader = partition.current_leader.leader_id;
-        self.learn(ctx, partition.current_leader.leader_epoch, Some(NodeId(leader)));
+        self.maybe_transition(ctx, partition.current_leader.leader_epoch, Some(NodeId(leader)));
         if request.round != self.round {
             // The response revealed the leader; the next fetch is sent as a follower.
             return;
@@ -105,15 +105,15 @@ impl Raft {
         if partition.current_leader.leader_epoch != self.election.epoch {
             return self.back_off(from);
         }
-        match self.follow(ctx, &partition) {
+        match self.apply_fetch_response(ctx, &partition) {
             Ok(()) => {
-                self.answered_well(from);
+                self.reset_backoff(from);
                 let deadline = self.fetch_deadline();
                 if matches!(self.role, Role::Follower { .. }) {
                     self.role = Role::Follower { deadline, has_fetched: true, is_searching: false };
                 }
             }
-            Err(Refusal::Later) => {
+            Err(ApplyError::Later) => {
                 // The leader is healthy and the problem is local, such as a full disk, so do not start an election.
                 let deadline = self.fetch_deadline();
                 if let Role::Follower { deadline: current, .. } = &mut self.role {
@@ -121,12 +121,12 @@ impl Raft {
                 }
                 self.back_off(from);
             }
-            Err(Refusal::Never(why)) => self.fail(ctx, why),
+            Err(ApplyError::Never(why)) => self.fail(ctx, why),
         }
     }
 
     /// Applies a fetch response to the log: truncates, starts a snapshot download, or appends.
-    fn follow(&mut self, ctx: &mut Ctx<'_>, partition: &PartitionData) -> Result<(), Refusal> {
+    fn apply_fetch_response(&mut self, ctx: &mut Ctx<'_>, partition: &PartitionData) -> Result<(), ApplyError> {
         let diverging = &partition.diverging_epoch;
         if diverging.epoch >= 0 {
             return self.truncate(ctx, diverging.epoch, diverging.end_offset);
@@ -134,7 +134,7 @@ impl Raft {
         if partition.snapshot_id.epoch >= 0 || partition.snapshot_id.end_offset >= 0 {
             let key = SnapshotKey { end_offset: partition.snapshot_id.end_offset, epoch: partition.snapshot_id.epoch };
             if key.end_offset <= 0 || key.epoch < 0 || self.high_watermark.is_some_and(|known| key.end_offset < known) {
-                return Err(Refusal::Later);
+                return Err(ApplyError::Later);
             }
             self.download = Some(SnapshotDownload { key, chunks: Vec::new(), position: 0 });
             return Ok(());
@@ -157,7 +157,7 @@ impl Raft {
                 end += header.total_len();
             }
             if end == 0 {
-                return Err(Refusal::Later);
+                return Err(ApplyError::Later);
             }
             let records = records.slice(..end);
             let appended = if self.is_voter {
@@ -165,7 +165,7 @@ impl Raft {
             } else {
                 self.log.append_or_defer(ctx.disk, &records)
             };
-            appended.map_err(|_| Refusal::Later)?;
+            appended.map_err(|_| ApplyError::Later)?;
             let last_offset = self.log.end_offset() - 1;
             ctx.out.trace(|| {
                 let records = batches(&records).map_while(Result::ok).flat_map(|batch| batch_texts(&batch)).collect();
@@ -181,22 +181,22 @@ impl Raft {
     }
 
     /// Truncates to the smaller of the two logs' end offsets for the diverging epoch (KIP-595).
-    fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), Refusal> {
+    fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), ApplyError> {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };
         let to = to.max(self.log.start_offset());
         if self.high_watermark.is_some_and(|committed| to < committed) {
             let committed = self.high_watermark.unwrap_or(-1);
-            return Err(Refusal::Never(format!(
+            return Err(ApplyError::Never(format!(
                 "the quorum leader requires truncating the metadata log to offset {to}, but it is committed up to {committed}"
             )));
         }
         let from = self.log.end_offset();
         if to >= from {
             // There is nothing to truncate, so back off before retrying.
-            return Err(Refusal::Later);
+            return Err(ApplyError::Later);
         }
-        self.log.truncate_to(ctx.disk, to).map_err(|_| Refusal::Later)?;
+        self.log.truncate_to(ctx.disk, to).map_err(|_| ApplyError::Later)?;
         ctx.out.note(|| EventKind::MetadataTruncated { to, from });
         Ok(())
     }
@@ -216,7 +216,7 @@ impl Raft {
             max_bytes: FETCH_MAX_BYTES,
             topics: vec![TopicSnapshot { name: TOPIC.into(), partitions: vec![partition] }],
         };
-        self.ask(ctx, to, Ask::FetchSnapshot, &request);
+        self.send_request(ctx, to, RequestKind::FetchSnapshot, &request);
     }
 
     /// Handles a FetchSnapshot response (`KafkaRaftClient.handleFetchSnapshotResponse`).
@@ -235,7 +235,7 @@ impl Raft {
             return self.back_off(from);
         };
         let leader = &partition.current_leader;
-        self.learn(ctx, leader.leader_epoch, Some(NodeId(leader.leader_id)));
+        self.maybe_transition(ctx, leader.leader_epoch, Some(NodeId(leader.leader_id)));
         if request.round != self.round {
             return;
         }
@@ -254,7 +254,7 @@ impl Raft {
         download.position += chunk.len() as i64;
         download.chunks.push(chunk);
         let is_whole = download.position >= partition.size;
-        self.answered_well(from);
+        self.reset_backoff(from);
         let deadline = self.fetch_deadline();
         if matches!(self.role, Role::Follower { .. }) {
             self.role = Role::Follower { deadline, has_fetched: true, is_searching: false };
@@ -266,7 +266,7 @@ impl Raft {
 }
 
 /// The reason why a fetch response could not be applied.
-pub(super) enum Refusal {
+pub(super) enum ApplyError {
     /// Retriable: the disk is full or the response was invalid.
     Later,
     /// Fatal: the cluster contradicts records that this replica knows to be committed.

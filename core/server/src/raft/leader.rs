@@ -106,7 +106,7 @@ impl Raft {
         ctx.out.note(|| EventKind::QuorumLeaderElected { epoch, votes: votes.clone() });
         let leader = Leader::new(&self.config, self.log.end_offset(), self.now);
         let election = ElectionState { leader: Some(self.config.node_id), ..self.election };
-        self.enter(ctx, election, Role::Leader(Box::new(leader)));
+        self.transition_to(ctx, election, Role::Leader(Box::new(leader)));
         let voter = |id: &NodeId| Voter { voter_id: id.0, ..Default::default() };
         let message = LeaderChangeMessage {
             version: 0,

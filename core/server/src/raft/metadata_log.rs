@@ -289,7 +289,7 @@ impl MetadataLog {
     }
 
     /// Deletes the log prefix and the older snapshots that snapshot `key` covers.
-    pub(super) fn forget_before(&mut self, disk: &mut dyn Disk, key: SnapshotKey, now_ms: i64) {
+    pub(super) fn delete_before_snapshot(&mut self, disk: &mut dyn Disk, key: SnapshotKey, now_ms: i64) {
         // A failure only leaves extra data behind, and the next snapshot retries.
         let _ = self.log.increment_log_start_offset(disk, key.end_offset);
         let _ = self.log.delete_old_segments(disk, key.end_offset, now_ms);

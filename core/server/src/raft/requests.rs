@@ -29,7 +29,7 @@ const ANSWERED_BACKOFF_MAX_MS: u64 = 80;
 
 /// The kind of a request, which determines how its response is parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ask {
+pub(super) enum RequestKind {
     PreVote,
     Vote,
     BeginQuorumEpoch,
@@ -40,7 +40,7 @@ pub(super) enum Ask {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
-    pub(super) ask: Ask,
+    pub(super) ask: RequestKind,
     /// [`Raft::round`] when it was sent.
     pub(super) round: u64,
 }
@@ -94,17 +94,17 @@ impl Raft {
     /// Whether `to` can be sent a request now. If it lacks a connection, one is opened.
     pub(super) fn is_ready(&mut self, ctx: &mut Ctx<'_>, to: NodeId) -> bool {
         let Some(peer) = self.peers.get(&to).filter(|peer| peer.retry_at <= self.now) else { return false };
-        self.network.ready(ctx, to, &peer.endpoint) && !self.is_asked(to)
+        self.network.ready(ctx, to, &peer.endpoint) && !self.has_request_in_flight(to)
     }
 
     /// Whether the peer has a request of this round in flight.
-    fn is_asked(&self, peer: NodeId) -> bool {
+    fn has_request_in_flight(&self, peer: NodeId) -> bool {
         self.network.in_flight(peer).any(|request| request.round == self.round)
     }
 
     /// Picks a voter to query for the leader: one at a time, uniformly at random among those not backing off.
-    pub(super) fn someone_to_ask(&mut self) -> Option<NodeId> {
-        let is_busy = |id: NodeId| self.network.is_connecting(id) || self.is_asked(id);
+    pub(super) fn pick_voter(&mut self) -> Option<NodeId> {
+        let is_busy = |id: NodeId| self.network.is_connecting(id) || self.has_request_in_flight(id);
         // An unresponsive leader must not stop this replica from querying the others.
         if self.peers.keys().any(|&id| is_busy(id) && self.election.leader != Some(id)) {
             return None;
@@ -115,9 +115,9 @@ impl Raft {
     }
 
     /// Sends a request. [`Self::is_ready`] must have returned true.
-    pub(super) fn ask<R: Request>(&mut self, ctx: &mut Ctx<'_>, to: NodeId, ask: Ask, request: &R) {
+    pub(super) fn send_request<R: Request>(&mut self, ctx: &mut Ctx<'_>, to: NodeId, kind: RequestKind, request: &R) {
         let Some(version) = self.network.version::<R>(to, i16::MAX) else { return };
-        self.network.send(ctx, to, version, request, InFlight { ask, round: self.round });
+        self.network.send(ctx, to, version, request, InFlight { ask: kind, round: self.round });
     }
 
     /// Backs off from a voter after an error or an unusable response.
@@ -127,7 +127,7 @@ impl Raft {
         }
     }
 
-    pub(super) fn answered_well(&mut self, from: NodeId) {
+    pub(super) fn reset_backoff(&mut self, from: NodeId) {
         if let Some(peer) = self.peers.get_mut(&from) {
             peer.failures = 0;
         }
@@ -156,10 +156,10 @@ impl Raft {
     }
 
     /// Sends the requests that the current role requires.
-    pub(super) fn ask_peers(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_requests(&mut self, ctx: &mut Ctx<'_>) {
         use super::Role;
         match &self.role {
-            Role::Prospective { .. } | Role::Candidate { .. } => self.ask_for_votes(ctx),
+            Role::Prospective { .. } | Role::Candidate { .. } => self.send_vote_requests(ctx),
             Role::Leader(_) => self.announce_epoch(ctx),
             Role::Resigned { .. } => self.announce_end(ctx),
             Role::Unattached { .. } => self.fetch_from(ctx, None),
@@ -207,23 +207,23 @@ impl Raft {
         bytes: &Bytes,
     ) -> Option<()> {
         match request.ask {
-            Ask::PreVote | Ask::Vote => {
+            RequestKind::PreVote | RequestKind::Vote => {
                 let (_, response) = frame::parse_response::<VoteRequest>(version, bytes).ok()?;
                 self.handle_vote_response(ctx, from, request, &response);
             }
-            Ask::BeginQuorumEpoch => {
+            RequestKind::BeginQuorumEpoch => {
                 let (_, response) = frame::parse_response::<BeginQuorumEpochRequest>(version, bytes).ok()?;
                 self.handle_begin_quorum_epoch_response(ctx, from, request, &response);
             }
-            Ask::EndQuorumEpoch => {
+            RequestKind::EndQuorumEpoch => {
                 let (_, response) = frame::parse_response::<EndQuorumEpochRequest>(version, bytes).ok()?;
                 self.handle_end_quorum_epoch_response(ctx, from, request, &response);
             }
-            Ask::Fetch => {
+            RequestKind::Fetch => {
                 let (_, response) = frame::parse_response::<FetchRequest>(version, bytes).ok()?;
                 self.handle_fetch_response(ctx, from, request, response);
             }
-            Ask::FetchSnapshot => {
+            RequestKind::FetchSnapshot => {
                 let (_, response) = frame::parse_response::<FetchSnapshotRequest>(version, bytes).ok()?;
                 self.handle_fetch_snapshot_response(ctx, from, request, response);
             }

@@ -164,7 +164,7 @@ impl Raft {
                     self.raise_high_watermark(ctx, end_offset);
                 }
                 Some(_) => {}
-                None => self.log.forget_before(ctx.disk, key, ctx.now.wall_ms),
+                None => self.log.delete_before_snapshot(ctx.disk, key, ctx.now.wall_ms),
             }
         }
     }

@@ -64,7 +64,7 @@ pub(super) struct Ballots {
 
 impl Role {
     /// The role as shown in views and events.
-    pub(super) fn shown(&self) -> QuorumRole {
+    pub(super) fn quorum_role(&self) -> QuorumRole {
         match self {
             Self::Unattached { .. } => QuorumRole::Unattached,
             Self::Prospective { .. } => QuorumRole::Prospective,
@@ -145,7 +145,7 @@ impl Raft {
         let role = raft.first_role();
         // Write even if unchanged, since the state that was read may not be durable.
         raft.store.write(ctx.disk, ctx.out, election, ctx.now.mono);
-        raft.enter(ctx, election, role);
+        raft.transition_to(ctx, election, role);
         if let Some(leader) = raft.leader().filter(|(id, _)| *id != config.node_id) {
             raft.events.push(RaftEvent::LeaderChanged { leader: Some(leader), epoch: election.epoch });
         }
@@ -209,7 +209,7 @@ impl Raft {
     }
 
     /// Transitions to a new state. This is the only place where the epoch, leader, vote and role change.
-    pub(super) fn enter(&mut self, ctx: &mut Ctx<'_>, election: ElectionState, role: Role) {
+    pub(super) fn transition_to(&mut self, ctx: &mut Ctx<'_>, election: ElectionState, role: Role) {
         let before = self.election;
         assert!(election.epoch >= before.epoch, "an epoch never goes back");
         if election.epoch == before.epoch {
@@ -219,7 +219,7 @@ impl Raft {
                 "at most one leader per epoch"
             );
         }
-        let before_role = std::mem::replace(&mut self.role, role).shown();
+        let before_role = std::mem::replace(&mut self.role, role).quorum_role();
         self.election = election;
         self.round += 1;
         if election != before {
@@ -227,7 +227,7 @@ impl Raft {
         }
         self.new_round();
         if !self.is_leader() {
-            self.refuse_parked(ctx);
+            self.reject_parked(ctx);
             if self.announced {
                 self.announced = false;
                 self.events.push(RaftEvent::LostLeadership { epoch: before.epoch });
@@ -238,14 +238,14 @@ impl Raft {
             let leader = self.leader();
             self.events.push(RaftEvent::LeaderChanged { leader, epoch: election.epoch });
         }
-        if (self.role.shown(), election.epoch, election.leader) != (before_role, before.epoch, before.leader) {
+        if (self.role.quorum_role(), election.epoch, election.leader) != (before_role, before.epoch, before.leader) {
             self.trace_role(ctx);
         }
     }
 
     fn trace_role(&self, ctx: &mut Ctx<'_>) {
         let ElectionState { epoch, leader, .. } = self.election;
-        ctx.out.note(|| EventKind::RaftRole { role: self.role.shown(), epoch, leader });
+        ctx.out.note(|| EventKind::RaftRole { role: self.role.quorum_role(), epoch, leader });
     }
 
     /// Moves to a higher epoch whose leader is unknown.
@@ -260,7 +260,7 @@ impl Raft {
             Role::Prospective { deadline, .. } => *deadline,
             Role::Follower { .. } | Role::Leader(_) => self.election_deadline(),
         };
-        self.enter(ctx, ElectionState { epoch, leader: None, voted: None }, Role::Unattached { deadline });
+        self.transition_to(ctx, ElectionState { epoch, leader: None, voted: None }, Role::Unattached { deadline });
     }
 
     /// Follows `leader` in `epoch`. A vote cast in the same epoch is kept, so that it cannot be cast twice.
@@ -268,14 +268,14 @@ impl Raft {
         debug_assert!(leader != self.config.node_id);
         let voted = if epoch == self.election.epoch { self.election.voted } else { None };
         let role = self.follower();
-        self.enter(ctx, ElectionState { epoch, leader: Some(leader), voted }, role);
+        self.transition_to(ctx, ElectionState { epoch, leader: Some(leader), voted }, role);
     }
 
     /// Starts a pre-vote because the leader is unresponsive or unknown. No durable state changes.
     pub(super) fn become_prospective(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.is_voter, "observers never campaign");
         let role = Role::Prospective { ballots: self.own_ballot(), deadline: self.election_deadline() };
-        self.enter(ctx, self.election, role);
+        self.transition_to(ctx, self.election, role);
         self.count_ballots(ctx);
     }
 
@@ -284,7 +284,7 @@ impl Raft {
         let Some(epoch) = self.next_epoch(ctx) else { return };
         let role = self.candidate();
         let election = ElectionState { epoch, leader: None, voted: Some(self.local_key()) };
-        self.enter(ctx, election, role);
+        self.transition_to(ctx, election, role);
     }
 
     /// Returns the next epoch. If a corrupt file or frame has exhausted the epochs, no election is possible: fails the
@@ -303,12 +303,12 @@ impl Raft {
         let successors = leader.successors();
         let unacked = self.peers.keys().copied().collect();
         let deadline = self.election_deadline();
-        self.enter(ctx, self.election, Role::Resigned { deadline, successors, unacked });
+        self.transition_to(ctx, self.election, Role::Resigned { deadline, successors, unacked });
     }
 
     /// Applies the epoch and leader reported in any message from another replica (`maybeHandleCommonResponse`,
     /// `maybeTransition`).
-    pub(super) fn learn(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
+    pub(super) fn maybe_transition(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
         // Ignore a leader that is not a peer: a non-voter is unreachable, and this node already knows whether it leads.
         let leader = leader.filter(|id| self.peers.contains_key(id));
         match leader {

@@ -43,7 +43,7 @@ impl Raft {
             _ => Vec::new(),
         };
         RaftView {
-            role: self.role.shown(),
+            role: self.role.quorum_role(),
             epoch: self.election.epoch,
             leader: self.election.leader,
             voted_for: self.election.voted.map(|vote| vote.id),

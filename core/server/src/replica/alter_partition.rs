@@ -32,20 +32,20 @@ pub struct AlterPartitionManager {
     /// Partitions with an ISR change that has not been sent yet.
     waiting: BTreeSet<PartitionKey>,
     /// The proposals in the request in flight, if any.
-    asked: Option<BTreeMap<PartitionKey, Asked>>,
+    asked: Option<BTreeMap<PartitionKey, IsrProposal>>,
     /// The end of the backoff after an error.
     not_before: Option<Time>,
 }
 
 #[derive(Clone, Debug)]
-struct Asked {
+struct IsrProposal {
     leader_epoch: i32,
     partition_epoch: i32,
     pending: PendingIsr,
 }
 
 impl AlterPartitionManager {
-    pub fn forget(&mut self, key: PartitionKey) {
+    pub fn cancel(&mut self, key: PartitionKey) {
         self.waiting.remove(&key);
     }
 
@@ -94,7 +94,7 @@ impl ReplicaManager {
     }
 
     /// Returns the next AlterPartition request, if changes are pending and no request is in flight or backing off.
-    pub fn isr_question(&mut self, now: Time) -> Option<AlterPartitionRequest> {
+    pub fn next_alter_partition_request(&mut self, now: Time) -> Option<AlterPartitionRequest> {
         let questions = &mut self.alter_partition;
         if questions.asked.is_some() || questions.waiting.is_empty() || questions.not_before.is_some_and(|at| now < at)
         {
@@ -123,7 +123,7 @@ impl ReplicaManager {
                 leader_recovery_state: RECOVERED,
                 partition_epoch,
             });
-            asked.insert(key, Asked { leader_epoch, partition_epoch, pending });
+            asked.insert(key, IsrProposal { leader_epoch, partition_epoch, pending });
         }
         if asked.is_empty() {
             return None;
@@ -134,7 +134,7 @@ impl ReplicaManager {
     }
 
     /// Handles the controller's AlterPartition response, or the error that prevented one.
-    pub fn isr_answered(
+    pub fn handle_alter_partition_response(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
@@ -148,7 +148,7 @@ impl ReplicaManager {
                 for partition in &topic.partitions {
                     let key = PartitionKey { topic_id: topic.topic_id, partition: partition.partition_index };
                     if let Some(asked) = asked.remove(&key) {
-                        self.one_answered(ctx, image, key, &asked, partition);
+                        self.handle_alter_partition_result(ctx, image, key, &asked, partition);
                     }
                 }
             }
@@ -156,12 +156,12 @@ impl ReplicaManager {
         // Retry the proposals that the response did not cover.
         for (key, asked) in asked {
             if self.still_pending(key, &asked) {
-                self.ask_again(ctx, key);
+                self.retry_alter_partition(ctx, key);
             }
         }
     }
 
-    fn still_pending(&self, key: PartitionKey, asked: &Asked) -> bool {
+    fn still_pending(&self, key: PartitionKey, asked: &IsrProposal) -> bool {
         self.partitions.get(&key).is_some_and(|p| {
             p.leader_epoch() == asked.leader_epoch
                 && p.registration.partition_epoch == asked.partition_epoch
@@ -170,12 +170,12 @@ impl ReplicaManager {
     }
 
     /// Handles the result for one partition (`Partition.handleAlterPartitionUpdate` and `handleAlterPartitionError`).
-    fn one_answered(
+    fn handle_alter_partition_result(
         &mut self,
         ctx: &mut Ctx,
         image: &MetadataImage,
         key: PartitionKey,
-        asked: &Asked,
+        asked: &IsrProposal,
         answer: &ResponsePartitionData,
     ) {
         if !self.still_pending(key, asked) {
@@ -210,11 +210,11 @@ impl ReplicaManager {
             | ErrorCode::InvalidUpdateVersion
             | ErrorCode::InvalidRequest
             | ErrorCode::NewLeaderElected => {}
-            _ => self.ask_again(ctx, key),
+            _ => self.retry_alter_partition(ctx, key),
         }
     }
 
-    fn ask_again(&mut self, ctx: &Ctx, key: PartitionKey) {
+    fn retry_alter_partition(&mut self, ctx: &Ctx, key: PartitionKey) {
         self.alter_partition.waiting.insert(key);
         self.alter_partition.not_before = Some(ctx.now.mono.plus_ms(RETRY_MS));
     }

@@ -20,20 +20,20 @@ use lab_storage::{
 
 /// Partitions whose metadata change has not been applied yet, with the causing event. Deletions sort first, because a
 /// new replica may need the same directory.
-pub(super) type Told = BTreeMap<(Fate, PartitionKey), Option<EventId>>;
+pub(super) type PendingChanges = BTreeMap<(ChangeKind, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Fate {
+pub(super) enum ChangeKind {
     Gone,
     There,
 }
 
 impl ReplicaManager {
     /// Queues partitions whose metadata changed, for [`Self::catch_up`].
-    pub fn told(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
+    pub fn enqueue_changes(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
         let fate = |key: &PartitionKey| match image.partition_by_id(key.topic_id, key.partition) {
-            Some(_) => Fate::There,
-            None => Fate::Gone,
+            Some(_) => ChangeKind::There,
+            None => ChangeKind::Gone,
         };
         self.told.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
     }
@@ -75,7 +75,7 @@ impl ReplicaManager {
                     self.cleaner.configured(key, partition.settings.log.compacted);
                     self.partitions.insert(key, partition);
                 }
-                Err(error) => return self.set_aside(ctx, key, &name, &error),
+                Err(error) => return self.mark_broken(ctx, key, &name, &error),
             }
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
@@ -96,7 +96,7 @@ impl ReplicaManager {
             Ok(Transition::BecameFollower) => self.follow(key),
             Err(error) => self.take_offline(ctx, key, &error),
         }
-        self.alter_partition.forget(key);
+        self.alter_partition.cancel(key);
         self.touch(ctx, key);
     }
 
@@ -146,7 +146,7 @@ impl ReplicaManager {
     /// Deletes the replica with its files.
     fn remove(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.unfollow(key);
-        self.alter_partition.forget(key);
+        self.alter_partition.cancel(key);
         self.broken.remove(&key);
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);

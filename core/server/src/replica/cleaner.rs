@@ -116,7 +116,7 @@ impl ReplicaManager {
         for &key in &keys {
             // Retention for `compact,delete` logs runs here, where it cannot overlap with a cleaning.
             self.delete_old_segments(ctx, key);
-            self.look_for_dirt(ctx, key);
+            self.update_dirtiest(ctx, key);
         }
         self.cleaner.walk.stepped(keys.last().copied(), keys.len(), now, self.cleaner.backoff_ms.max(1));
         if self.cleaner.walk.after.is_none()
@@ -134,7 +134,7 @@ impl ReplicaManager {
         }
     }
 
-    fn look_for_dirt(&mut self, ctx: &Ctx, key: PartitionKey) {
+    fn update_dirtiest(&mut self, ctx: &Ctx, key: PartitionKey) {
         let Some(partition) = self.partitions.get(&key).filter(|p| p.offline.is_none()) else { return };
         let Some(found) = partition.log.cleanable_range(ctx.disk, partition.last_stable_offset(), ctx.now.wall_ms)
         else {
@@ -162,11 +162,11 @@ impl ReplicaManager {
         );
         let cleaning = Cleaning::new(&partition.log, cleanable, map, ctx.now.wall_ms);
         let cause = ctx.out.cause();
-        self.clean_on(ctx, Running { key, cleaning, job: None, syncs: BTreeSet::new(), cause });
+        self.continue_cleaning(ctx, Running { key, cleaning, job: None, syncs: BTreeSet::new(), cause });
     }
 
     /// Runs the next step of a cleaning.
-    fn clean_on(&mut self, ctx: &mut Ctx, mut running: Running) {
+    fn continue_cleaning(&mut self, ctx: &mut Ctx, mut running: Running) {
         let Some(partition) = self.partitions.get_mut(&running.key) else { return };
         match running.cleaning.step(&mut partition.log, ctx.disk) {
             Ok(Step::Work(work)) => {
@@ -182,7 +182,7 @@ impl ReplicaManager {
                 running.syncs = targets.into_iter().chain([known]).map(|target| ctx.out.sync(target)).collect();
                 self.cleaner.running = Some(running);
             }
-            Ok(Step::Done) => self.cleaned(ctx, &running),
+            Ok(Step::Done) => self.finish_cleaning(ctx, &running),
             Ok(Step::GivenUp) => {}
             Err(error) => self.cleaning_failed(ctx, running, &error),
         }
@@ -194,12 +194,12 @@ impl ReplicaManager {
         let Some(partition) = self.partitions.get(&running.key) else { return };
         ctx.out.because(running.cause);
         let done = match result {
-            JobResult::Cleaned(Ok(worked)) => running.cleaning.worked(&partition.log, ctx.disk, &worked),
+            JobResult::Cleaned(Ok(worked)) => running.cleaning.handle_work_result(&partition.log, ctx.disk, &worked),
             JobResult::Cleaned(Err(error)) => Err(unreadable(&error)),
             JobResult::Validated(_) => unreachable!("the cleaner submits only cleaning jobs"),
         };
         match done {
-            Ok(()) => self.clean_on(ctx, running),
+            Ok(()) => self.continue_cleaning(ctx, running),
             Err(error) => self.cleaning_failed(ctx, running, &error),
         }
     }
@@ -217,12 +217,12 @@ impl ReplicaManager {
         ctx.out.because(running.cause);
         let Some(partition) = self.partitions.get_mut(&running.key) else { return };
         match running.cleaning.synced(&mut partition.log, ctx.disk, ctx.now.wall_ms) {
-            Ok(()) => self.clean_on(ctx, running),
+            Ok(()) => self.continue_cleaning(ctx, running),
             Err(error) => self.take_offline(ctx, running.key, &error),
         }
     }
 
-    fn cleaned(&mut self, ctx: &mut Ctx, running: &Running) {
+    fn finish_cleaning(&mut self, ctx: &mut Ctx, running: &Running) {
         let (key, cleaned) = (running.key, running.cleaning.outcome());
         let name = &self.partitions[&key].name;
         ctx.out.note(|| EventKind::LogCleaned {
@@ -244,8 +244,8 @@ impl ReplicaManager {
     /// stays online.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
-        let undone = partition.map_or(Ok(()), |partition| running.cleaning.give_up(&partition.log, ctx.disk));
-        if undone.is_err() || !error.may_pass() {
+        let undone = partition.map_or(Ok(()), |partition| running.cleaning.abort(&partition.log, ctx.disk));
+        if undone.is_err() || !error.is_transient() {
             self.take_offline(ctx, running.key, error);
         }
     }
@@ -256,7 +256,7 @@ impl ReplicaManager {
             && let Some(partition) = self.partitions.get(&key)
         {
             // The next startup removes any leftover files.
-            let _ = running.cleaning.give_up(&partition.log, disk);
+            let _ = running.cleaning.abort(&partition.log, disk);
         }
     }
 

@@ -3,7 +3,7 @@
 
 use super::{
     PartitionKey,
-    manager::{Answer, ReplicaManager},
+    manager::{CompletedResponse, ReplicaManager},
     purgatory::{ParkedDeletion, WaitingDeletion},
 };
 use crate::metadata::image::MetadataImage;
@@ -49,19 +49,19 @@ impl ReplicaManager {
                 let moved = key.and_then(|key| Ok((key, self.move_log_start(ctx, image, key, asked.offset)?)));
                 match moved.and_then(|(key, required)| Ok((key, required, self.low_watermark(image, key)?))) {
                     Ok((key, required_offset, low)) => {
-                        decide(&mut part, Ok(low));
+                        set_result(&mut part, Ok(low));
                         if low < required_offset {
                             waiting.push(WaitingDeletion { key, required_offset, topic_index, partition_index });
                         }
                     }
-                    Err(error) => decide(&mut part, Err(error)),
+                    Err(error) => set_result(&mut part, Err(error)),
                 }
                 partitions.push(part);
             }
             response.topics.push(DeleteRecordsTopicResult { name: topic.name, partitions });
         }
         if waiting.is_empty() {
-            self.answers.push(Answer::DeleteRecords(reply, response));
+            self.answers.push(CompletedResponse::DeleteRecords(reply, response));
         } else {
             let deadline = ctx.now.mono.plus_ms(timeout_ms);
             self.purgatory.park_deletion(ParkedDeletion { reply, deadline, response, waiting });
@@ -97,7 +97,7 @@ impl ReplicaManager {
                 Ok(start)
             }
             Err(error) => {
-                self.disk_refused(ctx, key, &error);
+                self.handle_disk_error(ctx, key, &error);
                 Err(ErrorCode::KafkaStorageError)
             }
         }
@@ -112,7 +112,7 @@ impl ReplicaManager {
     }
 
     /// Completes the delayed deletions on this partition that are ready.
-    pub(super) fn settle_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
+    pub(super) fn try_complete_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_deletions() {
             return;
         }
@@ -121,11 +121,12 @@ impl ReplicaManager {
             let reached = low.is_err() || low.is_ok_and(|low| low >= waiting.required_offset);
             let decided = waiting.key == key && reached;
             if decided {
-                decide(part_of(response, waiting), low);
+                set_result(part_of(response, waiting), low);
             }
             decided
         });
-        self.answers.extend(done.into_iter().map(|parked| Answer::DeleteRecords(parked.reply, parked.response)));
+        self.answers
+            .extend(done.into_iter().map(|parked| CompletedResponse::DeleteRecords(parked.reply, parked.response)));
     }
 
     /// Fails an expired deletion: the leader has deleted the records, but some replica has not confirmed.
@@ -133,11 +134,11 @@ impl ReplicaManager {
         for waiting in &parked.waiting {
             part_of(&mut parked.response, waiting).error_code = ErrorCode::RequestTimedOut.code();
         }
-        self.answers.push(Answer::DeleteRecords(parked.reply, parked.response));
+        self.answers.push(CompletedResponse::DeleteRecords(parked.reply, parked.response));
     }
 }
 
-fn decide(part: &mut DeleteRecordsPartitionResult, low_watermark: Result<i64, ErrorCode>) {
+fn set_result(part: &mut DeleteRecordsPartitionResult, low_watermark: Result<i64, ErrorCode>) {
     part.low_watermark = low_watermark.unwrap_or(NO_LOW_WATERMARK);
     part.error_code = low_watermark.err().unwrap_or(ErrorCode::None).code();
 }

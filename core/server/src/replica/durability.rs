@@ -16,11 +16,11 @@ use lab_storage::{
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
     tokens: BTreeMap<Token, PartitionKey>,
-    open: BTreeMap<PartitionKey, Open>,
+    open: BTreeMap<PartitionKey, PendingFlush>,
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct PendingFlush {
     flush: Flush,
     unconfirmed: usize,
     failed: Option<DiskError>,
@@ -108,7 +108,7 @@ impl ReplicaManager {
             self.flushes.tokens.insert(ctx.out.sync(target.clone()), key);
         }
         let unconfirmed = flush.targets.len();
-        self.flushes.open.insert(key, Open { flush, unconfirmed, failed: None });
+        self.flushes.open.insert(key, PendingFlush { flush, unconfirmed, failed: None });
     }
 
     pub fn owns_token(&self, token: Token) -> bool {

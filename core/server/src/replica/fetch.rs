@@ -5,10 +5,10 @@ use std::{cmp::Ordering, sync::Arc};
 use super::{
     PartitionKey,
     leader::FollowerFetch,
-    manager::{Answer, ReplicaManager},
+    manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
     purgatory::ParkedFetch,
-    session::{Asker, Level, SessionAnswer},
+    session::{CaughtUp, Requester, SessionContext},
 };
 use crate::metadata::image::MetadataImage;
 use lab_common::bug;
@@ -51,7 +51,7 @@ pub struct FetchPlan {
     pub by_id: bool,
     pub version: i16,
     pub partitions: Vec<PlannedPartition>,
-    pub session: SessionAnswer,
+    pub session: SessionContext,
     /// Sorted indexes of the partitions that had records to read when the fetch began to wait.
     pub behind: Vec<usize>,
 }
@@ -99,7 +99,7 @@ impl FetchPlan {
 }
 
 /// The result of reading one partition.
-struct Slice {
+struct PartitionRead {
     data: PartitionData,
     bytes: usize,
     /// Whether to respond immediately, because of an error or a diverging epoch.
@@ -112,21 +112,21 @@ struct Slice {
 
 impl ReplicaManager {
     /// Resolves a fetch request's session and the partitions to read.
-    pub fn unfold(
+    pub fn new_fetch_context(
         &mut self,
         request: FetchRequest,
-        asker: Asker,
+        asker: Requester,
         image: &MetadataImage,
         now: Time,
-    ) -> Result<(SessionAnswer, Vec<PlannedPartition>), ErrorCode> {
-        let unfolded = self.sessions.unfold(request, asker, image, now);
-        self.note_level();
+    ) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode> {
+        let unfolded = self.sessions.new_context(request, asker, image, now);
+        self.apply_caught_up_times();
         unfolded
     }
 
     pub fn close_session(&mut self, id: i32) {
         self.sessions.close(id);
-        self.note_level();
+        self.apply_caught_up_times();
     }
 
     /// Reactivates a partition in all fetch sessions after its log, high watermark or metadata may have changed.
@@ -134,13 +134,13 @@ impl ReplicaManager {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
         }
-        self.note_level();
+        self.apply_caught_up_times();
     }
 
-    fn note_level(&mut self) {
-        for Level { key, follower, until } in self.sessions.take_level() {
+    fn apply_caught_up_times(&mut self) {
+        for CaughtUp { key, follower, until } in self.sessions.take_caught_up() {
             if let Some(leadership) = self.partitions.get_mut(&key).and_then(Partition::leadership_mut) {
-                leadership.was_level(follower, until);
+                leadership.mark_caught_up_until(follower, until);
             }
         }
     }
@@ -148,7 +148,7 @@ impl ReplicaManager {
     /// Responds to a fetch now, or delays it until there is enough data or it times out.
     pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
         #[cfg(debug_assertions)]
-        super::partitions::unseen(|| self.check_resting(ctx.disk, image, &plan));
+        super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
         let slices = self.read(ctx.disk, image, &plan);
         if let Some(replica) = plan.replica {
             for (planned, slice) in plan.partitions.iter().zip(&slices) {
@@ -175,7 +175,7 @@ impl ReplicaManager {
     }
 
     /// Reads again and completes a delayed fetch. The follower's state was already updated when the fetch arrived.
-    pub(super) fn answer_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
+    pub(super) fn complete_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
         // Partitions may have been added while the fetch waited.
         parked.plan.partitions.sort_by_key(|planned| planned.order);
         let slices = self.read(ctx.disk, image, &parked.plan);
@@ -227,14 +227,14 @@ impl ReplicaManager {
         }
     }
 
-    fn read(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> Vec<Slice> {
+    fn read(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> Vec<PartitionRead> {
         let mut left = plan.max_bytes;
         // The first batch is returned even if it exceeds the limit, or it could never be read (KIP-74).
         let mut min_one = true;
         let mut read_one = |planned: &PlannedPartition| {
             let read = self.read_partition(disk, image, plan, planned, left, min_one);
-            let slice = read.unwrap_or_else(|error| Slice {
-                data: self.refused(image, plan, planned, error),
+            let slice = read.unwrap_or_else(|error| PartitionRead {
+                data: self.fetch_error_response(image, plan, planned, error),
                 bytes: 0,
                 urgent: true,
                 is_level: false,
@@ -255,7 +255,7 @@ impl ReplicaManager {
         planned: &PlannedPartition,
         left: i32,
         min_one: bool,
-    ) -> Result<Slice, ErrorCode> {
+    ) -> Result<PartitionRead, ErrorCode> {
         let partition = self.readable(image, plan, planned)?;
         if let Some(replica) = plan.replica
             && partition.leadership().is_none_or(|l| l.follower(replica.id).is_none())
@@ -282,7 +282,7 @@ impl ReplicaManager {
         if let Some((epoch, end_offset)) = diverging(partition, planned).transpose()? {
             data.diverging_epoch = EpochEndOffset { epoch, end_offset };
             data.aborted_transactions = None;
-            return Ok(Slice { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal });
+            return Ok(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal });
         }
         // A consumer between the high watermark and the log end gets an empty response; beyond the end it is out of
         // range.
@@ -293,8 +293,8 @@ impl ReplicaManager {
         let end = end_for(partition, plan);
         let position = planned.fetch_offset.cmp(&end);
         if planned.fetch_offset >= end || (limit == 0 && !min_one) {
-            let is_level = planned.fetch_offset >= end && self.may_rest(partition, plan.replica);
-            return Ok(Slice { data, bytes: 0, urgent: false, is_level, position });
+            let is_level = planned.fetch_offset >= end && self.may_become_idle(partition, plan.replica);
+            return Ok(PartitionRead { data, bytes: 0, urgent: false, is_level, position });
         }
         // Kafka's `LogSegment.read` throws on a negative limit.
         let limit = usize::try_from(limit).map_err(|_| ErrorCode::UnknownServerError)?;
@@ -310,25 +310,25 @@ impl ReplicaManager {
             data.aborted_transactions = Some(aborted.map(told).collect());
         }
         data.records = Records::Parts(read.parts);
-        Ok(Slice { data, bytes: read.bytes, urgent: false, is_level: false, position })
+        Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
     /// Whether the partition may become idle in its session. It stays active while a follower's fetch could still
     /// expand the ISR or complete a DeleteRecords request.
-    fn may_rest(&self, partition: &Partition, replica: Option<Replica>) -> bool {
+    fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
         !self.purgatory.has_deletions()
-            && partition.leadership().is_some_and(|leadership| leadership.is_level(replica.id, replica.epoch, end))
+            && partition.leadership().is_some_and(|leadership| leadership.is_at_log_end(replica.id, replica.epoch, end))
     }
 
     /// Asserts that the idle partitions, which responses omit, have nothing to report.
     #[cfg(debug_assertions)]
-    fn check_resting(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) {
-        for planned in self.sessions.resting(plan.session.id) {
+    fn assert_idle_unchanged(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) {
+        for planned in self.sessions.idle_partitions(plan.session.id) {
             let read = self.read_partition(disk, image, plan, planned, i32::MAX, true);
             let is_quiet = read.as_ref().is_ok_and(|slice| {
-                slice.bytes == 0 && !slice.urgent && self.sessions.knows(&plan.session, planned, &slice.data)
+                slice.bytes == 0 && !slice.urgent && self.sessions.was_sent(&plan.session, planned, &slice.data)
             });
             let found = read.map(|slice| slice.data);
             assert!(is_quiet, "{planned:?} is idle in session {}, but a read returns {found:?}", plan.session.id);
@@ -352,7 +352,7 @@ impl ReplicaManager {
         Ok(partition)
     }
 
-    fn refused(
+    fn fetch_error_response(
         &self,
         image: &MetadataImage,
         plan: &FetchPlan,
@@ -381,13 +381,20 @@ impl ReplicaManager {
         data
     }
 
-    fn finish_fetch(&mut self, ctx: &Ctx, image: &MetadataImage, plan: FetchPlan, reply: Reply, slices: Vec<Slice>) {
+    fn finish_fetch(
+        &mut self,
+        ctx: &Ctx,
+        image: &MetadataImage,
+        plan: FetchPlan,
+        reply: Reply,
+        slices: Vec<PartitionRead>,
+    ) {
         let mut response = FetchResponse { session_id: plan.session.id, ..Default::default() };
         let mut leaders = Vec::new();
         for (planned, slice) in plan.partitions.into_iter().zip(slices) {
-            let is_news = self.sessions.is_news(&plan.session, &planned, &slice.data, slice.bytes);
+            let is_news = self.sessions.must_respond(&plan.session, &planned, &slice.data, slice.bytes);
             if slice.is_level {
-                self.sessions.rest(&plan.session, &planned);
+                self.sessions.mark_idle(&plan.session, &planned);
             }
             if !is_news {
                 continue;
@@ -412,7 +419,7 @@ impl ReplicaManager {
             .map(|(node_id, host, port, rack)| NodeEndpoint { node_id, host, port, rack })
             .collect();
         let reply = Reply { cause: ctx.out.cause(), ..reply };
-        self.answers.push(Answer::Fetch(reply, response));
+        self.answers.push(CompletedResponse::Fetch(reply, response));
     }
 }
 

@@ -152,7 +152,7 @@ impl Leadership {
 
     /// Records a follower fetch (`Replica.updateFetchStateOrThrow`). Returns whether the follower's log end offset
     /// moved, or `None` if the node is not a replica or its broker epoch is stale.
-    pub fn fetched(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
+    pub fn update_fetch_state(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
         let f = self.followers.get_mut(&fetch.follower)?;
         // A fetch from an older incarnation must not count for the current one (KIP-903).
         if f.broker_epoch.is_some_and(|known| fetch.broker_epoch != -1 && fetch.broker_epoch < known) {
@@ -181,7 +181,7 @@ impl Leadership {
     }
 
     /// Whether the replica is in the ISR and has reported the leader's log end offset under this broker epoch.
-    pub fn is_level(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
+    pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
                 f.log_end_offset == Some(leader_end) && (broker_epoch == -1 || f.broker_epoch == Some(broker_epoch))
@@ -189,7 +189,7 @@ impl Leadership {
     }
 
     /// Marks the follower as caught up through `until`, as if each of its fetches up to then had been recorded.
-    pub fn was_level(&mut self, id: NodeId, until: Time) {
+    pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
             f.last_caught_up = f.last_caught_up.max(Some(until));
@@ -303,7 +303,7 @@ mod tests {
 
     fn fetch(leadership: &mut Leadership, follower: NodeId, fetch_offset: i64, leader_end: i64, at_ms: u64) {
         let fetch = FollowerFetch { follower, broker_epoch: 7, fetch_offset, log_start_offset: 0 };
-        leadership.fetched(fetch, leader_end, Time::from_ms(at_ms)).unwrap();
+        leadership.update_fetch_state(fetch, leader_end, Time::from_ms(at_ms)).unwrap();
     }
 
     #[test]
@@ -391,6 +391,6 @@ mod tests {
         fetch(&mut l, THREE, 0, 0, 1);
         assert_eq!(l.expansion(THREE, 0, &|_| Some(8)), None);
         let stale = FollowerFetch { follower: THREE, broker_epoch: 6, fetch_offset: 0, log_start_offset: 0 };
-        assert_eq!(l.fetched(stale, 0, Time::ZERO), None);
+        assert_eq!(l.update_fetch_state(stale, 0, Time::ZERO), None);
     }
 }

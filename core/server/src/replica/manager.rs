@@ -10,7 +10,7 @@ use std::{
 use super::{
     PartitionKey,
     alter_partition::AlterPartitionManager,
-    assigned::Told,
+    assigned::PendingChanges,
     cleaner::LogCleaner,
     directories::{self, Deferred},
     disk_space::FullDisk,
@@ -49,7 +49,7 @@ pub struct ReplicaManager {
     pub(super) config: Arc<NodeConfig>,
     pub(super) partitions: Partitions,
     /// Metadata changes from the controller that have not been applied yet.
-    pub(super) told: Told,
+    pub(super) told: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
     /// The unclaimed logs by directory name.
@@ -75,7 +75,7 @@ pub struct ReplicaManager {
     /// Partitions whose delayed requests may be able to complete, with the causing event. Checked once, at the end of
     /// each input.
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
-    pub(super) answers: Vec<Answer>,
+    pub(super) answers: Vec<CompletedResponse>,
 
     /// Partitions whose log changed since the last log checkpoint.
     pub(super) changed: BTreeSet<PartitionKey>,
@@ -106,7 +106,7 @@ pub(super) struct Unclaimed {
 
 /// A response that is ready to be sent.
 #[derive(Clone, Debug)]
-pub enum Answer {
+pub enum CompletedResponse {
     Produce(Reply, ProduceResponse),
     Fetch(Reply, FetchResponse),
     DeleteRecords(Reply, DeleteRecordsResponse),
@@ -123,7 +123,7 @@ impl ReplicaManager {
         let mut manager = Self {
             local: config.node_id,
             partitions: Partitions::default(),
-            told: Told::new(),
+            told: PendingChanges::new(),
             unclaimed: BTreeMap::new(),
             unclaimed_dirs: BTreeMap::new(),
             deferred: Deferred { dirs: BTreeMap::new(), clean_shutdown },
@@ -170,7 +170,7 @@ impl ReplicaManager {
                     manager.unclaimed_dirs.insert(dir.clone(), key);
                     manager.unclaimed.insert(key, Unclaimed { dir, log });
                 }
-                Err(error) => manager.set_aside(ctx, key, &name, &error),
+                Err(error) => manager.mark_broken(ctx, key, &name, &error),
             }
         }
         Ok(manager)
@@ -202,8 +202,8 @@ impl ReplicaManager {
         Ok(log)
     }
 
-    pub(super) fn set_aside(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition, error: &DiskError) {
-        ctx.out.note(|| refused_by_disk(name, error));
+    pub(super) fn mark_broken(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition, error: &DiskError) {
+        ctx.out.note(|| disk_error_event(name, error));
         self.broken.insert(key, error.to_string());
     }
 
@@ -264,10 +264,10 @@ impl ReplicaManager {
     /// partition).
     pub(super) fn take_offline(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
         self.unfollow(key);
-        self.alter_partition.forget(key);
+        self.alter_partition.cancel(key);
         self.stop_cleaning(ctx.disk, key);
         if let Some(partition) = self.partitions.get_mut(&key) {
-            ctx.out.note(|| refused_by_disk(&partition.name, error));
+            ctx.out.note(|| disk_error_event(&partition.name, error));
             partition.offline = Some(error.to_string());
             self.offline.insert(key);
         }
@@ -276,8 +276,8 @@ impl ReplicaManager {
 
     /// Handles a failed write. A transient error such as a full disk leaves the log intact: it stays readable and
     /// accepts records again once the error clears. Any other error takes the partition offline.
-    pub(super) fn disk_refused(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
-        if !error.may_pass() {
+    pub(super) fn handle_disk_error(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
+        if !error.is_transient() {
             self.take_offline(ctx, key, error);
         } else if let Some(leader) = self.partitions.get(&key).and_then(|p| p.registration.leader()) {
             self.delay(ctx, leader, key);
@@ -285,15 +285,15 @@ impl ReplicaManager {
     }
 
     /// Completes the delayed requests that are ready. Call at the end of each input.
-    pub fn settle(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+    pub fn complete_delayed_requests(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         while let Some((key, cause)) = self.dirty.pop_first() {
             ctx.out.because(cause);
-            self.settle_produces(ctx, image, key);
-            self.settle_deletions(image, key);
+            self.try_complete_produces(ctx, image, key);
+            self.try_complete_deletions(image, key);
             for (id, at) in self.purgatory.waiting_for_data(key) {
                 let ready = self.purgatory.fetch(id).is_some_and(|f| self.fetch_is_ready(ctx.disk, image, &f.plan, at));
                 if ready && let Some(parked) = self.purgatory.take_fetch(id) {
-                    self.answer_parked_fetch(ctx, image, parked);
+                    self.complete_parked_fetch(ctx, image, parked);
                 }
             }
         }
@@ -308,16 +308,16 @@ impl ReplicaManager {
     /// Records that the partition's log or high watermark changed.
     pub(super) fn changed(&mut self, key: PartitionKey) {
         #[cfg(debug_assertions)]
-        super::partitions::unseen(|| self.partitions.get(&key).into_iter().for_each(Partition::invariants));
+        super::partitions::uncounted(|| self.partitions.get(&key).into_iter().for_each(Partition::assert_invariants));
         self.changed.insert(key);
-        self.ask_anew(key);
+        self.mark_fetch_changed(key);
         self.wake(key);
         self.high_watermarks_changed = true;
         self.logs_changed = true;
     }
 
     /// Takes the responses that are ready to be sent, in order.
-    pub fn take_answers(&mut self) -> Vec<Answer> {
+    pub fn take_responses(&mut self) -> Vec<CompletedResponse> {
         std::mem::take(&mut self.answers)
     }
 
@@ -331,7 +331,7 @@ impl ReplicaManager {
                 Expired::Fetch(_) if bug!(FetchForgotten) => {}
                 Expired::Fetch(parked) => {
                     ctx.out.because(parked.reply.cause);
-                    self.answer_parked_fetch(ctx, image, parked);
+                    self.complete_parked_fetch(ctx, image, parked);
                 }
             }
         }
@@ -386,8 +386,8 @@ impl ReplicaManager {
     }
 
     /// Drops the delayed request of a closed client connection.
-    pub fn forget_conn(&mut self, conn: ConnId) {
-        self.purgatory.forget(conn);
+    pub fn handle_disconnect(&mut self, conn: ConnId) {
+        self.purgatory.cancel(conn);
     }
 
     pub(super) fn delete_old_segments(&mut self, ctx: &mut Ctx, key: PartitionKey) {
@@ -400,7 +400,7 @@ impl ReplicaManager {
                 partition.log_start_moved();
                 self.changed(key);
             }
-            Err(error) => self.disk_refused(ctx, key, &error),
+            Err(error) => self.handle_disk_error(ctx, key, &error),
         }
     }
 
@@ -431,7 +431,7 @@ pub(super) fn active_epoch(image: &MetadataImage) -> impl Fn(NodeId) -> Option<i
     |id| image.broker(id).filter(|b| b.is_active()).map(|b| b.epoch)
 }
 
-pub(super) fn refused_by_disk(name: &TopicPartition, error: &DiskError) -> EventKind {
+pub(super) fn disk_error_event(name: &TopicPartition, error: &DiskError) -> EventKind {
     let why = match error {
         DiskError::Full => "the disk is full. Free some space and writes resume automatically".into(),
         DiskError::TooManyOpenFiles => {

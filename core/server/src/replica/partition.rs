@@ -245,7 +245,7 @@ impl Partition {
         let leader_end = self.log.log_end_offset();
         let leadership = self.leadership_mut()?;
         let was = leadership.follower(fetch.follower)?.log_end_offset;
-        let moved = leadership.fetched(fetch, leader_end, ctx.now.mono)?;
+        let moved = leadership.update_fetch_state(fetch, leader_end, ctx.now.mono)?;
         if fetch.fetch_offset >= leader_end && was.is_none_or(|was| was < leader_end) {
             let partition = &self.name;
             let FollowerFetch { follower, fetch_offset: end_offset, .. } = fetch;
@@ -276,7 +276,12 @@ impl Partition {
     }
 
     /// Empties the log and restarts it at `offset`, when the leader no longer has the next records.
-    pub fn start_over_at(&mut self, ctx: &mut Ctx, offset: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
+    pub fn truncate_fully_and_start_at(
+        &mut self,
+        ctx: &mut Ctx,
+        offset: i64,
+        why: impl FnOnce() -> String,
+    ) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         self.log.truncate_fully_and_start_at(ctx.disk, offset)?;
         self.high_watermark = offset;
@@ -294,7 +299,7 @@ impl Partition {
     /// Asserts the invariants that hold after every change. The simulator's checkers detect a violation; this finds the
     /// step that caused it.
     #[cfg(debug_assertions)]
-    pub(super) fn invariants(&self) {
+    pub(super) fn assert_invariants(&self) {
         if self.offline.is_some() {
             return;
         }
@@ -374,7 +379,7 @@ impl Partition {
         let batches = self.log.read_batches(disk, from, 1 << 20).unwrap_or_default();
         let records = batches.iter().flat_map(RecordView::of);
         let mut records: Vec<RecordView> = records.filter(|record| (from..to).contains(&record.offset)).collect();
-        RecordView::settle(&mut records);
+        RecordView::resolve_transactions(&mut records);
         records
     }
 

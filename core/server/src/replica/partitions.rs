@@ -13,17 +13,17 @@ pub struct Partitions(BTreeMap<PartitionKey, Partition>);
 
 impl Partitions {
     pub fn get(&self, key: &PartitionKey) -> Option<&Partition> {
-        looked();
+        count_access();
         self.0.get(key)
     }
 
     pub fn get_mut(&mut self, key: &PartitionKey) -> Option<&mut Partition> {
-        looked();
+        count_access();
         self.0.get_mut(key)
     }
 
     pub fn contains_key(&self, key: &PartitionKey) -> bool {
-        looked();
+        count_access();
         self.0.contains_key(key)
     }
 
@@ -32,24 +32,24 @@ impl Partitions {
     }
 
     pub fn remove(&mut self, key: &PartitionKey) -> Option<Partition> {
-        looked();
+        count_access();
         self.0.remove(key)
     }
 
     pub fn keys(&self) -> impl Iterator<Item = &PartitionKey> {
-        self.0.keys().inspect(|_| looked())
+        self.0.keys().inspect(|_| count_access())
     }
 
     pub fn values(&self) -> impl Iterator<Item = &Partition> {
-        self.0.values().inspect(|_| looked())
+        self.0.values().inspect(|_| count_access())
     }
 
     pub fn values_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
-        self.0.values_mut().inspect(|_| looked())
+        self.0.values_mut().inspect(|_| count_access())
     }
 
     pub fn range(&self, range: impl RangeBounds<PartitionKey>) -> impl Iterator<Item = (&PartitionKey, &Partition)> {
-        self.0.range(range).inspect(|_| looked())
+        self.0.range(range).inspect(|_| count_access())
     }
 }
 
@@ -57,7 +57,7 @@ impl Index<&PartitionKey> for Partitions {
     type Output = Partition;
 
     fn index(&self, key: &PartitionKey) -> &Partition {
-        looked();
+        count_access();
         &self.0[key]
     }
 }
@@ -66,29 +66,29 @@ impl Index<&PartitionKey> for Partitions {
 fn looked() {}
 
 #[cfg(debug_assertions)]
-pub use counting::{looked, looks, unseen};
+pub use counting::{access_count, count_access, uncounted};
 
 #[cfg(debug_assertions)]
 mod counting {
     use std::cell::Cell;
 
     thread_local! {
-        static LOOKS: Cell<u64> = const { Cell::new(0) };
+        static ACCESSES: Cell<u64> = const { Cell::new(0) };
     }
 
-    pub fn looked() {
-        LOOKS.set(LOOKS.get() + 1);
+    pub fn count_access() {
+        ACCESSES.set(ACCESSES.get() + 1);
     }
 
     /// Returns the number of partition accesses on this thread.
-    pub fn looks() -> u64 {
-        LOOKS.get()
+    pub fn access_count() -> u64 {
+        ACCESSES.get()
     }
 
     /// Runs a debug-only check without counting its accesses.
-    pub fn unseen(check: impl FnOnce()) {
-        let before = looks();
+    pub fn uncounted(check: impl FnOnce()) {
+        let before = access_count();
         check();
-        LOOKS.set(before);
+        ACCESSES.set(before);
     }
 }

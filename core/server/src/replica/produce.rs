@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::{
     PartitionKey,
-    manager::{Answer, ReplicaManager},
+    manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
     purgatory::{ParkedProduce, WaitingPartition},
 };
@@ -23,7 +23,7 @@ use lab_storage::{
     disk::DiskError,
     log::{
         AppendError, Origin,
-        refusal::Refusal,
+        rejection::Rejection,
         validator::{RecordRules, ValidBatch, validate},
     },
 };
@@ -54,16 +54,16 @@ pub struct PlannedTopic {
 pub struct PlannedAppend {
     pub index: i32,
     pub key: Option<PartitionKey>,
-    pub batch: Result<PlannedBatch, Refusal>,
+    pub batch: Result<PlannedBatch, Rejection>,
     /// An error to return regardless of the outcome of the append.
-    pub answer_instead: Option<Refusal>,
+    pub answer_instead: Option<Rejection>,
 }
 
 #[derive(Clone, Debug)]
 pub struct PlannedBatch {
     pub bytes: Bytes,
     /// The result of validation by a background job. `None` if the batch is cheap enough to validate during the append.
-    pub checked: Option<Result<ValidBatch, Refusal>>,
+    pub checked: Option<Result<ValidBatch, Rejection>>,
     /// The verification guard, set if the coordinator was queried whether this partition is in the transaction
     /// (`Log::verify_transaction`).
     pub guard: Option<u64>,
@@ -72,14 +72,14 @@ pub struct PlannedBatch {
 impl PlannedBatch {
     /// Wraps a batch built by this broker, for which only the producer state needs checking.
     pub fn of_own(bytes: &Bytes, origin: Origin) -> Self {
-        let checked = Some(ValidBatch::of_own(bytes, origin).map_err(Refusal::from));
+        let checked = Some(ValidBatch::of_own(bytes, origin).map_err(Rejection::from));
         Self { bytes: bytes.clone(), checked, guard: None }
     }
 }
 
 /// The outcome of a produce request.
 #[derive(Clone, Debug)]
-pub enum Produced {
+pub enum ProduceOutcome {
     Answered(Reply, ProduceResponse),
     /// acks=all, and replication is still pending. The response is later returned by [`ReplicaManager::take_answers`].
     Parked,
@@ -95,7 +95,7 @@ struct Stored {
 }
 
 impl ReplicaManager {
-    pub fn produce(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: ProducePlan) -> Produced {
+    pub fn produce(&mut self, ctx: &mut Ctx, image: &MetadataImage, plan: ProducePlan) -> ProduceOutcome {
         let ProducePlan { mut reply, acks, timeout_ms, version, topics, .. } = plan;
         let mut response = ProduceResponse::default();
         let (mut waiting, mut failed) = (Vec::new(), false);
@@ -127,7 +127,7 @@ impl ReplicaManager {
                     }
                     Err(refusal) => {
                         failed = true;
-                        self.refuse(image, version, planned.index, planned.key, refusal)
+                        self.reject(image, version, planned.index, planned.key, refusal)
                     }
                 };
                 answered.partition_responses.push(part);
@@ -137,16 +137,16 @@ impl ReplicaManager {
         response.node_endpoints = endpoints(image, &response, &reply);
         reply.cause = ctx.out.cause();
         if acks == 0 {
-            return Produced::Silent(reply, failed);
+            return ProduceOutcome::Silent(reply, failed);
         }
         if waiting.is_empty() {
-            self.trace_answered(ctx, image, &response);
+            self.trace_response(ctx, image, &response);
             reply.cause = ctx.out.cause();
-            return Produced::Answered(reply, response);
+            return ProduceOutcome::Answered(reply, response);
         }
         let deadline = ctx.now.mono.plus_ms(timeout_ms);
         self.purgatory.park_produce(ParkedProduce { reply, deadline, version, response, waiting });
-        Produced::Parked
+        ProduceOutcome::Parked
     }
 
     /// Appends a coordinator's batch with acks=all semantics. Returns the offset that the high watermark must reach for
@@ -169,7 +169,7 @@ impl ReplicaManager {
         key: PartitionKey,
         acks: i16,
         batch: PlannedBatch,
-    ) -> Result<Stored, Refusal> {
+    ) -> Result<Stored, Rejection> {
         self.leading(image, key)?;
         let partition = self.partitions.get_mut(&key).expect("it was just found");
         let (name, leader_epoch) = (&partition.name, partition.registration.leader_epoch);
@@ -177,7 +177,7 @@ impl ReplicaManager {
         let verifies =
             |valid: &ValidBatch| valid.header().is_transactional() && image.verifies_transactions(&self.config);
         let checked = check_in_sync(partition, acks)
-            .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Refusal::from)))
+            .and_then(|()| batch.checked.unwrap_or_else(|| validate(&batch.bytes, &rules).map_err(Rejection::from)))
             .and_then(|valid| if verifies(&valid) { check_verified(partition, valid, batch.guard) } else { Ok(valid) });
         let batch = checked.map(|valid| valid.with_timestamp_type(&rules)).inspect_err(|refusal| {
             let (partition, error, why) = (name.clone(), refusal.error, refusal.message.clone());
@@ -220,7 +220,7 @@ impl ReplicaManager {
                 Ok(Stored { base_offset, required_offset, log_append_time_ms: timestamp })
             }
             Err(error) => {
-                let refusal = Refusal::from(error.clone());
+                let refusal = Rejection::from(error.clone());
                 let (code, why) = (refusal.error, &refusal.message);
                 let refused = || EventKind::AppendRefused { partition: name.clone(), error: code, why: why.clone() };
                 // Producer errors are only traced; disk errors are logged for the operator.
@@ -230,7 +230,7 @@ impl ReplicaManager {
                 };
                 if let AppendError::Disk(error) = &error {
                     self.write_failed(ctx, error, batch.header().total_len());
-                    self.disk_refused(ctx, key, error);
+                    self.handle_disk_error(ctx, key, error);
                 }
                 Err(refusal)
             }
@@ -261,8 +261,8 @@ impl ReplicaManager {
     }
 
     /// The partition, if this broker leads it.
-    pub fn leading(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, Refusal> {
-        let refuse = |error: ErrorCode| Refusal::new(error, error.message());
+    pub fn leading(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, Rejection> {
+        let refuse = |error: ErrorCode| Rejection::new(error, error.message());
         let partition = self.find(image, key).map_err(refuse)?;
         partition.check_leader(-1).map_err(refuse)?;
         Ok(partition)
@@ -270,16 +270,16 @@ impl ReplicaManager {
 
     /// Builds a partition's error response. NOT_LEADER_OR_FOLLOWER includes the current leader, which saves the client
     /// a Metadata request (KIP-951).
-    fn refuse(
+    fn reject(
         &self,
         image: &MetadataImage,
         version: i16,
         index: i32,
         key: Option<PartitionKey>,
-        refusal: Refusal,
+        refusal: Rejection,
     ) -> PartitionProduceResponse {
         let by_log = refusal.by_log;
-        let mut part = refused(index, refusal);
+        let mut part = partition_error_response(index, refusal);
         if by_log && let Some(partition) = key.and_then(|key| self.partitions.get(&key)) {
             part.log_start_offset = partition.log.log_start_offset();
         }
@@ -293,7 +293,7 @@ impl ReplicaManager {
     }
 
     /// Completes the delayed produce requests on this partition that are ready (`DelayedProduce.tryComplete`).
-    pub(super) fn settle_produces(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
+    pub(super) fn try_complete_produces(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_produces(key) {
             return;
         }
@@ -323,9 +323,9 @@ impl ReplicaManager {
             });
             if let Some(mut parked) = done {
                 parked.response.node_endpoints = endpoints(image, &parked.response, &parked.reply);
-                self.trace_answered(ctx, image, &parked.response);
+                self.trace_response(ctx, image, &parked.response);
                 parked.reply.cause = ctx.out.cause();
-                self.answers.push(Answer::Produce(parked.reply, parked.response));
+                self.answers.push(CompletedResponse::Produce(parked.reply, parked.response));
             }
         }
     }
@@ -338,12 +338,12 @@ impl ReplicaManager {
             set_error(part_of(&mut parked.response, waiting), ErrorCode::RequestTimedOut);
         }
         parked.response.node_endpoints = endpoints(image, &parked.response, &parked.reply);
-        self.trace_answered(ctx, image, &parked.response);
+        self.trace_response(ctx, image, &parked.response);
         parked.reply.cause = ctx.out.cause();
-        self.answers.push(Answer::Produce(parked.reply, parked.response));
+        self.answers.push(CompletedResponse::Produce(parked.reply, parked.response));
     }
 
-    fn trace_answered(&self, ctx: &mut Ctx, image: &MetadataImage, response: &ProduceResponse) {
+    fn trace_response(&self, ctx: &mut Ctx, image: &MetadataImage, response: &ProduceResponse) {
         for topic in &response.responses {
             for part in &topic.partition_responses {
                 let (base_offset, error) = (part.base_offset, part.error_code);
@@ -370,22 +370,22 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
 
 /// Checks that a batch that starts a transaction was verified with the coordinator, and that the transaction has not
 /// ended since (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
-fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Refusal> {
+fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
     if is_begun && partition.log.is_stale_producer_epoch(header.producer_id, header.producer_epoch) {
         let error = ErrorCode::InvalidProducerEpoch;
-        return Err(Refusal::new(error, error.message()).by_log());
+        return Err(Rejection::new(error, error.message()).by_log());
     }
     if is_begun && !partition.log.is_verified(header, guard) {
         let why = "Record was not part of an ongoing transaction";
-        return Err(Refusal::new(ErrorCode::InvalidTxnState, why).by_log());
+        return Err(Rejection::new(ErrorCode::InvalidTxnState, why).by_log());
     }
     Ok(batch)
 }
 
 /// Rejects an `acks=all` write while the ISR is smaller than min ISR (`Partition.appendRecordsToLeader`).
-fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Refusal> {
+fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Rejection> {
     let min_isr = partition.effective_min_isr();
     let in_sync = partition.leadership().map_or(0, |l| l.isr.len());
     if acks != ACKS_ALL || in_sync >= min_isr {
@@ -395,12 +395,12 @@ fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Refusal> {
         "The size of the current ISR {in_sync} is insufficient to satisfy the min.isr requirement of {min_isr} for partition {}",
         partition.name
     );
-    Err(Refusal::new(ErrorCode::NotEnoughReplicas, why).by_log())
+    Err(Rejection::new(ErrorCode::NotEnoughReplicas, why).by_log())
 }
 
 /// Builds a partition's error response. It has an error message only for an unreadable request or invalid records
 /// (`ReplicaManager.LogAppendResult.hasCustomErrorMessage`).
-fn refused(index: i32, refusal: Refusal) -> PartitionProduceResponse {
+fn partition_error_response(index: i32, refusal: Rejection) -> PartitionProduceResponse {
     let unreadable = refusal.whole && refusal.error == ErrorCode::CorruptMessage.code();
     // INVALID_TXN_STATE also keeps its message.
     let said = unreadable || !refusal.records.is_empty() || refusal.error == ErrorCode::InvalidTxnState.code();

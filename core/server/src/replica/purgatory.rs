@@ -229,7 +229,7 @@ impl Purgatory {
     }
 
     /// Drops the delayed request of a closed connection. Appended records stay in the log.
-    pub fn forget(&mut self, conn: ConnId) {
+    pub fn cancel(&mut self, conn: ConnId) {
         if let Some(&id) = self.by_conn.get(&conn) {
             self.take_fetch(id);
             self.take_produce(id);

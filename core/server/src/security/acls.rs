@@ -10,17 +10,17 @@ use lab_protocol::wire::{
 /// The UNKNOWN enum code. Kafka fails to parse a request that contains it (`DescribeAclsRequest` and its siblings).
 const UNKNOWN: i8 = 0;
 
-fn why(error: ErrorCode) -> Option<String> {
+fn error_message(error: ErrorCode) -> Option<String> {
     let no_authorizer = error == ErrorCode::SecurityDisabled;
     Some(if no_authorizer { "No Authorizer is configured." } else { error.message() }.into())
 }
 
-fn is_meant(codes: [i8; 4]) -> bool {
+fn are_known(codes: [i8; 4]) -> bool {
     !codes.contains(&UNKNOWN)
 }
 
 pub(super) fn describe(r: &DescribeAclsRequest, error: ErrorCode) -> Option<DescribeAclsResponse> {
-    let meant = is_meant([r.resource_type_filter, r.pattern_type_filter, r.operation, r.permission_type]);
+    let meant = are_known([r.resource_type_filter, r.pattern_type_filter, r.operation, r.permission_type]);
     meant.then(|| DescribeAclsResponse {
         error_code: error.code(),
         error_message: Some("No Authorizer is configured on the broker".into()),
@@ -29,9 +29,9 @@ pub(super) fn describe(r: &DescribeAclsRequest, error: ErrorCode) -> Option<Desc
 }
 
 pub(super) fn create(request: &CreateAclsRequest, error: ErrorCode) -> Option<CreateAclsResponse> {
-    let refused = AclCreationResult { error_code: error.code(), error_message: why(error) };
+    let refused = AclCreationResult { error_code: error.code(), error_message: error_message(error) };
     let meant = |c: &lab_protocol::wire::create_acls::AclCreation| {
-        is_meant([c.resource_type, c.resource_pattern_type, c.operation, c.permission_type])
+        are_known([c.resource_type, c.resource_pattern_type, c.operation, c.permission_type])
     };
     request
         .creations
@@ -41,9 +41,10 @@ pub(super) fn create(request: &CreateAclsRequest, error: ErrorCode) -> Option<Cr
 }
 
 pub(super) fn delete(request: &DeleteAclsRequest, error: ErrorCode) -> Option<DeleteAclsResponse> {
-    let refused = DeleteAclsFilterResult { error_code: error.code(), error_message: why(error), ..Default::default() };
+    let refused =
+        DeleteAclsFilterResult { error_code: error.code(), error_message: error_message(error), ..Default::default() };
     let meant = |f: &lab_protocol::wire::delete_acls::DeleteAclsFilter| {
-        is_meant([f.resource_type_filter, f.pattern_type_filter, f.operation, f.permission_type])
+        are_known([f.resource_type_filter, f.pattern_type_filter, f.operation, f.permission_type])
     };
     request
         .filters

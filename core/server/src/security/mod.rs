@@ -32,16 +32,16 @@ use lab_runtime::{
 
 /// The context of a security request.
 #[derive(Clone, Copy, Debug)]
-pub struct Asked<'a> {
+pub struct SecurityContext<'a> {
     pub reply: &'a Reply,
     pub config: &'a NodeConfig,
     pub listener: Listener,
 }
 
-impl Asked<'_> {
+impl SecurityContext<'_> {
     /// The error for an ACL request: an authorization failure if the principal is not allowed, otherwise
     /// SECURITY_DISABLED.
-    fn refused(&self) -> ErrorCode {
+    fn acl_error(&self) -> ErrorCode {
         let cluster = Resource::Cluster;
         let may = authorize::may(self.config.acls.as_deref(), &self.reply.principal, self.reply.api_key, cluster);
         if may { ErrorCode::SecurityDisabled } else { cluster.denied() }
@@ -63,26 +63,40 @@ pub const APIS: [ApiKey; 9] = [
 
 /// Returns the response frame. Returns `None` if the request is malformed, is invalid in a way that makes Kafka close
 /// the connection, or belongs to another API.
-pub fn answer(asked: Asked<'_>, body: &Bytes) -> Option<Vec<Part>> {
+pub fn respond(asked: SecurityContext<'_>, body: &Bytes) -> Option<Vec<Part>> {
     match asked.reply.api_key {
-        ApiKey::SaslHandshake => of::<SaslHandshakeRequest>(asked, body, sasl::handshake),
-        ApiKey::SaslAuthenticate => of::<SaslAuthenticateRequest>(asked, body, sasl::authenticate),
-        ApiKey::DescribeAcls => of::<DescribeAclsRequest>(asked, body, |r| acls::describe(r, asked.refused())),
-        ApiKey::CreateAcls => of::<CreateAclsRequest>(asked, body, |r| acls::create(r, asked.refused())),
-        ApiKey::DeleteAcls => of::<DeleteAclsRequest>(asked, body, |r| acls::delete(r, asked.refused())),
-        ApiKey::CreateDelegationToken => {
-            of::<CreateDelegationTokenRequest>(asked, body, |r| delegation_tokens::create(r, &asked.reply.principal))
+        ApiKey::SaslHandshake => decode_and_respond::<SaslHandshakeRequest>(asked, body, sasl::handshake),
+        ApiKey::SaslAuthenticate => decode_and_respond::<SaslAuthenticateRequest>(asked, body, sasl::authenticate),
+        ApiKey::DescribeAcls => {
+            decode_and_respond::<DescribeAclsRequest>(asked, body, |r| acls::describe(r, asked.acl_error()))
         }
-        ApiKey::RenewDelegationToken => of::<RenewDelegationTokenRequest>(asked, body, delegation_tokens::renew),
-        ApiKey::ExpireDelegationToken => of::<ExpireDelegationTokenRequest>(asked, body, delegation_tokens::expire),
-        ApiKey::DescribeDelegationToken => {
-            of::<DescribeDelegationTokenRequest>(asked, body, |_| delegation_tokens::describe(asked.listener))
+        ApiKey::CreateAcls => {
+            decode_and_respond::<CreateAclsRequest>(asked, body, |r| acls::create(r, asked.acl_error()))
         }
+        ApiKey::DeleteAcls => {
+            decode_and_respond::<DeleteAclsRequest>(asked, body, |r| acls::delete(r, asked.acl_error()))
+        }
+        ApiKey::CreateDelegationToken => decode_and_respond::<CreateDelegationTokenRequest>(asked, body, |r| {
+            delegation_tokens::create(r, &asked.reply.principal)
+        }),
+        ApiKey::RenewDelegationToken => {
+            decode_and_respond::<RenewDelegationTokenRequest>(asked, body, delegation_tokens::renew)
+        }
+        ApiKey::ExpireDelegationToken => {
+            decode_and_respond::<ExpireDelegationTokenRequest>(asked, body, delegation_tokens::expire)
+        }
+        ApiKey::DescribeDelegationToken => decode_and_respond::<DescribeDelegationTokenRequest>(asked, body, |_| {
+            delegation_tokens::describe(asked.listener)
+        }),
         _ => None,
     }
 }
 
-fn of<R: Request>(asked: Asked<'_>, body: &Bytes, answer: impl FnOnce(&R) -> Option<R::Response>) -> Option<Vec<Part>> {
+fn decode_and_respond<R: Request>(
+    asked: SecurityContext<'_>,
+    body: &Bytes,
+    answer: impl FnOnce(&R) -> Option<R::Response>,
+) -> Option<Vec<Part>> {
     let request: R = decode_body(asked.reply.version, body).ok()?;
     Some(asked.reply.frame::<R>(&answer(&request)?))
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Asker, Effect, Env, Producer, Shard, TransactionState, shard::Entry, shard::Transition};
+use super::{Effect, Env, Producer, Requester, Shard, TransactionState, shard::Entry, shard::Transition};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::error::ErrorCode;
 
@@ -17,15 +17,15 @@ pub struct Add {
 }
 
 impl Shard {
-    pub(super) fn add_partitions(&mut self, env: &mut Env, asker: Asker, add: Add) {
+    pub(super) fn add_partitions(&mut self, env: &mut Env, asker: Requester, add: Add) {
         match self.check_add(&add) {
-            Err(error) => env.tell(Effect::Answer(asker, Err(error))),
+            Err(error) => env.emit(Effect::Answer(asker, Err(error))),
             // All partitions are already in the transaction, so nothing is written.
             Ok(entry)
                 if entry.transaction.state == TransactionState::Ongoing
                     && add.partitions.is_subset(&entry.transaction.partitions) =>
             {
-                env.tell(Effect::Answer(asker, Ok(add.producer)));
+                env.emit(Effect::Answer(asker, Ok(add.producer)));
             }
             Ok(entry) => {
                 let now_ms = env.ctx.now.wall_ms;
@@ -43,7 +43,7 @@ impl Shard {
                     refusal: None,
                     is_epoch_fence: false,
                 };
-                self.transit(env, transition);
+                self.begin_transition(env, transition);
             }
         }
     }
@@ -53,12 +53,12 @@ impl Shard {
         if self.entries.get(&add.transactional_id).is_some_and(|entry| entry.pending.is_some()) {
             return Err(ErrorCode::ConcurrentTransactions);
         }
-        let entry = self.of_producer(&add.transactional_id, add.producer)?;
+        let entry = self.validated_entry(&add.transactional_id, add.producer)?;
         if entry.transaction.state.is_prepared() { Err(ErrorCode::ConcurrentTransactions) } else { Ok(entry) }
     }
 
     /// Returns the entry of a transactional ID, if its producer ID and epoch match `producer`.
-    fn of_producer(&self, transactional_id: &str, producer: Producer) -> Result<&Entry, ErrorCode> {
+    fn validated_entry(&self, transactional_id: &str, producer: Producer) -> Result<&Entry, ErrorCode> {
         let entry = self.entries.get(transactional_id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
         match entry.transaction.producer {
             current if current.id != producer.id => Err(ErrorCode::InvalidProducerIdMapping),
@@ -69,7 +69,7 @@ impl Shard {
 
     /// Verifies that the partition is in the producer's transaction (KIP-890).
     pub fn verify(&self, id: &str, producer: Producer, partition: &TopicPartition) -> Result<(), ErrorCode> {
-        let Entry { transaction, .. } = self.of_producer(id, producer)?;
+        let Entry { transaction, .. } = self.validated_entry(id, producer)?;
         if transaction.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);
         }

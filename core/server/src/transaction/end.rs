@@ -2,7 +2,7 @@
 //! `endTransactionWithTV1`).
 
 use super::{
-    Asker, EPOCH_BUMP, Effect, Env, Producer, ProducerIds, Shard, Transaction, TransactionState, shard::Transition,
+    EPOCH_BUMP, Effect, Env, Producer, ProducerIds, Requester, Shard, Transaction, TransactionState, shard::Transition,
 };
 use crate::metadata::configs;
 use lab_common::bug;
@@ -26,13 +26,13 @@ enum Decision {
 }
 
 impl Shard {
-    pub(super) fn end(&mut self, env: &mut Env, asker: Asker, end: End, ids: ProducerIds) {
+    pub(super) fn end(&mut self, env: &mut Env, asker: Requester, end: End, ids: ProducerIds) {
         if let Err(error) = self.try_end(env, &asker, &end, ids) {
-            env.tell(Effect::Answer(asker, Err(error)));
+            env.emit(Effect::Answer(asker, Err(error)));
         }
     }
 
-    fn try_end(&mut self, env: &mut Env, asker: &Asker, end: &End, ids: ProducerIds) -> Result<(), ErrorCode> {
+    fn try_end(&mut self, env: &mut Env, asker: &Requester, end: &End, ids: ProducerIds) -> Result<(), ErrorCode> {
         let entry = self.entries.get(&end.transactional_id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
         let current = &entry.transaction;
         let busy = if entry.pending.is_some() { Err(ErrorCode::ConcurrentTransactions) } else { Ok(()) };
@@ -47,7 +47,7 @@ impl Shard {
             decide_with_v1(current, end)?
         };
         if let Decision::Known(producer) = decision {
-            env.tell(Effect::Answer(asker.clone(), Ok(producer)));
+            env.emit(Effect::Answer(asker.clone(), Ok(producer)));
             return Ok(());
         }
         let next_id = next_producer_id(current, end.transaction_version, ids)?;
@@ -59,7 +59,7 @@ impl Shard {
             refusal: None,
             is_epoch_fence: false,
         };
-        self.transit(env, transition);
+        self.begin_transition(env, transition);
         Ok(())
     }
 
@@ -70,7 +70,7 @@ impl Shard {
         &mut self,
         env: &mut Env,
         id: &str,
-        asker: Asker,
+        asker: Requester,
         refusal: Option<ErrorCode>,
         ids: ProducerIds,
     ) -> Result<(), ErrorCode> {
@@ -87,7 +87,7 @@ impl Shard {
         }
         let next = entry.transaction.ended(bug!(AbandonedCommitted), version, next_id, env.ctx.now.wall_ms);
         let transactional_id = id.to_owned();
-        self.transit(env, Transition { transactional_id, next, asker, refusal, is_epoch_fence });
+        self.begin_transition(env, Transition { transactional_id, next, asker, refusal, is_epoch_fence });
         Ok(())
     }
 }

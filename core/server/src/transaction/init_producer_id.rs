@@ -2,7 +2,8 @@
 //! (`handleInitProducerId`).
 
 use super::{
-    Asker, Effect, Env, Producer, ProducerIds, Shard, Transaction, TransactionState, shard::Entry, shard::Transition,
+    Effect, Env, Producer, ProducerIds, Requester, Shard, Transaction, TransactionState, shard::Entry,
+    shard::Transition,
 };
 use lab_protocol::wire::error::ErrorCode;
 
@@ -16,13 +17,13 @@ pub struct Init {
 }
 
 impl Shard {
-    pub(super) fn init(&mut self, env: &mut Env, asker: Asker, init: Init, ids: ProducerIds) {
+    pub(super) fn init(&mut self, env: &mut Env, asker: Requester, init: Init, ids: ProducerIds) {
         if let Err(error) = self.try_init(env, &asker, &init, ids) {
-            env.tell(Effect::Answer(asker, Err(error)));
+            env.emit(Effect::Answer(asker, Err(error)));
         }
     }
 
-    fn try_init(&mut self, env: &mut Env, asker: &Asker, init: &Init, ids: ProducerIds) -> Result<(), ErrorCode> {
+    fn try_init(&mut self, env: &mut Env, asker: &Requester, init: &Init, ids: ProducerIds) -> Result<(), ErrorCode> {
         let id = &init.transactional_id;
         if !self.entries.contains_key(id) {
             let producer_id = ids().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
@@ -34,7 +35,7 @@ impl Shard {
         if entry.pending.is_some() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
-        if init.expected.is_some_and(|expected| !may_go_on(current, expected)) {
+        if init.expected.is_some_and(|expected| !is_valid_producer_id(current, expected)) {
             return Err(ErrorCode::ProducerFenced);
         }
         match current.state {
@@ -52,7 +53,7 @@ impl Shard {
                     refusal: None,
                     is_epoch_fence: false,
                 };
-                self.transit(env, transition);
+                self.begin_transition(env, transition);
                 Ok(())
             }
         }
@@ -61,7 +62,7 @@ impl Shard {
 
 /// Whether `expected` is the current producer ID, or the previous one of a producer that missed the ID rotation
 /// (`isValidProducerId`).
-fn may_go_on(current: &Transaction, expected: Producer) -> bool {
+fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1
         || expected.id == current.producer.id
         || (expected.id == current.previous_producer_id && Transaction::is_epoch_exhausted(expected.epoch))

@@ -57,7 +57,7 @@ impl Producer {
 
 /// The recipient of a request's result.
 #[derive(Clone, Debug)]
-pub enum Asker {
+pub enum Requester {
     Client(Reply),
     /// One transaction within a batched request.
     Gathered {
@@ -72,7 +72,7 @@ pub enum Asker {
 #[derive(Clone, Debug)]
 pub enum Effect {
     /// Respond with the producer ID and epoch to use next, or with an error.
-    Answer(Asker, Result<Producer, ErrorCode>),
+    Answer(Requester, Result<Producer, ErrorCode>),
     /// Send transaction markers to the leaders of these partitions.
     Mark(Markers),
 }

@@ -24,7 +24,7 @@ impl TransactionCoordinator {
         match self.runtime.active(self.runtime.partition_for(image, &transactional_id)) {
             Err(error) => refused(transactional_id, error),
             Ok(shard) => match shard.entries.get(&transactional_id) {
-                Some(entry) => described(transactional_id, &entry.transaction),
+                Some(entry) => describe_transaction(transactional_id, &entry.transaction),
                 None => refused(transactional_id, ErrorCode::TransactionalIdNotFound),
             },
         }
@@ -75,7 +75,7 @@ impl TransactionCoordinator {
     }
 }
 
-fn described(transactional_id: String, transaction: &Transaction) -> Described {
+fn describe_transaction(transactional_id: String, transaction: &Transaction) -> Described {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for partition in &transaction.partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition);

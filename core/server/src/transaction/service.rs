@@ -3,7 +3,9 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Asker, Effect, Env, Markers, ProducerIds, Shard, add_partitions::Add, end::End, init_producer_id::Init};
+use super::{
+    Effect, Env, Markers, ProducerIds, Requester, Shard, add_partitions::Add, end::End, init_producer_id::Init,
+};
 use crate::{
     coordinator::{CoordinatorContext, CoordinatorRuntime},
     metadata::image::MetadataImage,
@@ -35,25 +37,33 @@ impl TransactionCoordinator {
         self.runtime.contexts()
     }
 
-    pub fn init(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Asker, init: Init, ids: ProducerIds) {
+    pub fn init(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, init: Init, ids: ProducerIds) {
         let id = init.transactional_id.clone();
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.init(env, asker, init, ids));
     }
 
-    pub fn add_partitions(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Asker, add: Add) {
+    pub fn add_partitions(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, add: Add) {
         let id = add.transactional_id.clone();
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.add_partitions(env, asker, add));
     }
 
-    pub fn end(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Asker, end: End, ids: ProducerIds) {
+    pub fn end(&mut self, ctx: &mut Ctx, image: &MetadataImage, asker: Requester, end: End, ids: ProducerIds) {
         let id = end.transactional_id.clone();
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
     /// Handles the confirmation that the partitions in `known` have written a transaction's marker.
-    pub fn marked(&mut self, ctx: &mut Ctx, image: &MetadataImage, of: &Markers, known: &BTreeSet<TopicPartition>) {
+    pub fn handle_markers_written(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        of: &Markers,
+        known: &BTreeSet<TopicPartition>,
+    ) {
         let partition = self.runtime.partition_for(image, &of.transactional_id);
-        let marked = |shard: &mut Shard, env: &mut Env| shard.marked(env, &of.transactional_id, of.producer, known);
+        let marked = |shard: &mut Shard, env: &mut Env| {
+            shard.handle_markers_written(env, &of.transactional_id, of.producer, known)
+        };
         // If this broker is no longer the coordinator, its successor completes the transaction.
         let _ = self.runtime.serve(ctx, image, partition, marked);
     }
@@ -92,12 +102,12 @@ impl TransactionCoordinator {
         ctx: &mut Ctx,
         image: &MetadataImage,
         transactional_id: &str,
-        asker: Asker,
-        step: impl FnOnce(&mut Shard, &mut Env, Asker),
+        asker: Requester,
+        step: impl FnOnce(&mut Shard, &mut Env, Requester),
     ) {
         let partition = self.runtime.partition_for(image, transactional_id);
         match self.runtime.active(partition) {
-            Err(error) => self.runtime.tell(Effect::Answer(asker, Err(error))),
+            Err(error) => self.runtime.emit(Effect::Answer(asker, Err(error))),
             Ok(_) => {
                 let served = self.runtime.serve(ctx, image, partition, |shard, env| step(shard, env, asker));
                 debug_assert!(served.is_ok(), "the partition was just checked to be active");

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    Asker, Effect, Env, Markers, Producer, TRANSACTION_STATE_TOPIC, Transaction, TransactionState,
+    Effect, Env, Markers, Producer, Requester, TRANSACTION_STATE_TOPIC, Transaction, TransactionState,
     record::TransactionRecord,
 };
 use crate::{coordinator::CoordinatorShard, metadata::configs};
@@ -44,7 +44,7 @@ impl Entry {
 
 /// The operation to complete once a write is replicated to the ISR or fails.
 #[derive(Clone, Debug)]
-pub enum Then {
+pub enum PendingOperation {
     Transition(Box<Transition>),
     /// Remove these expired transactional IDs.
     Expire(Vec<String>),
@@ -54,7 +54,7 @@ pub enum Then {
 pub struct Transition {
     pub transactional_id: String,
     pub next: Transaction,
-    pub asker: Asker,
+    pub asker: Requester,
     /// An error to respond with even if the write succeeds.
     pub refusal: Option<ErrorCode>,
     pub is_epoch_fence: bool,
@@ -67,7 +67,7 @@ impl Shard {
     }
 
     /// Starts a state transition by appending its record.
-    pub(super) fn transit(&mut self, env: &mut Env, mut transition: Transition) {
+    pub(super) fn begin_transition(&mut self, env: &mut Env, mut transition: Transition) {
         let Some(entry) = self.entries.get_mut(&transition.transactional_id) else { return };
         let (from, to) = (entry.transaction.state, transition.next.state);
         assert!(
@@ -82,10 +82,10 @@ impl Shard {
             transaction: Some(transition.next.clone()),
             value_version: env.image.feature_level(configs::TRANSACTION_VERSION).min(1),
         };
-        env.append(vec![record], Then::Transition(Box::new(transition)));
+        env.append(vec![record], PendingOperation::Transition(Box::new(transition)));
     }
 
-    fn arrived(&mut self, env: &mut Env, transition: Transition) {
+    fn complete_transition(&mut self, env: &mut Env, transition: Transition) {
         let Transition { transactional_id, next, asker, refusal, .. } = transition;
         let Some(entry) = self.entries.get_mut(&transactional_id) else { return };
         let is_prepared = next.state.is_prepared();
@@ -94,22 +94,22 @@ impl Shard {
         entry.transaction = next;
         entry.pending = None;
         entry.has_failed_epoch_fence &= !is_prepared;
-        env.tell(Effect::Answer(asker, refusal.map_or(Ok(producer), Err)));
+        env.emit(Effect::Answer(asker, refusal.map_or(Ok(producer), Err)));
         if is_prepared {
-            self.mark(env, &transactional_id);
+            self.send_markers(env, &transactional_id);
         }
     }
 
     /// Sends markers to the partition leaders once the outcome is replicated. The final record is written when all of
     /// them have confirmed.
-    fn mark(&mut self, env: &mut Env, transactional_id: &str) {
+    fn send_markers(&mut self, env: &mut Env, transactional_id: &str) {
         let Some(Entry { transaction, pending, .. }) = self.entries.get_mut(transactional_id) else { return };
         let committed = transaction.state == TransactionState::PrepareCommit;
         *pending = Some(if committed { TransactionState::CompleteCommit } else { TransactionState::CompleteAbort });
         if transaction.partitions.is_empty() {
             return self.complete(env, transactional_id);
         }
-        env.tell(Effect::Mark(Markers {
+        env.emit(Effect::Mark(Markers {
             transactional_id: transactional_id.to_owned(),
             producer: transaction.producer,
             committed,
@@ -119,7 +119,13 @@ impl Shard {
     }
 
     /// Handles partitions that have written the marker of this producer's transaction, or no longer exist.
-    pub fn marked(&mut self, env: &mut Env, id: &str, producer: Producer, partitions: &BTreeSet<TopicPartition>) {
+    pub fn handle_markers_written(
+        &mut self,
+        env: &mut Env,
+        id: &str,
+        producer: Producer,
+        partitions: &BTreeSet<TopicPartition>,
+    ) {
         let Some(Entry { transaction, .. }) = self.entries.get_mut(id) else { return };
         // The response may belong to an earlier transaction.
         if !transaction.state.is_prepared() || transaction.producer != producer || transaction.partitions.is_empty() {
@@ -136,14 +142,14 @@ impl Shard {
         let transition = Transition {
             transactional_id: transactional_id.to_owned(),
             next: entry.transaction.completed(env.ctx.now.wall_ms),
-            asker: Asker::Nobody,
+            asker: Requester::Nobody,
             refusal: None,
             is_epoch_fence: false,
         };
-        self.transit(env, transition);
+        self.begin_transition(env, transition);
     }
 
-    fn failed(&mut self, env: &mut Env, transition: Transition, error: ErrorCode) {
+    fn fail_transition(&mut self, env: &mut Env, transition: Transition, error: ErrorCode) {
         let Transition { transactional_id, next, asker, is_epoch_fence, .. } = transition;
         let Some(entry) = self.entries.get_mut(&transactional_id) else { return };
         let is_complete = matches!(next.state, TransactionState::CompleteCommit | TransactionState::CompleteAbort);
@@ -154,7 +160,7 @@ impl Shard {
         }
         entry.pending = None;
         entry.has_failed_epoch_fence |= is_epoch_fence;
-        env.tell(Effect::Answer(asker, Err(error)));
+        env.emit(Effect::Answer(asker, Err(error)));
     }
 }
 
@@ -162,7 +168,7 @@ impl CoordinatorShard for Shard {
     const TOPIC: &'static str = TRANSACTION_STATE_TOPIC;
 
     type Record = TransactionRecord;
-    type Then = Then;
+    type Then = PendingOperation;
     /// The transactional ID whose completion record must be retried.
     type Timer = String;
     type Effect = Effect;
@@ -187,15 +193,15 @@ impl CoordinatorShard for Shard {
         let prepared = self.entries.iter().filter(|(_, entry)| entry.transaction.state.is_prepared());
         let prepared = prepared.filter(|_| !bug!(DecisionForgotten));
         let prepared: Vec<String> = prepared.map(|(id, _)| id.clone()).collect();
-        prepared.iter().for_each(|id| self.mark(env, id));
+        prepared.iter().for_each(|id| self.send_markers(env, id));
     }
 
-    fn go_on(&mut self, env: &mut Env, then: Then, result: Result<(), ErrorCode>) {
+    fn go_on(&mut self, env: &mut Env, then: PendingOperation, result: Result<(), ErrorCode>) {
         match (then, result) {
-            (Then::Transition(transition), Ok(())) => self.arrived(env, *transition),
-            (Then::Transition(transition), Err(error)) => self.failed(env, *transition, error),
-            (Then::Expire(ids), Ok(())) => ids.iter().for_each(|id| _ = self.entries.remove(id)),
-            (Then::Expire(ids), Err(_)) => {
+            (PendingOperation::Transition(transition), Ok(())) => self.complete_transition(env, *transition),
+            (PendingOperation::Transition(transition), Err(error)) => self.fail_transition(env, *transition, error),
+            (PendingOperation::Expire(ids), Ok(())) => ids.iter().for_each(|id| _ = self.entries.remove(id)),
+            (PendingOperation::Expire(ids), Err(_)) => {
                 for id in ids {
                     self.entries.get_mut(&id).into_iter().for_each(|entry| entry.pending = None);
                 }

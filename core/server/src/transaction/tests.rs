@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    Asker, Effect, Markers, Producer, Transaction, TransactionCoordinator, add_partitions::Add, end::End,
+    Effect, Markers, Producer, Requester, Transaction, TransactionCoordinator, add_partitions::Add, end::End,
     init_producer_id::Init, record::TransactionRecord,
 };
 use crate::{
@@ -30,7 +30,7 @@ use lab_runtime::{
     seam::{Ctx, Now, Outbox, Time},
 };
 use lab_storage::disk::MemDisk;
-use lab_testkit::Words;
+use lab_testkit::CommandArgs;
 
 struct World {
     coordinator: TransactionCoordinator,
@@ -87,7 +87,7 @@ impl World {
     }
 
     fn run(&mut self, command: &str) {
-        let (verb, words) = Words::of(command);
+        let (verb, words) = CommandArgs::of(command);
         let who = words.0.first().copied().unwrap_or_default().to_owned();
         let producer = self.producers.get(&who).copied().unwrap_or(Producer::NONE);
         let producer = Producer {
@@ -122,7 +122,7 @@ impl World {
             "marked" => {
                 for markers in std::mem::take(&mut self.markers) {
                     let known = if partitions.is_empty() { &markers.partitions } else { &partitions };
-                    self.with(|c, ctx, image, _| c.marked(ctx, image, &markers, known));
+                    self.with(|c, ctx, image, _| c.handle_markers_written(ctx, image, &markers, known));
                     let left: BTreeSet<_> = markers.partitions.difference(known).cloned().collect();
                     self.markers.extend((!left.is_empty()).then_some(Markers { partitions: left, ..markers }));
                 }
@@ -134,16 +134,16 @@ impl World {
                 let transaction = Some(transaction);
                 self.append(&[TransactionRecord { transactional_id, transaction, value_version: 1 }]);
                 self.producers.insert(who, producer);
-                self.settle();
-                self.befall("failover", "", String::new());
+                self.drain();
+                self.run_control_command("failover", "", String::new());
             }
-            _ => self.befall(verb, &who, transactional_id),
+            _ => self.run_control_command(verb, &who, transactional_id),
         }
-        self.settle();
+        self.drain();
     }
 
     /// Runs a command that is not a producer request.
-    fn befall(&mut self, verb: &str, what: &str, transactional_id: String) {
+    fn run_control_command(&mut self, verb: &str, what: &str, transactional_id: String) {
         match verb {
             "version" => self.set_version(what.parse().unwrap()),
             "wait" => {
@@ -163,7 +163,7 @@ impl World {
             // The coordinator moves to another broker and back, so it must reload from the log.
             "failover" => {
                 self.with(|c, ctx, image, _| c.runtime.resigned(ctx, image, 0));
-                self.settle();
+                self.drain();
                 let high_watermark = self.high_watermark;
                 self.log.retain(|batch| batch.header.next_offset() <= high_watermark);
                 self.end = high_watermark;
@@ -179,18 +179,18 @@ impl World {
         self.with(|c, ctx, image, _| {
             c.runtime.elected(ctx.now.mono, 0, 1, 0);
             c.runtime.replay(ctx, image, 0, &log, true);
-            c.runtime.reached(ctx, image, 0, high_watermark);
+            c.runtime.update_high_watermark(ctx, image, 0, high_watermark);
         });
-        self.settle();
+        self.drain();
     }
 
     /// Appends, replicates and prints until nothing is left to do.
-    fn settle(&mut self) {
+    fn drain(&mut self) {
         loop {
             if !self.held && self.high_watermark < self.end {
                 self.high_watermark = self.end;
                 let high_watermark = self.end;
-                self.with(|c, ctx, image, _| c.runtime.reached(ctx, image, 0, high_watermark));
+                self.with(|c, ctx, image, _| c.runtime.update_high_watermark(ctx, image, 0, high_watermark));
             }
             let effects = self.coordinator.runtime.take_effects();
             if effects.is_empty() {
@@ -205,7 +205,7 @@ impl World {
                         };
                         self.with(|c, ctx, image, _| c.runtime.appended(ctx, image, append, end));
                     }
-                    coordinator::Effect::Own(Effect::Answer(asker, result)) => self.answered(&asker, result),
+                    coordinator::Effect::Own(Effect::Answer(asker, result)) => self.handle_response(&asker, result),
                     coordinator::Effect::Own(Effect::Mark(markers)) => {
                         let Markers { producer: Producer { id, epoch }, committed, partitions, .. } = &markers;
                         let names: Vec<String> = partitions.iter().map(ToString::to_string).collect();
@@ -218,8 +218,8 @@ impl World {
         }
     }
 
-    fn answered(&mut self, asker: &Asker, result: Result<Producer, ErrorCode>) {
-        let Asker::Client(reply) = asker else { return };
+    fn handle_response(&mut self, asker: &Requester, result: Result<Producer, ErrorCode>) {
+        let Requester::Client(reply) = asker else { return };
         let who = reply.client_id.clone().unwrap_or_default();
         let text = match result {
             Err(error) => name(error).to_owned(),
@@ -261,8 +261,8 @@ fn partition(word: &str) -> Option<TopicPartition> {
     Some(TopicPartition::new(topic, partition.parse().ok()?))
 }
 
-fn asker(who: &str, api_key: ApiKey) -> Asker {
-    Asker::Client(Reply {
+fn asker(who: &str, api_key: ApiKey) -> Requester {
+    Requester::Client(Reply {
         listener: None,
         conn: ConnId(1),
         api_key,
@@ -281,7 +281,7 @@ fn name(error: ErrorCode) -> &'static str {
 
 #[test]
 fn transactions_do_as_it_is_written() {
-    lab_testkit::play("transaction", || {
+    lab_testkit::run_scripts("transaction", || {
         let mut world = World::new();
         move |command| {
             world.run(command);

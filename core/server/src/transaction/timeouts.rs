@@ -1,7 +1,7 @@
 //! Periodic cleanup: aborts timed-out transactions and expires unused transactional IDs (`abortTimedOutTransactions`,
 //! `removeExpiredTransactionalIds`).
 
-use super::{Asker, Env, ProducerIds, Shard, TransactionState, record::TransactionRecord, shard::Then};
+use super::{Env, ProducerIds, Requester, Shard, TransactionState, record::TransactionRecord, shard::PendingOperation};
 use lab_common::bug;
 
 /// The maximum number of tombstones per write.
@@ -20,7 +20,7 @@ impl Shard {
         };
         let late: Vec<String> = self.entries.keys().filter(is_late).cloned().collect();
         // If no producer ID is available, the next check retries the abort.
-        late.iter().for_each(|id| _ = self.fence(env, id, Asker::Nobody, None, ids));
+        late.iter().for_each(|id| _ = self.fence(env, id, Requester::Nobody, None, ids));
     }
 
     pub(super) fn expire(&mut self, env: &mut Env) {
@@ -39,7 +39,7 @@ impl Shard {
         for ids in expired.chunks(RECORDS_MAX) {
             let tombstone =
                 |id: &String| TransactionRecord { transactional_id: id.clone(), transaction: None, value_version: 0 };
-            env.append(ids.iter().map(tombstone).collect(), Then::Expire(ids.to_vec()));
+            env.append(ids.iter().map(tombstone).collect(), PendingOperation::Expire(ids.to_vec()));
         }
     }
 }

@@ -8,7 +8,7 @@ use super::{
     expr::{Arg, Condition, Node, Op},
     functions::{Call, function_of},
     limits::{Budget, weight},
-    paths::{Asked, Thing},
+    paths::{Object, PropertyArgs},
 };
 
 /// The work of a function call or a property, many of which summarize the whole view.
@@ -46,7 +46,7 @@ impl Expr {
 
     /// Evaluates a part of an expression, within the budget that the scope has left.
     pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
-        thing(self, scope).map(Thing::plain)
+        eval_object(self, scope).map(Object::plain)
     }
 
     /// Evaluates the expression as a list. `none` counts as an empty list.
@@ -60,18 +60,18 @@ impl Expr {
 }
 
 /// Evaluates one node and charges its result to the budget, which bounds both time and memory.
-pub(super) fn thing<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, GoalError> {
+pub(super) fn eval_object<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Object<'a>, GoalError> {
     if matches!(expr.node, Node::Call { .. } | Node::Field(..)) {
         scope.budget.spend(CALL_WORK)?;
     }
-    let thing = node(expr, scope)?;
-    scope.budget.spend(if let Thing::Plain(value) = &thing { weight(value) } else { CALL_WORK })?;
+    let thing = eval_node(expr, scope)?;
+    scope.budget.spend(if let Object::Plain(value) = &thing { weight(value) } else { CALL_WORK })?;
     Ok(thing)
 }
 
-fn node<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, GoalError> {
+fn eval_node<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Object<'a>, GoalError> {
     let evidence = scope.evidence;
-    let plain = |value: Value| Ok(Thing::Plain(value));
+    let plain = |value: Value| Ok(Object::Plain(value));
     match &expr.node {
         Node::None => plain(Value::None),
         Node::Bool(b) => plain((*b).into()),
@@ -83,26 +83,28 @@ fn node<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Thing<'a>, GoalError> {
         }
         Node::Name(name) => match scope.variables.iter().rev().find(|(variable, _)| variable == name) {
             Some((_, value)) => plain(value.clone()),
-            None => Ok(Thing::Cluster(&evidence.view).property(name, &Asked { evidence, args: Vec::new() })),
+            None => Ok(Object::Cluster(&evidence.view).property(name, &PropertyArgs { evidence, args: Vec::new() })),
         },
         Node::Bare(word) => {
             let variable = scope.variables.iter().rev().find(|(variable, _)| variable == word);
             plain(variable.map_or_else(|| word.as_str().into(), |(_, value)| value.clone()))
         }
-        Node::Field(on, name) => Ok(thing(on, scope)?.property(name, &Asked { evidence, args: Vec::new() })),
+        Node::Field(on, name) => {
+            Ok(eval_object(on, scope)?.property(name, &PropertyArgs { evidence, args: Vec::new() }))
+        }
         Node::Index(on, index) => {
             let index = index.value(scope)?;
-            Ok(thing(on, scope)?.at(&index))
+            Ok(eval_object(on, scope)?.at(&index))
         }
         Node::Call { on: Some(on), name, args } => {
-            let asked = Asked { evidence, args: scope.values(args)? };
-            Ok(thing(on, scope)?.property(&format!("{name}("), &asked))
+            let asked = PropertyArgs { evidence, args: scope.values(args)? };
+            Ok(eval_object(on, scope)?.property(&format!("{name}("), &asked))
         }
         Node::Call { on: None, name, args } => match function_of(name) {
             Some(function) => (function.call)(&Call { args, scope }),
             None => {
-                let asked = Asked { evidence, args: scope.values(args)? };
-                Ok(Thing::Cluster(&evidence.view).property(&format!("{name}("), &asked))
+                let asked = PropertyArgs { evidence, args: scope.values(args)? };
+                Ok(Object::Cluster(&evidence.view).property(&format!("{name}("), &asked))
             }
         },
         Node::Event { .. } => {
@@ -179,7 +181,7 @@ fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
 }
 
 /// Whether `fact` matches an event pattern with this name and these conditions.
-pub(super) fn fits(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
+pub(super) fn matches_pattern(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
     let holds = |(c, wanted): &(&Condition, Value)| compare(c.op, &fact.field(&c.field), wanted) == Some(true);
     fact.name == name && conditions.iter().all(holds)
 }

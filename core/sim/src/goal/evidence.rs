@@ -133,7 +133,7 @@ impl Evidence {
         let same = |fact: &&Fact| {
             fact.name == "Processed"
                 && fact.field("offset") == Value::Int(offset)
-                && is(fact, partition)
+                && is_about_partition(fact, partition)
                 && fact.field("group") == *group
         };
         self.facts.iter().filter(same).count() as i64
@@ -141,8 +141,9 @@ impl Evidence {
 
     /// Returns the size of the ISR as of the latest fact.
     pub(super) fn isr_size(&self, partition: &TopicPartition) -> Value {
-        let about =
-            |fact: &&Fact| matches!(fact.name, "LeaderElected" | "IsrShrink" | "IsrExpand") && is(fact, partition);
+        let about = |fact: &&Fact| {
+            matches!(fact.name, "LeaderElected" | "IsrShrink" | "IsrExpand") && is_about_partition(fact, partition)
+        };
         if let Some(fact) = self.facts.iter().rev().find(about) {
             let Value::List(isr) = fact.field("isr") else { return Value::None };
             return isr.len().into();
@@ -158,7 +159,7 @@ impl Evidence {
     pub(super) fn appended_epoch(&self, partition: &TopicPartition, leader: i32, offset: i64) -> Value {
         let covers = |fact: &&Fact| {
             fact.name == "Appended"
-                && is(fact, partition)
+                && is_about_partition(fact, partition)
                 && fact.field("leader").is_true()
                 && fact.field("broker").as_int() == Some(leader.into())
                 && fact.field("offset").as_int().is_some_and(|base| base <= offset)
@@ -175,7 +176,7 @@ impl Evidence {
     }
 }
 
-pub(super) fn is(fact: &Fact, partition: &TopicPartition) -> bool {
+pub(super) fn is_about_partition(fact: &Fact, partition: &TopicPartition) -> bool {
     fact.field("topic") == Value::from(partition.topic.as_str())
         && fact.field("partition") == Value::Int(partition.partition.into())
 }

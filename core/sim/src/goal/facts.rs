@@ -32,7 +32,7 @@ impl Fact {
 }
 
 /// An event type of the goal language.
-pub(super) struct Told {
+pub(super) struct FactType {
     pub name: &'static str,
     /// The field names, besides `at_ms` and `at_us`, which every fact has. Topics are strings; partitions, nodes and
     /// offsets are numbers.
@@ -51,7 +51,7 @@ macro_rules! events {
     )*) => {
         /// All event types. If one trace event yields several facts, they are recorded in this order.
         #[allow(unused_variables)]
-        pub(super) const EVENTS: &[Told] = &[$(Told {
+        pub(super) const EVENTS: &[FactType] = &[$(FactType {
             name: $name,
             fields: &[$(stringify!($field)),*],
             tell: |$event, $known| match &$event.kind {
@@ -300,7 +300,7 @@ events! { event, known;
 /// Translates a trace event into zero or more facts. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
     let told =
-        |told: &Told| (told.tell)(event, known).into_iter().map(|fields| (told.name, fields)).collect::<Vec<_>>();
+        |told: &FactType| (told.tell)(event, known).into_iter().map(|fields| (told.name, fields)).collect::<Vec<_>>();
     EVENTS.iter().flat_map(told).collect()
 }
 
@@ -313,10 +313,10 @@ fn names(partitions: &[TopicPartition]) -> Vec<String> {
 }
 
 /// Limits the number of records in one read that become individual facts.
-const READ_MOST: i64 = 1000;
+const MAX_FACTS_PER_READ: i64 = 1000;
 
 fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
-    from..=to.min(from.saturating_add(READ_MOST))
+    from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
 /// Whether the event's node is a server. Stopping a server and stopping a client are different facts.

@@ -4,10 +4,10 @@ use std::cmp::Ordering;
 
 use super::{
     Evidence, Expr, Fact, GoalError, Scope, Value,
-    eval::{fits, thing},
+    eval::{eval_object, matches_pattern},
     expr::{Arg, Node},
     limits::weight,
-    paths::Thing,
+    paths::Object,
     records::{self, Filter},
 };
 use lab_client::client::partition_for_key;
@@ -22,13 +22,13 @@ pub(super) struct Function {
     /// Number of leading arguments that are event patterns rather than values.
     pub patterns: usize,
     pub named: &'static [&'static str],
-    pub gives: Gives,
-    pub call: for<'a> fn(&Call<'_, 'a>) -> Given<'a>,
+    pub gives: ReturnKind,
+    pub call: for<'a> fn(&Call<'_, 'a>) -> CallResult<'a>,
 }
 
 /// A function's static result type, which determines the properties that may follow it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Gives {
+pub(super) enum ReturnKind {
     Value,
     Cluster,
     /// The type of its argument.
@@ -37,15 +37,15 @@ pub(super) enum Gives {
     EventOrValue,
 }
 
-type Given<'a> = Result<Thing<'a>, GoalError>;
+type CallResult<'a> = Result<Object<'a>, GoalError>;
 
 const fn function(
     name: &'static str,
     usage: &'static str,
     (least, most): (usize, usize),
-    call: for<'a> fn(&Call<'_, 'a>) -> Given<'a>,
+    call: for<'a> fn(&Call<'_, 'a>) -> CallResult<'a>,
 ) -> Function {
-    Function { name, usage, least, most, patterns: 0, named: &[], gives: Gives::Value, call }
+    Function { name, usage, least, most, patterns: 0, named: &[], gives: ReturnKind::Value, call }
 }
 
 impl Function {
@@ -57,24 +57,24 @@ impl Function {
         Self { named, ..self }
     }
 
-    const fn gives(self, gives: Gives) -> Self {
+    const fn gives(self, gives: ReturnKind) -> Self {
         Self { gives, ..self }
     }
 }
 
 pub(super) const FUNCTIONS: &[Function] = &[
     // Functions of the history.
-    function("ever", "ever(Event{field: value})", (1, 1), |c| plain(!c.happened(0)?.is_empty())).about_events(1),
-    function("never", "never(Event{field: value})", (1, 1), |c| plain(c.happened(0)?.is_empty())).about_events(1),
-    function("count", "count(Event{field: value})", (1, 1), |c| plain(c.happened(0)?.len())).about_events(1),
+    function("ever", "ever(Event{field: value})", (1, 1), |c| plain(!c.matching_facts(0)?.is_empty())).about_events(1),
+    function("never", "never(Event{field: value})", (1, 1), |c| plain(c.matching_facts(0)?.is_empty())).about_events(1),
+    function("count", "count(Event{field: value})", (1, 1), |c| plain(c.matching_facts(0)?.len())).about_events(1),
     function("first", "first(Event{}) or first(list)", (1, 1), |c| c.one_of(|n| (n > 0).then_some(0)))
         .about_events(1)
-        .gives(Gives::EventOrValue),
+        .gives(ReturnKind::EventOrValue),
     function("last", "last(Event{}) or last(list)", (1, 1), |c| c.one_of(|n| n.checked_sub(1)))
         .about_events(1)
-        .gives(Gives::EventOrValue),
+        .gives(ReturnKind::EventOrValue),
     function("between", "between(Event{}, LaterEvent{}), in milliseconds", (2, 2), |c| {
-        plain(between(&c.happened(0)?, &c.happened(1)?))
+        plain(between(&c.matching_facts(0)?, &c.matching_facts(1)?))
     })
     .about_events(2),
     function("held", "held(condition, 5s)", (2, 2), |c| {
@@ -85,8 +85,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         c.spend(nodes * 10)?;
         plain(c.evidence().held_ms(c.expr(0)).is_some_and(|ms| ms as i64 >= wanted))
     }),
-    function("was", "was(start) or was(\"name of a step\")", (1, 1), was).gives(Gives::Cluster),
-    function("now", "now(condition)", (1, 1), |c| thing(c.expr(0), c.scope)).gives(Gives::Same),
+    function("was", "was(start) or was(\"name of a step\")", (1, 1), was).gives(ReturnKind::Cluster),
+    function("now", "now(condition)", (1, 1), |c| eval_object(c.expr(0), c.scope)).gives(ReturnKind::Same),
     function("lost", "lost(acks=all), acks being 0, 1, all or any", (0, 0), |c| {
         plain(records::lost(c.evidence(), &c.filter()?))
     })
@@ -147,7 +147,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         plain((0..end).collect::<Vec<_>>())
     }),
     function("if", "if(condition, then, else)", (3, 3), |c| {
-        thing(c.expr(if c.value(0)?.is_true() { 1 } else { 2 }), c.scope)
+        eval_object(c.expr(if c.value(0)?.is_true() { 1 } else { 2 }), c.scope)
     }),
     function("partition_of", "partition_of(\"key\", partitions)", (2, 2), |c| {
         let count = c.value(1)?.as_int().filter(|count| *count > 0);
@@ -160,8 +160,8 @@ pub(super) fn function_of(name: &str) -> Option<&'static Function> {
     FUNCTIONS.iter().find(|function| function.name == name)
 }
 
-fn plain<'a>(value: impl Into<Value>) -> Given<'a> {
-    Ok(Thing::Plain(value.into()))
+fn plain<'a>(value: impl Into<Value>) -> CallResult<'a> {
+    Ok(Object::Plain(value.into()))
 }
 
 fn order(a: &Value, b: &Value) -> Ordering {
@@ -208,7 +208,7 @@ impl<'a> Call<'_, 'a> {
     }
 
     /// Returns the facts that match the event pattern in argument `i`, in order.
-    fn happened(&self, i: usize) -> Result<Vec<&'a Fact>, GoalError> {
+    fn matching_facts(&self, i: usize) -> Result<Vec<&'a Fact>, GoalError> {
         let event = self.expr(i);
         let Node::Event { name, conditions } = &event.node else {
             return Err(GoalError::new(event.at, "expected an event", "write an event such as LeaderElected{}"));
@@ -217,14 +217,14 @@ impl<'a> Call<'_, 'a> {
             conditions.iter().map(|c| Ok((c, c.value.value(self.scope)?))).collect();
         let wanted = wanted?;
         self.spend_on_facts()?;
-        Ok(self.evidence().facts.iter().filter(|fact| fits(fact, name, &wanted)).collect())
+        Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
     /// Selects one of the matching events or list items. `wanted` maps their count to an index.
-    fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> Given<'a> {
+    fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
-            let all = self.happened(0)?;
-            return Ok(wanted(all.len()).map_or(Thing::Plain(Value::None), |i| Thing::Happened(all[i])));
+            let all = self.matching_facts(0)?;
+            return Ok(wanted(all.len()).map_or(Object::Plain(Value::None), |i| Object::Happened(all[i])));
         }
         let mut all = self.list(0)?;
         plain(wanted(all.len()).map(|i| all.swap_remove(i)))
@@ -247,12 +247,12 @@ impl<'a> Call<'_, 'a> {
     }
 }
 
-fn was<'a>(call: &Call<'_, 'a>) -> Given<'a> {
+fn was<'a>(call: &Call<'_, 'a>) -> CallResult<'a> {
     let mark = match &call.expr(0).node {
         Node::Name(name) => name.clone(),
         _ => call.value(0)?.to_string(),
     };
-    Ok(call.evidence().marks.get(&mark).map_or(Thing::Plain(Value::None), Thing::Cluster))
+    Ok(call.evidence().marks.get(&mark).map_or(Object::Plain(Value::None), Object::Cluster))
 }
 
 /// Returns the milliseconds from the last fact in `from` to the first later fact in `to`.

@@ -12,14 +12,14 @@ use lab_server::group::OFFSETS_TOPIC;
 
 /// Length of a member id's suffix: a hyphen and a UUID, which follow the `client.id` or `group.instance.id`
 /// (`ClassicGroup.generateMemberId`).
-const UUID: usize = 37;
+const UUID_SUFFIX_LEN: usize = 37;
 
 /// Returns a member's display name: its consumer's name, or else its id without the random suffix.
 pub(super) fn member_name(view: &ClusterView, id: &str) -> String {
     if let Some(consumer) = view.consumers().find(|c| c.member_id.as_deref() == Some(id)) {
         return consumer.name.clone();
     }
-    let prefix = id.len().checked_sub(UUID).filter(|&at| at > 0 && id.as_bytes()[at] == b'-');
+    let prefix = id.len().checked_sub(UUID_SUFFIX_LEN).filter(|&at| at > 0 && id.as_bytes()[at] == b'-');
     prefix.map_or(id, |at| &id[..at]).to_owned()
 }
 

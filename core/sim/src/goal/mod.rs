@@ -16,7 +16,6 @@
 //! built-ins), `names` (name checking), `facts` (events under their lesson names), `evidence` (the observed history)
 //! and `eval`.
 
-mod calm;
 mod eval;
 mod evidence;
 mod expr;
@@ -28,6 +27,7 @@ mod names;
 mod parse;
 mod paths;
 mod properties;
+mod quiescence;
 mod records;
 mod value;
 mod vocabulary;
@@ -37,7 +37,7 @@ pub use evidence::{Evidence, Learner};
 pub use expr::Expr;
 pub use facts::Fact;
 pub(crate) use names::closest;
-pub use records::Mishap;
+pub use records::ProcessingAnomaly;
 pub use value::Value;
 pub use vocabulary::{Words, vocabulary};
 

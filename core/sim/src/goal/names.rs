@@ -5,8 +5,8 @@ use super::{
     GoalError,
     expr::{Arg, Condition, Expr, Node},
     facts::EVENTS,
-    functions::{FUNCTIONS, Gives, function_of},
-    properties::{Kind, NOT_BUILT, of, property},
+    functions::{FUNCTIONS, ReturnKind, function_of},
+    properties::{Kind, UNSUPPORTED_NAMES, property, property_names},
 };
 
 /// Checks all names in `expr` and returns its kind, or an error for the first invalid name.
@@ -20,10 +20,12 @@ pub(super) fn check(expr: &Expr, scope: &mut Vec<String>) -> Result<Kind, GoalEr
             Ok(Kind::Value)
         }
         Node::Name(name) if scope.contains(name) => Ok(Kind::Value),
-        Node::Name(name) if not_built(expr.at, name).is_err() => not_built(expr.at, name).map(|()| Kind::Value),
+        Node::Name(name) if check_supported(expr.at, name).is_err() => {
+            check_supported(expr.at, name).map(|()| Kind::Value)
+        }
         Node::Name(name) => property(Kind::Cluster, name).map(|property| property.is).ok_or_else(|| {
             let mut known: Vec<&str> = scope.iter().map(String::as_str).collect();
-            for property in of(Kind::Cluster) {
+            for property in property_names(Kind::Cluster) {
                 known.push(property);
             }
             GoalError::new(expr.at, format!("unknown name {name:?}"), nearest(name, known.iter().copied()))
@@ -60,8 +62,8 @@ pub(super) fn check(expr: &Expr, scope: &mut Vec<String>) -> Result<Kind, GoalEr
     }
 }
 
-fn not_built(at: usize, name: &str) -> Result<(), GoalError> {
-    let found = NOT_BUILT.iter().find(|(known, ..)| *known == name);
+fn check_supported(at: usize, name: &str) -> Result<(), GoalError> {
+    let found = UNSUPPORTED_NAMES.iter().find(|(known, ..)| *known == name);
     found.map_or(Ok(()), |(_, problem, cure)| Err(GoalError::new(at, *problem, *cure)))
 }
 
@@ -74,9 +76,9 @@ fn check_call(at: usize, name: &str, args: &[Arg], scope: &mut Vec<String>) -> R
     if let Some(property) = property(Kind::Cluster, &format!("{name}(")) {
         return Ok(property.is);
     }
-    not_built(at, name)?;
+    check_supported(at, name)?;
     let Some(function) = function_of(name) else {
-        let known = FUNCTIONS.iter().map(|f| f.name).chain(of(Kind::Cluster));
+        let known = FUNCTIONS.iter().map(|f| f.name).chain(property_names(Kind::Cluster));
         return Err(GoalError::new(at, format!("unknown function {name:?}"), nearest(name, known)));
     };
     let misused = |at: usize, problem: String| Err(GoalError::new(at, problem, format!("write {}", function.usage)));
@@ -91,20 +93,20 @@ fn check_call(at: usize, name: &str, args: &[Arg], scope: &mut Vec<String>) -> R
         }
     }
     for arg in positional.take(function.patterns) {
-        if !matches!(arg.value.node, Node::Event { .. }) && function.gives != Gives::EventOrValue {
+        if !matches!(arg.value.node, Node::Event { .. }) && function.gives != ReturnKind::EventOrValue {
             return misused(arg.value.at, format!("{name} expects an event"));
         }
     }
     Ok(match function.gives {
-        Gives::Cluster => Kind::Cluster,
-        Gives::Same => kinds[0],
-        Gives::EventOrValue if matches!(args[0].value.node, Node::Event { .. }) => Kind::Event,
-        Gives::EventOrValue | Gives::Value => Kind::Value,
+        ReturnKind::Cluster => Kind::Cluster,
+        ReturnKind::Same => kinds[0],
+        ReturnKind::EventOrValue if matches!(args[0].value.node, Node::Event { .. }) => Kind::Event,
+        ReturnKind::EventOrValue | ReturnKind::Value => Kind::Value,
     })
 }
 
 fn check_event(at: usize, name: &str, conditions: &[Condition], scope: &mut Vec<String>) -> Result<(), GoalError> {
-    not_built(at, name)?;
+    check_supported(at, name)?;
     let Some(event) = EVENTS.iter().find(|event| event.name == name) else {
         let cure = nearest(name, EVENTS.iter().map(|event| event.name));
         return Err(GoalError::new(at, format!("unknown event {name:?}"), cure));
@@ -162,7 +164,7 @@ fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
     let cure = match kind {
         Kind::Value => "remove it".to_string(),
         Kind::Brokers => "write brokers[1], or len(brokers)".to_string(),
-        _ => nearest(shown, of(kind)),
+        _ => nearest(shown, property_names(kind)),
     };
     Err(GoalError::new(at, format!("{what} has no property {shown:?}"), cure))
 }

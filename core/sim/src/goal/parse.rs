@@ -1,4 +1,4 @@
-//! The parser. Any input yields an expression or an error, and nesting is limited to [`DEEP`] levels.
+//! The parser. Any input yields an expression or an error, and nesting is limited to [`MAX_NESTING`] levels.
 
 use super::{
     GoalError,
@@ -7,7 +7,7 @@ use super::{
 };
 
 /// Maximum nesting depth: far more than real goals need, and well within a browser's stack.
-const DEEP: usize = 40;
+const MAX_NESTING: usize = 40;
 
 impl Expr {
     /// Parses an expression that may use `variables`, and checks that every name exists and is used correctly.
@@ -15,7 +15,7 @@ impl Expr {
         limits::check_length(text)?;
         let mut parser = Parser { text, at: 0, depth: 0, scope: variables.iter().map(ToString::to_string).collect() };
         let expr = parser.expr(0)?;
-        parser.blank();
+        parser.skip_whitespace();
         if parser.at < text.len() {
             return Err(parser.unexpected("an operator such as && or ==, or the end"));
         }
@@ -37,7 +37,7 @@ impl<'a> Parser<'a> {
         &self.text[self.at..]
     }
 
-    fn blank(&mut self) {
+    fn skip_whitespace(&mut self) {
         loop {
             let rest = self.rest();
             let trimmed = rest.trim_start();
@@ -50,12 +50,12 @@ impl<'a> Parser<'a> {
     }
 
     fn peek(&mut self) -> Option<char> {
-        self.blank();
+        self.skip_whitespace();
         self.rest().chars().next()
     }
 
     fn take(&mut self, token: &str) -> bool {
-        self.blank();
+        self.skip_whitespace();
         let found = self.rest().starts_with(token);
         if found {
             self.at += token.len();
@@ -63,7 +63,7 @@ impl<'a> Parser<'a> {
         found
     }
 
-    fn want(&mut self, token: &str) -> Result<(), GoalError> {
+    fn expect_token(&mut self, token: &str) -> Result<(), GoalError> {
         if self.take(token) { Ok(()) } else { Err(self.unexpected(&format!("{token:?}"))) }
     }
 
@@ -79,7 +79,7 @@ impl<'a> Parser<'a> {
     }
 
     fn word(&mut self) -> Option<&'a str> {
-        self.blank();
+        self.skip_whitespace();
         let rest = self.rest();
         let end = rest.find(|c| !is_word(c)).unwrap_or(rest.len());
         let word = &rest[..end];
@@ -98,7 +98,7 @@ impl<'a> Parser<'a> {
     }
 
     fn op(&mut self) -> Option<(&'static str, Op, u8)> {
-        self.blank();
+        self.skip_whitespace();
         let rest = self.rest();
         let (text, op, strength) = *Op::ALL.iter().find(|(text, ..)| rest.starts_with(text))?;
         let is_word_op = text == "in" && rest[2..].starts_with(is_word);
@@ -107,7 +107,7 @@ impl<'a> Parser<'a> {
 
     fn expr(&mut self, least: u8) -> Result<Expr, GoalError> {
         self.depth += 1;
-        if self.depth > DEEP {
+        if self.depth > MAX_NESTING {
             return Err(GoalError::new(self.at, "the expression is nested too deeply", "split it into two goals"));
         }
         let mut left = self.unary()?;
@@ -122,10 +122,10 @@ impl<'a> Parser<'a> {
     }
 
     fn unary(&mut self) -> Result<Expr, GoalError> {
-        self.blank();
+        self.skip_whitespace();
         let at = self.at;
         self.depth += 1;
-        if self.depth > DEEP {
+        if self.depth > MAX_NESTING {
             return Err(GoalError::new(at, "the expression is nested too deeply", "split it into two goals"));
         }
         let node = if self.rest().starts_with('!') && !self.rest().starts_with("!=") {
@@ -156,7 +156,7 @@ impl<'a> Parser<'a> {
                 expr = Expr { at, node };
             } else if self.take("[") {
                 let index = self.expr(0)?;
-                self.want("]")?;
+                self.expect_token("]")?;
                 expr = Expr { at, node: Node::Index(Box::new(expr), Box::new(index)) };
             } else {
                 return Ok(expr);
@@ -171,7 +171,7 @@ impl<'a> Parser<'a> {
             Some('(') => {
                 self.at += 1;
                 let inner = self.expr(0)?;
-                self.want(")")?;
+                self.expect_token(")")?;
                 return Ok(inner);
             }
             Some('[') => {
@@ -193,14 +193,14 @@ impl<'a> Parser<'a> {
                         Node::Call { on: None, name: word, args }
                     }
                     _ if word.starts_with(|c: char| c.is_uppercase()) => {
-                        self.want("{").map_err(|e| GoalError {
+                        self.expect_token("{").map_err(|e| GoalError {
                             cure: format!("write the event with braces, {word}{{}}, or start the name in lowercase"),
                             ..e
                         })?;
                         Node::Event { name: word, conditions: self.conditions()? }
                     }
                     _ if self.take("{") => {
-                        let cure = format!("write {}{{...}}: event names are capitalized", capitals(&word));
+                        let cure = format!("write {}{{...}}: event names are capitalized", pascal_case(&word));
                         return Err(GoalError::new(at, format!("{word:?} is not an event name"), cure));
                     }
                     _ => Node::Name(word),
@@ -259,11 +259,11 @@ impl<'a> Parser<'a> {
                 }
                 let list = Box::new(self.expr(0)?);
                 let only = if self.take_word("if") { Some(Box::new(self.expr(0)?)) } else { None };
-                self.want("]")?;
+                self.expect_token("]")?;
                 return Ok(Node::Each { each: Box::new(items.remove(0)), item, list, only });
             }
             if !self.take(",") {
-                self.want("]")?;
+                self.expect_token("]")?;
                 break;
             }
         }
@@ -271,7 +271,7 @@ impl<'a> Parser<'a> {
     }
 
     fn take_word(&mut self, word: &str) -> bool {
-        self.blank();
+        self.skip_whitespace();
         let found = self.rest().strip_prefix(word).is_some_and(|rest| !rest.starts_with(is_word));
         if found {
             self.at += word.len();
@@ -286,7 +286,7 @@ impl<'a> Parser<'a> {
             let before = self.at;
             let name = self.word().map(String::from);
             let named = name.is_some() && {
-                self.blank();
+                self.skip_whitespace();
                 self.rest().starts_with('=') && !self.rest().starts_with("==")
             };
             if named {
@@ -297,7 +297,7 @@ impl<'a> Parser<'a> {
                 args.push(Arg { name: None, value: self.expr(0)? });
             }
             if !self.take(",") {
-                self.want(")")?;
+                self.expect_token(")")?;
                 break;
             }
         }
@@ -319,7 +319,7 @@ impl<'a> Parser<'a> {
             };
             conditions.push(Condition { field, op, value: self.operand()? });
             if !self.take(",") {
-                self.want("}")?;
+                self.expect_token("}")?;
                 break;
             }
         }
@@ -330,7 +330,7 @@ impl<'a> Parser<'a> {
     /// isr`. This is resolved during evaluation, because the variable of `[... for x in ...]` is declared after its
     /// uses.
     fn operand(&mut self) -> Result<Expr, GoalError> {
-        self.blank();
+        self.skip_whitespace();
         let at = self.at;
         // A capitalized word is an event everywhere else, but here it is a name: `reader: A`.
         if let Some(word) = self.word().filter(|word| word.starts_with(|c: char| c.is_uppercase())) {
@@ -354,7 +354,7 @@ fn literal(expr: &mut Expr) {
 }
 
 /// Converts snake case to Pascal case: `record_processed` becomes `RecordProcessed`.
-fn capitals(word: &str) -> String {
+fn pascal_case(word: &str) -> String {
     let part = |part: &str| part.chars().take(1).map(|c| c.to_ascii_uppercase()).chain(part.chars().skip(1)).collect();
     word.split('_').map(part).collect::<Vec<String>>().concat()
 }

@@ -15,7 +15,7 @@ use lab_server::metadata::configs::default_value;
 /// The result of evaluating a subexpression: a plain value or an object of the view. An object that does not exist is
 /// `Plain(None)`.
 #[derive(Clone)]
-pub(super) enum Thing<'a> {
+pub(super) enum Object<'a> {
     Plain(Value),
     Cluster(&'a ClusterView),
     Brokers(&'a ClusterView),
@@ -35,12 +35,12 @@ pub(super) enum Thing<'a> {
 }
 
 /// The arguments of a property access, and the evidence.
-pub(super) struct Asked<'a> {
+pub(super) struct PropertyArgs<'a> {
     pub evidence: &'a Evidence,
     pub args: Vec<Value>,
 }
 
-impl Asked<'_> {
+impl PropertyArgs<'_> {
     /// Returns the first argument as a string.
     pub fn text(&self) -> String {
         self.args.first().map(ToString::to_string).unwrap_or_default()
@@ -60,7 +60,7 @@ impl Asked<'_> {
     }
 }
 
-impl<'a> Thing<'a> {
+impl<'a> Object<'a> {
     /// Converts to a plain value. For example, a broker becomes its id, and `brokers` a list of ids.
     pub fn plain(self) -> Value {
         match self {
@@ -103,7 +103,7 @@ impl<'a> Thing<'a> {
     }
 
     /// Returns the property `name`, which ends in `(` if it takes arguments. Every property of `none` is `none`.
-    pub fn property(self, name: &str, asked: &Asked<'a>) -> Self {
+    pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));
         }
@@ -122,10 +122,10 @@ impl<'a> Thing<'a> {
             }
             _ => None,
         };
-        Self::if_there(found)
+        Self::or_none(found)
     }
 
-    pub fn if_there(found: Option<Self>) -> Self {
+    pub fn or_none(found: Option<Self>) -> Self {
         found.unwrap_or(Self::Plain(Value::None))
     }
 }

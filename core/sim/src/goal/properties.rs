@@ -1,9 +1,9 @@
 //! The properties of each kind of object. Each row has a name and a getter. Errors for unknown names are in `names`.
 
 use super::{
-    Value, calm, groups,
-    paths::{self, Asked, Thing, partition},
-    records,
+    Value, groups,
+    paths::{self, Object, PropertyArgs, partition},
+    quiescence, records,
 };
 use lab_runtime::view::{ProcessState, TransactionPhase};
 use lab_server::coordinator::placement::partition_for;
@@ -36,7 +36,7 @@ pub(super) struct Property {
     /// The name, ending in `(` if the property takes arguments.
     pub name: &'static str,
     pub is: Kind,
-    pub get: for<'a> fn(Thing<'a>, &Asked<'a>) -> Thing<'a>,
+    pub get: for<'a> fn(Object<'a>, &PropertyArgs<'a>) -> Object<'a>,
 }
 
 /// Defines the properties. `name: value` yields a plain value; `name is Kind: thing` yields an optional object with its
@@ -51,38 +51,38 @@ macro_rules! properties {
             is: properties!(kind $($is)?),
             get: |thing, $asked| match thing {
                 $thing => properties!(thing $($is)?, $get),
-                _ => Thing::Plain(Value::None),
+                _ => Object::Plain(Value::None),
             },
         }),*]),*];
     };
     (kind) => { Kind::Value };
     (kind $is:ident) => { Kind::$is };
-    (thing, $get:expr) => { Thing::Plain(Value::from($get)) };
-    (thing $is:ident, $get:expr) => { Thing::if_there($get) };
+    (thing, $get:expr) => { Object::Plain(Value::from($get)) };
+    (thing $is:ident, $get:expr) => { Object::or_none($get) };
 }
 
 properties! { asked;
-    Cluster: Thing::Cluster(view) => {
-        "t(" is Topic: Some(Thing::Topic(view, asked.text())),
+    Cluster: Object::Cluster(view) => {
+        "t(" is Topic: Some(Object::Topic(view, asked.text())),
         "topics": paths::topics(view),
-        "brokers" is Brokers: Some(Thing::Brokers(view)),
-        "quorum" is Quorum: Some(Thing::Quorum(view)),
-        "prod(" is Producer: view.producers().find(|p| p.name == asked.text()).map(Thing::Producer),
+        "brokers" is Brokers: Some(Object::Brokers(view)),
+        "quorum" is Quorum: Some(Object::Quorum(view)),
+        "prod(" is Producer: view.producers().find(|p| p.name == asked.text()).map(Object::Producer),
         "producers": view.producers().map(|p| p.name.clone()).collect::<Vec<_>>(),
-        "consumer(" is Consumer: view.consumers().find(|c| c.name == asked.text()).map(Thing::Consumer),
+        "consumer(" is Consumer: view.consumers().find(|c| c.name == asked.text()).map(Object::Consumer),
         "consumers": view.consumers().map(|c| c.name.clone()).collect::<Vec<_>>(),
         "application(" is Application:
-            view.applications().find(|a| a.consumer.name == asked.text()).map(Thing::Application),
+            view.applications().find(|a| a.consumer.name == asked.text()).map(Object::Application),
         "applications": view.applications().map(|a| a.consumer.name.clone()).collect::<Vec<_>>(),
-        "group(" is Group: Some(Thing::Group(view, asked.text())),
+        "group(" is Group: Some(Object::Group(view, asked.text())),
         "groups": view.groups().into_iter().map(|group| group.id).collect::<Vec<_>>(),
-        "link(" is Link: asked.node(0).zip(asked.node(1)).map(|(a, b)| Thing::Link(view, a, b)),
+        "link(" is Link: asked.node(0).zip(asked.node(1)).map(|(a, b)| Object::Link(view, a, b)),
         "config(": paths::config(view, &asked.text()),
-        "learner" is Learner: Some(Thing::Learner(&asked.evidence.learner)),
+        "learner" is Learner: Some(Object::Learner(&asked.evidence.learner)),
         "at_ms": view.at.as_ms(),
-        "calm": calm::cluster(view),
+        "calm": quiescence::cluster(view),
     }
-    Broker: Thing::Broker(view, node) => {
+    Broker: Object::Broker(view, node) => {
         "id": node.id,
         "alive": node.process == ProcessState::Alive,
         "process": node.process.name(),
@@ -93,15 +93,15 @@ properties! { asked;
         "leads": paths::led_by(view, node.id),
         "parked": node.broker.as_ref().map_or(0, |b| b.parked.len()),
     }
-    Topic: Thing::Topic(view, topic) => {
+    Topic: Object::Topic(view, topic) => {
         "exists": !paths::of_topic(view, &topic).is_empty(),
         "partitions": paths::of_topic(view, &topic).len(),
         "ids": paths::of_topic(view, &topic).iter().map(|h| h.partition.name.partition).collect::<Vec<_>>(),
         "nonempty": paths::of_topic(view, &topic).iter().filter(|h| h.log_end_offset > 0).count(),
         "total": paths::of_topic(view, &topic).iter().map(|h| h.log_end_offset.max(0)).sum::<i64>(),
-        "p(" is Partition: asked.int(0).and_then(|p| partition(view, &topic, p)).map(|p| Thing::Partition(view, p)),
+        "p(" is Partition: asked.int(0).and_then(|p| partition(view, &topic, p)).map(|p| Object::Partition(view, p)),
     }
-    Partition: Thing::Partition(view, p) => {
+    Partition: Object::Partition(view, p) => {
         "leader": (p.leader >= 0).then_some(p.leader),
         "leader_epoch": p.leader_epoch,
         "partition_epoch": p.partition_epoch,
@@ -117,10 +117,10 @@ properties! { asked;
         "leo": paths::leader(view, &p).map(|r| r.log_end_offset),
         "log_start": paths::leader(view, &p).map(|r| r.log_start_offset),
         "r(" is Replica: asked.node(0).and_then(|broker| {
-            Some(Thing::Replica(view, view.node(broker)?, view.replica(broker, &p.name)?))
+            Some(Object::Replica(view, view.node(broker)?, view.replica(broker, &p.name)?))
         }),
     }
-    Replica: Thing::Replica(view, node, r) => {
+    Replica: Object::Replica(view, node, r) => {
         "leo": r.log_end_offset,
         "hw": r.high_watermark,
         "log_start": r.log_start_offset,
@@ -131,13 +131,13 @@ properties! { asked;
         "cut": r.cut.len(),
         "lag_ms": paths::lag_ms(view, node.id, r),
     }
-    Quorum: Thing::Quorum(view) => {
+    Quorum: Object::Quorum(view) => {
         "leader": paths::active(view).and_then(|controller| controller.leader),
         "epoch": paths::active(view).map(|controller| controller.epoch),
         "hw": paths::active(view).map(|controller| controller.high_watermark),
         "voters": paths::active(view).map(|controller| controller.voters.clone()),
     }
-    Producer: Thing::Producer(p) => {
+    Producer: Object::Producer(p) => {
         "acks": p.acks.as_str(),
         "acked": p.acked,
         "waiting": p.waiting,
@@ -149,22 +149,22 @@ properties! { asked;
         "transaction": p.transaction.name(),
         "fenced": p.transaction == TransactionPhase::Fenced,
     }
-    Consumer: Thing::Consumer(c) => {
+    Consumer: Object::Consumer(c) => {
         "read": c.read,
         "position(": asked.partition().and_then(|name| c.positions.iter().find(|p| p.name == name)).map(|p| p.position),
     }
-    Application: Thing::Application(a) => {
-        "producer" is Producer: Some(Thing::Producer(&a.producer)),
-        "consumer" is Consumer: Some(Thing::Consumer(&a.consumer)),
+    Application: Object::Application(a) => {
+        "producer" is Producer: Some(Object::Producer(&a.producer)),
+        "consumer" is Consumer: Some(Object::Consumer(&a.consumer)),
         "exactly_once": a.exactly_once,
         "committed": a.committed,
         "aborted": a.aborted,
         "effects": a.effects,
         "effects_again": a.effects_again,
     }
-    Group: Thing::Group(view, id) => {
+    Group: Object::Group(view, id) => {
         "exists": groups::group(view, &id).is_some(),
-        "calm": calm::group(view, &id),
+        "calm": quiescence::group(view, &id),
         "state": groups::group(view, &id).map(|group| group.state.name()),
         "protocol": groups::group(view, &id).map(|group| group.protocol),
         "generation": groups::group(view, &id).map(|group| group.generation),
@@ -172,7 +172,7 @@ properties! { asked;
         "leader": groups::group(view, &id).and_then(|group| Some(groups::member_name(view, group.leader.as_deref()?))),
         "members": groups::member_names(view, &id, |_| true),
         "idle": groups::member_names(view, &id, |member| member.partitions.is_empty()),
-        "member(" is Member: groups::member(view, &id, &asked.text()).map(|found| Thing::Member(view, Box::new(found))),
+        "member(" is Member: groups::member(view, &id, &asked.text()).map(|found| Object::Member(view, Box::new(found))),
         "owner(": asked.partition().and_then(|partition| groups::owner(view, &id, &partition)),
         "committed(": asked.partition().and_then(|partition| groups::committed(view, &id, &partition)),
         "lag": groups::group(view, &id).map(|group| group.lag),
@@ -182,7 +182,7 @@ properties! { asked;
         "skipped": groups::group(view, &id).map_or(0, |group| records::skipped(view, &group, asked.evidence).len()),
         "offsets_partition": groups::group(view, &id).map(|_| partition_for(&id, groups::offsets_partitions(view))),
     }
-    Member: Thing::Member(view, member) => {
+    Member: Object::Member(view, member) => {
         "id": member.id.as_str(),
         "instance_id": member.instance_id.as_deref(),
         "partitions": member.partitions.iter().map(|p| p.name.to_string()).collect::<Vec<_>>(),
@@ -190,11 +190,11 @@ properties! { asked;
         "waiting": member.awaiting_join || member.awaiting_sync,
         "session_ms": member.session_ends.map(|ends| ends.ms_since(view.at)),
     }
-    Link: Thing::Link(view, a, b) => {
+    Link: Object::Link(view, a, b) => {
         "cut": paths::link(view, a, b).is_some_and(|link| link.cut),
         "extra_ms": paths::link(view, a, b).map_or(0, |link| link.extra_ms),
     }
-    Learner: Thing::Learner(learner) => {
+    Learner: Object::Learner(learner) => {
         "stepped": learner.stepped,
         "answered(": learner.answers.get(&asked.text()).map(|(answer, _)| answer.as_str()),
         "right(": learner.answers.get(&asked.text()).map(|(_, right)| *right),
@@ -206,18 +206,18 @@ pub(super) fn property(of: Kind, name: &str) -> Option<&'static Property> {
 }
 
 /// Returns the property names of `kind`.
-pub(super) fn of(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
-    of_written(kind).map(|name| name.trim_end_matches('('))
+pub(super) fn property_names(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
+    property_signatures(kind).map(|name| name.trim_end_matches('('))
 }
 
-/// Like [`of`], but names of properties that take arguments end in `(`.
-pub(super) fn of_written(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
+/// Like [`property_names`], but names of properties that take arguments end in `(`.
+pub(super) fn property_signatures(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
     PROPERTIES.iter().copied().flatten().filter(move |property| property.of == kind).map(|property| property.name)
 }
 
 /// Functions, events and names that lesson authors may try, but that are unsupported or named differently. Each has an
 /// error message and a hint.
-pub(super) const NOT_BUILT: &[(&str, &str, &str)] = &[
+pub(super) const UNSUPPORTED_NAMES: &[(&str, &str, &str)] = &[
     ("share", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
     ("ShareState", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
     ("LockExpired", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),

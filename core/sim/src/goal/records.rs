@@ -8,7 +8,7 @@ use lab_runtime::view::{ClusterView, ConsumerView, GroupView, PartitionView, Pro
 
 /// A record that a group's applications did not process exactly once.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mishap {
+pub struct ProcessingAnomaly {
     pub partition: TopicPartition,
     pub offset: i64,
     pub group: String,
@@ -18,14 +18,14 @@ pub struct Mishap {
 
 impl Evidence {
     /// Returns the records that each group's `redelivered` and `skipped` properties count.
-    pub fn mishaps(&self) -> Vec<Mishap> {
+    pub fn processing_anomalies(&self) -> Vec<ProcessingAnomaly> {
         let mut mishaps = Vec::new();
         for group in self.view.groups() {
             let again = redelivered(&self.view, &group.id, self).into_iter().map(|place| (place, true));
             let places = again.chain(skipped(&self.view, &group, self).into_iter().map(|place| (place, false)));
             mishaps.extend(places.filter_map(|((topic, partition, offset), is_done_again)| {
                 let partition = TopicPartition::new(topic, partition? as i32);
-                Some(Mishap { partition, offset: offset?, group: group.id.clone(), is_done_again })
+                Some(ProcessingAnomaly { partition, offset: offset?, group: group.id.clone(), is_done_again })
             }));
         }
         mishaps
@@ -41,7 +41,7 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    fn takes(&self, fact: &Fact) -> bool {
+    fn matches(&self, fact: &Fact) -> bool {
         let fits = |wanted: &Option<Value>, field| wanted.as_ref().is_none_or(|value| fact.field(field) == *value);
         fits(&self.topic, "topic") && fits(&self.key, "key")
     }
@@ -52,7 +52,7 @@ impl Filter {
 /// having lost nothing yet.
 pub(super) fn lost(evidence: &Evidence, filter: &Filter) -> i64 {
     let mut lost = 0;
-    for ack in evidence.facts.iter().filter(|f| f.name == "ProduceAck" && filter.takes(f)) {
+    for ack in evidence.facts.iter().filter(|f| f.name == "ProduceAck" && filter.matches(f)) {
         let any = Value::from("any");
         if filter.acks.as_ref().is_some_and(|acks| *acks != any && *acks != ack.field("acks")) {
             continue;
@@ -98,8 +98,8 @@ pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
 pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     let sent = sending_order(evidence);
     let mut newest: BTreeMap<String, usize> = BTreeMap::new();
-    for read in evidence.facts.iter().filter(|f| f.name == "Delivered" && filter.takes(f)) {
-        let Some(order) = sent.get(&place(read)) else { continue };
+    for read in evidence.facts.iter().filter(|f| f.name == "Delivered" && filter.matches(f)) {
+        let Some(order) = sent.get(&record_location(read)) else { continue };
         let newest = newest.entry(read.field("reader").to_string()).or_default();
         if order < newest {
             return true;
@@ -114,7 +114,7 @@ pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
     let mut found: Vec<(String, Option<i64>)> = evidence
         .facts
         .iter()
-        .filter(|f| f.name == "Produced" && filter.takes(f))
+        .filter(|f| f.name == "Produced" && filter.matches(f))
         .map(|f| (f.field("topic").to_string(), f.field("partition").as_int()))
         .collect();
     found.sort();
@@ -124,14 +124,20 @@ pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
 
 /// Returns the records that the group's applications processed more than once since observation began, as when a
 /// consumer resumes from the committed offset after a crash.
-pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) -> Vec<Place> {
+pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) -> Vec<RecordLocation> {
     let again = |fact: &&Fact| fact.name == "Processed" && fact.at <= view.at && fact.field("times") == Value::Int(2);
-    evidence.facts.iter().filter(again).filter(|fact| fact.field("group") == Value::from(group)).map(place).collect()
+    evidence
+        .facts
+        .iter()
+        .filter(again)
+        .filter(|fact| fact.field("group") == Value::from(group))
+        .map(record_location)
+        .collect()
 }
 
 /// Returns the records that were delivered to the group since observation began and committed, but never processed.
 /// Applications with no processing time are excluded, because they finish immediately and emit no `Processed` event.
-pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<Place> {
+pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<RecordLocation> {
     let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
     let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);
     // A consumer that is still running will process the records that it received.
@@ -141,28 +147,28 @@ pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence
         let at_work = view.consumers().find(is).is_some_and(|c| c.process != ProcessState::Down && c.unprocessed > 0);
         at_work && !named("ConsumerStop").any(|stop| stop.event > given.event && stop.field("reader") == reader)
     };
-    let mut missing: BTreeSet<Place> = BTreeSet::new();
-    let mut fine: BTreeSet<Place> = named("Processed").filter(ours).map(place).collect();
+    let mut missing: BTreeSet<RecordLocation> = BTreeSet::new();
+    let mut fine: BTreeSet<RecordLocation> = named("Processed").filter(ours).map(record_location).collect();
     for given in named("Delivered").filter(ours).filter(|fact| fact.field("processing_ms").as_int() > Some(0)) {
         let kept = if will_be_done(given) { &mut fine } else { &mut missing };
-        kept.insert(place(given));
+        kept.insert(record_location(given));
     }
-    let committed = |place: &&Place| {
+    let committed = |place: &&RecordLocation| {
         let of = |(p, _): &&(TopicPartition, i64)| p.topic == place.0 && Some(i64::from(p.partition)) == place.1;
         group.committed.iter().find(of).is_some_and(|&(_, next)| place.2 < Some(next))
     };
     missing.difference(&fine).filter(committed).cloned().collect()
 }
 
-type Place = (String, Option<i64>, Option<i64>);
+type RecordLocation = (String, Option<i64>, Option<i64>);
 
-fn place(fact: &Fact) -> Place {
+fn record_location(fact: &Fact) -> RecordLocation {
     (fact.field("topic").to_string(), fact.field("partition").as_int(), fact.field("offset").as_int())
 }
 
 /// Maps each record's location to its position in the overall send order. A producer's records for one partition are
 /// acknowledged in the order in which they were sent.
-fn sending_order(evidence: &Evidence) -> BTreeMap<Place, usize> {
+fn sending_order(evidence: &Evidence) -> BTreeMap<RecordLocation, usize> {
     let mut waiting: BTreeMap<(String, String, Option<i64>), VecDeque<usize>> = BTreeMap::new();
     let mut sent = BTreeMap::new();
     let mut count = 0;

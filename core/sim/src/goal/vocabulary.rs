@@ -3,7 +3,7 @@
 use super::{
     facts::EVENTS,
     functions::FUNCTIONS,
-    properties::{Kind, of_written},
+    properties::{Kind, property_signatures},
 };
 
 /// One section of the reference: a heading and the names under it.
@@ -15,7 +15,8 @@ pub struct Words {
 
 /// Returns every name in the language: properties by object kind, then function usages, then events with their fields.
 pub fn vocabulary() -> Vec<Words> {
-    let of_things = KINDS.iter().map(|&(of, kind)| Words { of, words: of_written(kind).map(String::from).collect() });
+    let of_things =
+        KINDS.iter().map(|&(of, kind)| Words { of, words: property_signatures(kind).map(String::from).collect() });
     let functions = FUNCTIONS.iter().map(|function| function.usage.to_owned()).collect();
     let events = EVENTS.iter().map(|event| format!("{}{{{}}}", event.name, event.fields.join(", "))).collect();
     of_things.chain([Words { of: "functions", words: functions }, Words { of: "events", words: events }]).collect()
@@ -41,7 +42,7 @@ const KINDS: [(&str, Kind); 13] = [
 mod tests {
     use super::*;
 
-    const STORIES: &[&str] = &[
+    const SCRIPTS: &[&str] = &[
         include_str!("../../../testdata/sim/goals.txt"),
         include_str!("../../../testdata/sim/goals-groups.txt"),
         include_str!("../../../testdata/sim/goals-processing.txt"),
@@ -52,9 +53,9 @@ mod tests {
     #[test]
     fn a_story_asks_for_every_word() {
         let asked: Vec<&str> =
-            STORIES.iter().flat_map(|story| story.lines()).filter(|line| line.starts_with("goal ")).collect();
+            SCRIPTS.iter().flat_map(|story| story.lines()).filter(|line| line.starts_with("goal ")).collect();
         let is_asked = |word: &str| asked.iter().any(|line| line.contains(word));
-        let things = KINDS.iter().flat_map(|(of, kind)| of_written(*kind).map(move |name| (*of, name)));
+        let things = KINDS.iter().flat_map(|(of, kind)| property_signatures(*kind).map(move |name| (*of, name)));
         let missing: Vec<_> = things
             .filter(|(of, name)| !is_asked(&if *of == "the cluster" { (*name).into() } else { format!(".{name}") }))
             .collect();

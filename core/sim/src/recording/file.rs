@@ -12,7 +12,7 @@ use lab_storage::disk::DiskError;
 
 /// The prefix of every recording, followed by the format version.
 const MAGIC: &str = "kafka-lab recording ";
-const FORM: &str = "1";
+const FORMAT_VERSION: &str = "1";
 /// The version of the lab that writes the recording.
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Length and checksum (CRC-32C) before each entry, both little-endian.
@@ -52,7 +52,7 @@ pub(super) enum Entry<I> {
 
 /// The bytes before the first entry.
 pub(super) fn begin(header: &Header) -> Vec<u8> {
-    let mut out = format!("{MAGIC}{FORM}\n").into_bytes();
+    let mut out = format!("{MAGIC}{FORMAT_VERSION}\n").into_bytes();
     frame(&serde_json::to_vec(header).expect("plain data"), &mut out);
     out
 }
@@ -88,10 +88,10 @@ impl Reader {
     pub(super) fn open(bytes: Bytes) -> Result<(Header, Self), ReplayError> {
         let claim = bytes.strip_prefix(MAGIC.as_bytes()).ok_or(ReplayError::NotARecording)?;
         let form = claim.iter().take(20).take_while(|&&byte| byte != b'\n').copied().collect::<Vec<u8>>();
-        if form != FORM.as_bytes() {
+        if form != FORMAT_VERSION.as_bytes() {
             return Err(ReplayError::OtherForm { found: String::from_utf8_lossy(&form).into_owned() });
         }
-        let begins = (MAGIC.len() + FORM.len() + 1).min(bytes.len());
+        let begins = (MAGIC.len() + FORMAT_VERSION.len() + 1).min(bytes.len());
         let mut reader = Self { rest: bytes.slice(begins..), at: begins as u64, made_by: String::new() };
         let unreadable = |what: String| ReplayError::NoHeader { what };
         let payload = reader.payload().map_err(|error| unreadable(error.to_string()))?;

@@ -50,12 +50,15 @@ pub enum ReplayError {
     #[error("the recorded program failed to start: {why}")]
     NotStarted { why: String },
     /// The replay diverged after `inputs` matching inputs.
-    #[error("{input} had a different outcome: hash {replayed:016x} instead of {recorded:016x}. {}", cure(made_by))]
+    #[error(
+        "{input} had a different outcome: hash {replayed:016x} instead of {recorded:016x}. {}",
+        mismatch_hint(made_by)
+    )]
     Differs { input: String, inputs: u64, at: Time, recorded: u64, replayed: u64, made_by: String },
 }
 
 /// Returns a hint about the likely cause of a mismatch.
-fn cure(made_by: &str) -> String {
+fn mismatch_hint(made_by: &str) -> String {
     let mine = file::VERSION;
     if made_by == mine {
         format!(

@@ -67,7 +67,7 @@ pub fn print_action(action: &Action) -> String {
 pub fn parse_action(text: &str) -> Result<Action, String> {
     let mut words = text.split(':');
     let verb = words.next().unwrap_or_default();
-    let words = Words(words.collect());
+    let words = Arguments(words.collect());
     // Each action is paired with its maximum number of arguments.
     let (action, most) = match verb {
         "kill" => (Action::Kill { node: words.node(0)? }, 1),
@@ -129,9 +129,9 @@ pub fn read_action(text: &str) -> Result<Action, String> {
 }
 
 /// The arguments that follow an action's verb.
-struct Words<'a>(Vec<&'a str>);
+struct Arguments<'a>(Vec<&'a str>);
 
-impl<'a> Words<'a> {
+impl<'a> Arguments<'a> {
     fn word(&self, i: usize, what: &str) -> Result<&'a str, String> {
         self.0.get(i).copied().ok_or_else(|| format!("lacks its {what}"))
     }

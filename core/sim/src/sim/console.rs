@@ -7,25 +7,25 @@ use lab_client::{
     tool::{ToolConfig, is_tool},
 };
 use lab_common::{hash::child_seed, id::NodeId};
-use lab_runtime::{command::Command, seam::Input, trace::EventKind, view::Typed};
+use lab_runtime::{command::Command, seam::Input, trace::EventKind, view::TerminalCommand};
 
 impl World {
     /// Returns the most recent tool command and its output.
-    pub fn typed(&self) -> Option<Typed> {
+    pub fn typed(&self) -> Option<TerminalCommand> {
         let (number, line) = self.lines.iter().enumerate().next_back()?;
         let node = self.nodes.iter().find(|node| node.role == Role::Tool(number))?;
         let said = match &node.process {
-            Some(Process::Tool(tool)) => tool.said(),
+            Some(Process::Tool(tool)) => tool.console_output(),
             _ => &node.last_view.said,
         };
-        Some(Typed { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
+        Some(TerminalCommand { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
     }
 
     /// Sends a line to the running tool, or starts it as a new command.
     pub(super) fn type_line(&mut self, line: &str) -> Result<(), String> {
         let running = self.nodes.iter().rposition(|n| matches!(n.role, Role::Tool(_)) && n.process.is_some());
         if let Some(tool) = running {
-            self.answer(tool, Input::Command(Command::Type(line.into())));
+            self.dispatch_or_queue(tool, Input::Command(Command::Type(line.into())));
             return Ok(());
         }
         if !is_tool(line) {
@@ -34,7 +34,7 @@ impl World {
         if let Some(checks) = &mut self.checks
             && line.contains("leader-election")
         {
-            checks.election_asked_for();
+            checks.election_requested();
         }
         // Append the node, so that existing node indexes stay valid.
         let id = NodeId(NodeId::FIRST_CLIENT + self.lines.len() as i32);

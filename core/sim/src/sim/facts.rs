@@ -30,11 +30,11 @@ pub struct ConnFacts {
     /// Whether the last fetch returned nothing new, which makes the next fetch request background traffic.
     idle: bool,
     /// By partition, the last high watermark sent and the end offset of the displayable records sent.
-    told: BTreeMap<(Uuid, i32), Told>,
+    told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Told {
+struct FetchProgress {
     high_watermark: i64,
     shown_end: i64,
 }
@@ -109,9 +109,9 @@ pub fn describe(
         Some(key) => self::request(conn, names, key, request.api_version, frame),
         None => None,
     };
-    let Said { label, records, payloads, background } = told.unwrap_or_else(|| {
+    let Summary { label, records, payloads, background } = told.unwrap_or_else(|| {
         let name = ApiKey::from_code(request.api_key).map_or("an unknown API", ApiKey::name);
-        if sent.response { said(format!("answers {name}")) } else { said(name.to_string()) }
+        if sent.response { summary(format!("answers {name}")) } else { summary(name.to_string()) }
     });
     let facts = FrameFacts {
         api_key: request.api_key,
@@ -144,19 +144,19 @@ pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
     }
 }
 
-struct Said {
+struct Summary {
     label: String,
     records: u32,
     payloads: Vec<Payload>,
     background: bool,
 }
 
-fn said(label: String) -> Said {
-    Said { label, records: 0, payloads: Vec::new(), background: false }
+fn summary(label: String) -> Summary {
+    Summary { label, records: 0, payloads: Vec::new(), background: false }
 }
 
-fn quietly(label: String) -> Said {
-    Said { background: true, ..said(label) }
+fn background_summary(label: String) -> Summary {
+    Summary { background: true, ..summary(label) }
 }
 
 fn acks_zero(frame: &Bytes) -> bool {

@@ -2,15 +2,15 @@
 //! TigerBeetle's VOPR does: each seed disables whole kinds of faults, so that rare combinations occur. A violation is
 //! reported with the invariant, the seed and a link that replays it.
 
+mod admin;
 mod any;
 mod built;
 mod converged;
 mod deletions;
-mod errands;
 mod faults;
 mod shrink;
 
-use self::converged::{Scars, rebalancing, wrong};
+use self::converged::{Exemptions, first_problem, rebalancing};
 pub use self::shrink::Shrink;
 use super::{Scenario, Session, World, reach::Reach};
 use lab_common::id::NodeId;
@@ -76,7 +76,7 @@ pub const GROUPS: [&str; 5] = [
 ];
 
 /// Resolves [`ALL`] to the scenario for this seed. Other names are returned unchanged.
-fn turn(seed: u64, name: &str) -> &str {
+fn resolve_name(seed: u64, name: &str) -> &str {
     match seed % 3 {
         _ if name != ALL => name,
         0 => ANY,
@@ -88,11 +88,11 @@ fn turn(seed: u64, name: &str) -> &str {
 /// Returns the scenario for a seed: `name` itself, or the one that `any` or `all` selects. Fails if the name is
 /// invalid.
 pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
-    let name = turn(seed, name);
+    let name = resolve_name(seed, name);
     if name == BUILT {
         return Ok(Scenario::cluster(name, 3, 3));
     }
-    let drawn = (name == ANY).then(|| any::draw(seed));
+    let drawn = (name == ANY).then(|| any::generate(seed));
     // Background traffic would keep the logs from ever becoming quiescent.
     Scenario::parse(&format!("{},quiet", drawn.as_deref().unwrap_or(name)))
 }
@@ -104,9 +104,9 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     }
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.set_tracing(false);
-    let _ = fuzz.hurt();
+    let _ = fuzz.inject_faults();
     let actions = fuzz.world.actions().to_vec();
-    let converged = fuzz.come_to_rest(|_| false);
+    let converged = fuzz.heal_and_converge(|_| false);
     let (world, faults) = (fuzz.world, fuzz.faults);
     let mut violations = world.violations().to_vec();
     violations.extend(converged.err());
@@ -134,17 +134,17 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
 pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.reach = Some(Box::default());
-    let _ = fuzz.hurt();
-    let _ = fuzz.come_to_rest(|_| false);
+    let _ = fuzz.inject_faults();
+    let _ = fuzz.heal_and_converge(|_| false);
     Ok(fuzz.world.reach.take().map_or_else(Default::default, |reach| *reach))
 }
 
 /// Returns a seed's world at `until`, with its events, for investigating a violation or a panic.
 pub fn world_at(seed: u64, scenario: &str, until: Time) -> Result<World, String> {
     let mut fuzz = Fuzz::new(seed, scenario, until)?;
-    if fuzz.hurt().is_some() {
+    if fuzz.inject_faults().is_some() {
         // `run` reports the same violations.
-        let _ = fuzz.come_to_rest(|_| false);
+        let _ = fuzz.heal_and_converge(|_| false);
     }
     Ok(fuzz.world)
 }
@@ -163,7 +163,7 @@ struct Fuzz {
 
 impl Fuzz {
     fn new(seed: u64, name: &str, until: Time) -> Result<Self, String> {
-        let any = turn(seed, name) == ANY;
+        let any = resolve_name(seed, name) == ANY;
         Ok(Self { until, any, ..Self::of(World::new(scenario(seed, name)?, seed)) })
     }
 
@@ -174,7 +174,7 @@ impl Fuzz {
 
     /// Heals all faults and waits for convergence, or until `enough` returns true. The error describes what did not
     /// converge.
-    fn come_to_rest(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
+    fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         self.heal();
         self.converge(&enough)?;
         if enough(&self.world) {
@@ -185,7 +185,7 @@ impl Fuzz {
         let world = &mut self.world;
         world.run_for(QUIET_MS);
         // However, a group may since have started waiting for a dead member.
-        world.check_at_rest(if rebalancing(&world.view()).is_some() { QUIET_MS } else { QUIET_MS - 15_000 });
+        world.check_quiescent(if rebalancing(&world.view()).is_some() { QUIET_MS } else { QUIET_MS - 15_000 });
         // Members keep committing offsets, so check at a moment when no commit is in flight.
         self.converge(&enough)?;
         if !enough(&self.world) {
@@ -195,7 +195,7 @@ impl Fuzz {
     }
 
     /// Advances to `to`. Returns `None` if the run's time limit was reached.
-    fn pass(&mut self, to: Time) -> Option<()> {
+    fn advance_to(&mut self, to: Time) -> Option<()> {
         self.world.run_until(to.min(self.until));
         (self.world.now() < self.until).then_some(())
     }
@@ -274,7 +274,7 @@ impl Fuzz {
         let alive = |c: &&ConsumerView| c.process == ProcessState::Alive;
         let reading: Vec<NodeId> = self.world.view().consumers().filter(alive).map(|c| c.id).collect();
         loop {
-            self.pass(self.world.now().plus_ms(250)).ok_or("stopped before the end")?;
+            self.advance_to(self.world.now().plus_ms(250)).ok_or("stopped before the end")?;
             let (now, view) = (self.world.now(), self.world.view());
             // A node that was still stopping during healing has only now exited.
             for node in view.nodes.iter().filter(|n| n.process == ProcessState::Down) {
@@ -296,8 +296,8 @@ impl Fuzz {
                 self.act(topic);
                 continue;
             }
-            let scars = Scars::of(&self.world);
-            let Some(what) = wrong(&view, scars).filter(|_| !enough(&self.world)) else { return Ok(()) };
+            let scars = Exemptions::of(&self.world);
+            let Some(what) = first_problem(&view, scars).filter(|_| !enough(&self.world)) else { return Ok(()) };
             if what != before {
                 (since, before) = (now, what);
             } else if now.ms_since(since) == OPERATOR_MS && scars.need_election(&view) {
@@ -312,6 +312,6 @@ impl Fuzz {
 
 /// Returns the text of a seed's random scenario.
 #[cfg(test)]
-pub(super) fn drawn(seed: u64) -> String {
-    any::draw(seed)
+pub(super) fn generated_scenario(seed: u64) -> String {
+    any::generate(seed)
 }

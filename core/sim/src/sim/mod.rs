@@ -4,10 +4,9 @@
 //! Start with `scenario` (the cluster's definition), `world` (the event loop), `network`, `session` and `timeline`
 //! (saving, sharing and rewinding a run), `check` (invariants) and `fuzz` (the search for violations).
 
-mod act;
 mod action;
 #[cfg(test)]
-mod any_request;
+mod any_request_tests;
 pub mod check;
 pub mod compare;
 mod console;
@@ -18,6 +17,7 @@ mod limits;
 mod network;
 mod node;
 mod outcome;
+mod perform;
 mod process;
 pub mod reach;
 mod scenario;
@@ -33,12 +33,12 @@ pub use action::{parse_action, print_action, read_action, unescape};
 pub use history::History;
 pub use outcome::{MEASURES, Measure, Outcome};
 pub use scenario::{
-    Choice, Draft, Line, Load, Mistake, Scenario, TopicSpec, Traffic, broker_endpoint, controller_endpoint, scenarios,
-    settings, starts, write,
+    Choice, Draft, Line, Load, Scenario, ScenarioError, TopicSpec, Traffic, broker_endpoint, controller_endpoint,
+    scenarios, settings, starts, write,
 };
 pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
-pub use world::{Answer, Halt, World};
+pub use world::{ExternalResponse, Halt, World};
 
 use lab_runtime::trace::Event;
 

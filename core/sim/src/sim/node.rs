@@ -111,7 +111,7 @@ impl Node {
 
     /// Keeps a request for replay, except for APIs whose replay would leave a client waiting forever for a response
     /// sent elsewhere.
-    pub(super) fn hears(&mut self, frame: &Bytes) {
+    pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {
             let heard = self.heard.entry(key).or_default();

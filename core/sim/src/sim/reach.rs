@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::wire::{
-    annotate::{What, annotate},
+    annotate::{FrameKind, annotate},
     api::ApiKey,
     frame::{parse_request, peek_correlation_id},
 };
@@ -26,11 +26,11 @@ pub struct Reach {
     times: BTreeMap<String, u64>,
     events: Vec<(Discriminant<EventKind>, &'static str, String, u64)>,
     /// Pending requests, by server and connection.
-    asked: BTreeMap<(NodeId, ConnId), VecDeque<Asked>>,
+    asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
 /// Correlation id, API and version.
-type Asked = (i32, ApiKey, i16);
+type PendingRequest = (i32, ApiKey, i16);
 
 /// A row of the coverage table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,22 +58,22 @@ impl Reach {
     }
 
     /// Counts a coverage point of an invariant.
-    pub(super) fn came_by(&mut self, what: &str) {
+    pub(super) fn cover(&mut self, what: &str) {
         *self.times.entry(format!("promise {what}")).or_default() += 1;
     }
 
-    pub(super) fn asked(&mut self, id: NodeId, conn: ConnId, frame: &Bytes) {
+    pub(super) fn on_request(&mut self, id: NodeId, conn: ConnId, frame: &Bytes) {
         if let Ok((head, _)) = parse_request(frame) {
             let asked = (head.correlation_id, head.api_key, head.api_version);
             self.asked.entry((id, conn)).or_default().push_back(asked);
         }
     }
 
-    pub(super) fn answered(&mut self, id: NodeId, conn: ConnId, frame: &Bytes) {
+    pub(super) fn on_response(&mut self, id: NodeId, conn: ConnId, frame: &Bytes) {
         let Some(asked) = self.asked.get_mut(&(id, conn)) else { return };
         let Some(at) = asked.iter().position(|(id, ..)| Some(*id) == peek_correlation_id(frame)) else { return };
         let (_, api_key, api_version) = asked.remove(at).expect("it was just found");
-        for note in annotate(frame, What::Response { api_key, api_version }) {
+        for note in annotate(frame, FrameKind::Response { api_key, api_version }) {
             if note.path.ends_with("error_code") {
                 let error = note.value.split(' ').next().filter(|error| *error != "no").unwrap_or("NONE");
                 *self.times.entry(format!("answer {} {error}", api_key.name())).or_default() += 1;

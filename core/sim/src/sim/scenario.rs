@@ -17,15 +17,15 @@
 //! cluster. Later statements override earlier ones. Spaces may surround `=`, and `#` after a space starts a comment.
 //! Numbers are milliseconds and bytes, as in Kafka. `options.rs` and `parts.rs` define all statements.
 
+mod conflicts;
+mod diff;
 mod draft;
-mod forbidden;
 mod library;
 mod lines;
 mod options;
 mod parts;
 mod text;
 mod totals;
-mod unlike;
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub use self::{
     library::{scenarios, starts},
     lines::{Choice, Line, write},
     options::settings,
-    text::Mistake,
+    text::ScenarioError,
 };
 use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 use lab_client::client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig};
@@ -92,7 +92,7 @@ pub struct Load {
 
 /// A fault scheduled by the scenario rather than by the user.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Accident {
+pub struct ScheduledFault {
     pub at: Time,
     /// Alternative action sequences. The world's seed picks one, whose actions run in order.
     pub one_of: Vec<Vec<Action>>,
@@ -115,7 +115,7 @@ pub struct Scenario {
     pub spare: Vec<NodeId>,
     pub traffic: Vec<Traffic>,
     pub loads: Vec<Load>,
-    pub accidents: Vec<Accident>,
+    pub accidents: Vec<ScheduledFault>,
     /// The one-way latency between any two nodes.
     pub latency_us: u64,
     /// The maximum random extra latency per frame.
@@ -135,18 +135,18 @@ impl Scenario {
     }
 
     /// Like [`Self::parse`], but returns the line number separately, for callers that embed the text in a larger file.
-    pub fn read(text: &str) -> Result<Self, Mistake> {
+    pub fn read(text: &str) -> Result<Self, ScenarioError> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
-            return Err(Mistake { line: 1, why });
+            return Err(ScenarioError { line: 1, why });
         }
         let mut said = statements(text);
         if let Some(surplus) = said.get(MAX_STATEMENTS) {
-            return Err(surplus.wrong(format!("the scenario is too long; write at most {MAX_STATEMENTS} statements")));
+            return Err(surplus.error(format!("the scenario is too long; write at most {MAX_STATEMENTS} statements")));
         }
         let first = said.first().cloned().unwrap_or(Statement { line: 1, text: String::new() });
         let mut scenario = if is_name(&first.text) {
-            let text = library::text_of(&first.text).map_err(|why| first.wrong(why))?;
+            let text = library::text_of(&first.text).map_err(|why| first.error(why))?;
             said.remove(0);
             Self { name: first.text.clone(), ..Self::read(text)? }
         } else {
@@ -161,11 +161,11 @@ impl Scenario {
             if kind.is_some() && last[&kind] != i {
                 continue;
             }
-            scenario.take(&statement.text).map_err(|why| statement.wrong(why))?;
+            scenario.apply_statement(&statement.text).map_err(|why| statement.error(why))?;
             scenario.name.push_str(if scenario.name.is_empty() { "" } else { "," });
             scenario.name.push_str(&statement.text);
-            let line = excess.as_ref().map_or(statement.line, |excess: &Mistake| excess.line);
-            excess = scenario.check_totals().err().map(|why| Mistake { line, why });
+            let line = excess.as_ref().map_or(statement.line, |excess: &ScenarioError| excess.line);
+            excess = scenario.check_totals().err().map(|why| ScenarioError { line, why });
         }
         excess.map_or(Ok(scenario), Err)
     }

@@ -104,7 +104,7 @@ impl Script {
                 self.evidence = Some(Evidence::begin(&world.view()));
                 Ok(())
             }
-            "mark" | "goal" => judge(self.evidence.as_mut().ok_or("begin with watch")?, world, line, out),
+            "mark" | "goal" => mark_or_evaluate(self.evidence.as_mut().ok_or("begin with watch")?, world, line, out),
             "run" => {
                 world.run_for(duration_ms(words.first().ok_or("run needs a duration, such as 5s")?)?);
                 writeln!(out, "at {}", seconds(world.now())).expect("text grows");
@@ -177,7 +177,7 @@ fn break_disk(world: &mut World, words: &[String], why: Option<&'static str>) ->
 }
 
 fn check(world: &mut World, out: &mut String) {
-    world.check_at_rest(45_000);
+    world.check_quiescent(45_000);
     match world.violations() {
         [] => out.push_str("every promise holds\n"),
         broken => broken.iter().for_each(|b| writeln!(out, "BROKEN {b}").expect("text grows")),
@@ -185,7 +185,7 @@ fn check(world: &mut World, out: &mut String) {
 }
 
 /// Handles `mark`, which names the current view, and `goal`, which evaluates an expression over the evidence.
-fn judge(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
+fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {
         Some(("mark", name)) => evidence.mark(name),

@@ -7,8 +7,8 @@ use bytes::Bytes;
 
 use super::{
     Scenario, Session, World,
-    what_if::{overruled, with_setting},
-    world::Memory,
+    what_if::{override_in_actions, with_setting},
+    world::RetainedHistory,
 };
 use lab_common::id::EventId;
 use lab_runtime::{
@@ -23,7 +23,7 @@ const KEYFRAME_MS: u64 = 5000;
 /// then takes longer.
 const MAX_KEYFRAMES: usize = 24;
 /// The minimum time replayed to rebuild the event history when seeking to an instant whose events were evicted.
-const AGAIN_MS: u64 = 30_000;
+const REPLAY_MS: u64 = 30_000;
 
 /// One line of history. Branch 0 is the original; others start from an action in the past or a changed setting.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,7 +49,7 @@ pub struct Timeline {
     /// could not share with each other.
     keyframes: Vec<Vec<Rc<World>>>,
     /// Each branch's event history as of its furthest point.
-    memories: Vec<Memory>,
+    memories: Vec<RetainedHistory>,
     current: usize,
 }
 
@@ -71,7 +71,7 @@ impl Timeline {
     /// Creates a timeline that starts at `world`, with `actions` scheduled.
     pub(super) fn of(world: World, actions: Vec<(Time, Action)>) -> Self {
         let head = actions.last().map_or(world.now(), |(at, _)| *at);
-        let (keyframes, memory) = (vec![vec![Rc::new(world.clone())]], world.memory());
+        let (keyframes, memory) = (vec![vec![Rc::new(world.clone())]], world.retained_history());
         Self {
             world,
             branches: vec![Branch { parent: None, seen: 0, actions, head, setting: None }],
@@ -99,17 +99,17 @@ impl Timeline {
     /// Moves the cursor to any time, even beyond the head. The same time always gives the same state.
     pub fn seek(&mut self, to: Time) {
         if to < self.now() {
-            self.leave();
+            self.save_history();
             self.restore(to);
         }
         self.run(to, &mut usize::MAX.clone(), None);
     }
 
     /// Saves the current branch's event history before the cursor leaves it.
-    fn leave(&mut self) {
+    fn save_history(&mut self) {
         let known = &mut self.memories[self.current];
         if known.events.len() < self.world.events.len() {
-            *known = self.world.memory();
+            *known = self.world.retained_history();
         }
     }
 
@@ -119,9 +119,9 @@ impl Timeline {
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
         let nearest = before(at);
         let is_remembered = memory.events.first() < frames[nearest].events.len();
-        let start = if is_remembered { nearest } else { before(Time(at.0.saturating_sub(AGAIN_MS * 1000))) };
+        let start = if is_remembered { nearest } else { before(Time(at.0.saturating_sub(REPLAY_MS * 1000))) };
         self.world = (*frames[start]).clone();
-        self.world.recall(memory);
+        self.world.restore_history(memory);
     }
 
     /// Runs towards `to` for at most `max_steps` steps, to fit a frame's budget. Returns true if `to` was reached or
@@ -149,7 +149,7 @@ impl Timeline {
 
     /// Forks a new branch at the cursor. The parent branch keeps its future.
     pub fn fork(&mut self) {
-        self.leave();
+        self.save_history();
         self.branch_off(self.world.actions().len(), self.world.events.len() as u64);
     }
 
@@ -171,8 +171,8 @@ impl Timeline {
     /// As for [`Self::vary`].
     pub fn vary_from_start(&mut self, setting: &str) -> Result<Time, String> {
         let scenario = with_setting(self.world.scenario(), setting)?;
-        let actions = overruled(self.world.actions(), setting);
-        Ok(self.once_more(scenario, actions, setting.trim().into()))
+        let actions = override_in_actions(self.world.actions(), setting);
+        Ok(self.rerun(scenario, actions, setting.trim().into()))
     }
 
     /// Like [`Self::vary_from_start`], but reruns the same seed and actions in the scenario given by `text`.
@@ -186,17 +186,17 @@ impl Timeline {
             return Err("This cluster is already running: change a setting first".into());
         }
         let actions = self.world.actions().to_vec();
-        Ok(self.once_more(scenario, actions, other))
+        Ok(self.rerun(scenario, actions, other))
     }
 
-    fn once_more(&mut self, scenario: Scenario, actions: Vec<(Time, Action)>, setting: String) -> Time {
+    fn rerun(&mut self, scenario: Scenario, actions: Vec<(Time, Action)>, setting: String) -> Time {
         let (now, seed) = (self.now(), self.world.seed());
-        self.leave();
+        self.save_history();
         self.world = World::new(scenario, seed);
         let parent = Some((self.current, Time::ZERO));
         self.branches.push(Branch { parent, seen: 0, actions, head: Time::ZERO, setting: Some(setting) });
         self.keyframes.push(vec![Rc::new(self.world.clone())]);
-        self.memories.push(self.world.memory());
+        self.memories.push(self.world.retained_history());
         self.current = self.branches.len() - 1;
         now
     }
@@ -218,7 +218,7 @@ impl Timeline {
         let before = self.keyframes[current].iter().filter(|w| w.now() <= now && w.actions().len() <= done);
         let before = before.cloned().collect();
         self.keyframes.push(before);
-        self.memories.push(self.world.memory());
+        self.memories.push(self.world.retained_history());
         self.current = self.branches.len() - 1;
     }
 
@@ -240,7 +240,7 @@ impl Timeline {
         let now = self.now();
         let find = |world: &World| world.events().iter().rev().find(|e| e.at < now && wanted(e)).cloned();
         // A world retains only its newest events, so older ones are found by replay.
-        let found = find(&self.world).or_else(|| self.again(now).find_map(|w| find(&w)))?;
+        let found = find(&self.world).or_else(|| self.replay_intervals(now).find_map(|w| find(&w)))?;
         self.seek(found.at);
         Some(found)
     }
@@ -252,12 +252,12 @@ impl Timeline {
         }
         self.memories[self.current]
             .frame(event)
-            .or_else(|| self.again(self.head()).find_map(|world| world.frame(event)))
+            .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
     /// Replays the intervals between keyframes up to `to`, newest first. Each returned world holds the events of its
     /// interval.
-    fn again(&self, to: Time) -> impl Iterator<Item = World> {
+    fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
             let end = frames.get(i + 1).map_or(to, |next| next.now().min(to));
@@ -278,7 +278,7 @@ impl Timeline {
     /// Switches to another branch, with the cursor at `at`, capped at the branch's head.
     pub fn switch(&mut self, branch: usize, at: Time) -> Result<(), String> {
         let head = self.branches.get(branch).ok_or_else(|| format!("there is no branch {branch}"))?.head;
-        self.leave();
+        self.save_history();
         self.current = branch;
         self.restore(at.min(head));
         self.seek(at.min(head));
@@ -371,8 +371,8 @@ impl Timeline {
             return;
         }
         let at = frames.partition_point(|w| w.now() < now);
-        self.world.make_room();
-        frames.insert(at, Rc::new(self.world.without_memory()));
+        self.world.trim_history();
+        frames.insert(at, Rc::new(self.world.without_history()));
         if frames.len() > MAX_KEYFRAMES {
             // Gaps grow with the square root of their distance from the cursor.
             let ms = |i: usize| frames[i].now().as_ms();

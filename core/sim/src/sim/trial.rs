@@ -2,7 +2,7 @@
 //! starts the cluster without its scheduled faults and requires it to serve every client. On failure, it retries with
 //! fewer settings to find the one to change.
 
-use super::{Answer, Draft, Line, Scenario, Session, World, scenario::TopicSpec, write};
+use super::{Draft, ExternalResponse, Line, Scenario, Session, World, scenario::TopicSpec, write};
 use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
     frame,
@@ -14,11 +14,11 @@ use lab_runtime::{
 };
 
 /// The time by which every client must be served.
-const PATIENCE: Time = Time::from_ms(40_000);
+const DEADLINE: Time = Time::from_ms(40_000);
 /// The interval between checks.
-const LOOK_MS: u64 = 500;
+const CHECK_INTERVAL_MS: u64 = 500;
 /// The timeout for a response.
-const ANSWER_MS: u64 = 5000;
+const RESPONSE_TIMEOUT_MS: u64 = 5000;
 /// The step limit: about a few seconds of work in a browser.
 const MOST_STEPS: usize = 400_000;
 
@@ -56,7 +56,7 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     world.set_checking(false);
     let mut steps = 0;
     loop {
-        let next = world.now().plus_ms(LOOK_MS);
+        let next = world.now().plus_ms(CHECK_INTERVAL_MS);
         while world.next_at().is_some_and(|at| at <= next) {
             steps += world.weighed_step();
             if steps > MOST_STEPS {
@@ -69,8 +69,10 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
         world.run_until(next);
         match unserved(&world.view(), scenario) {
             None => return Ok(next),
-            Some(why) if next >= PATIENCE => {
-                return Err(refusal(&mut world, scenario).map_or(Unserved::Somebody(why), Unserved::Refused));
+            Some(why) if next >= DEADLINE => {
+                return Err(
+                    topic_creation_error(&mut world, scenario).map_or(Unserved::Somebody(why), Unserved::Refused)
+                );
             }
             Some(_) => {}
         }
@@ -78,7 +80,7 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
 }
 
 /// Sends a validate-only CreateTopics for the missing topics, to obtain the cluster's error message.
-fn refusal(world: &mut World, scenario: &Scenario) -> Option<String> {
+fn topic_creation_error(world: &mut World, scenario: &Scenario) -> Option<String> {
     const VERSION: i16 = 5;
     let view = world.view();
     let is_there = |topic: &&TopicSpec| view.headline().iter().any(|h| h.partition.name.topic == *topic.name);
@@ -94,7 +96,10 @@ fn refusal(world: &mut World, scenario: &Scenario) -> Option<String> {
         };
         let request = CreateTopicsRequest { topics: vec![wanted], validate_only: true, ..Default::default() };
         let frame = Records::Parts(frame::request_parts(VERSION, 1, "trial", &request)).bytes();
-        let Answer::Frame(answer) = world.ask(*scenario.brokers.first()?, frame, ANSWER_MS) else { return None };
+        let ExternalResponse::Frame(answer) = world.request(*scenario.brokers.first()?, frame, RESPONSE_TIMEOUT_MS)
+        else {
+            return None;
+        };
         let (_, answer) = frame::parse_response::<CreateTopicsRequest>(VERSION, &answer).ok()?;
         let said = answer.topics.into_iter().next()?.error_message?;
         Some(format!("Topic {}: {said}", topic.name))
@@ -121,9 +126,9 @@ fn unserved(view: &ClusterView, scenario: &Scenario) -> Option<String> {
 
 /// Returns each producer and topic that has traffic during the trial.
 fn sends(scenario: &Scenario) -> impl Iterator<Item = (lab_common::id::NodeId, &str)> {
-    let traffic = scenario.traffic.iter().filter(|traffic| traffic.from < PATIENCE);
+    let traffic = scenario.traffic.iter().filter(|traffic| traffic.from < DEADLINE);
     let traffic = traffic.flat_map(|traffic| traffic.producers.iter().map(|id| (*id, traffic.topic.as_str())));
-    let loads = scenario.loads.iter().filter(|load| load.from < PATIENCE);
+    let loads = scenario.loads.iter().filter(|load| load.from < DEADLINE);
     traffic.chain(loads.map(|load| (load.producer, load.topic.as_str())))
 }
 

@@ -58,13 +58,13 @@ impl World {
         let node = &self.nodes[ix];
         let mut view = match &node.last_view.node {
             Some(last) if node.process.is_none() || node.state == ProcessState::Paused => (**last).clone(),
-            _ => self.beliefs(ix),
+            _ => self.live_node_view(ix),
         };
         view.process = node.state;
         view
     }
 
-    fn beliefs(&self, ix: NodeIndex) -> NodeView {
+    fn live_node_view(&self, ix: NodeIndex) -> NodeView {
         let node = &self.nodes[ix];
         let now = self.clock();
         let (controller, broker) = match &node.process {
@@ -89,12 +89,12 @@ impl World {
     }
 
     /// Saves the process's view before it exits or is paused.
-    pub(super) fn remember_view(&mut self, ix: NodeIndex) {
-        let belief = self.beliefs(ix);
+    pub(super) fn save_last_view(&mut self, ix: NodeIndex) {
+        let belief = self.live_node_view(ix);
         let node = &mut self.nodes[ix];
         let Some(process) = &node.process else { return };
         if let Process::Tool(tool) = process {
-            node.last_view.said = tool.said().into();
+            node.last_view.said = tool.console_output().into();
             return;
         }
         match process.client() {

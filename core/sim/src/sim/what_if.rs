@@ -29,7 +29,7 @@ impl WhatIf {
         let as_it_is = Scenario::parse(&session.scenario)?;
         let changed = with_setting(&as_it_is, setting)?;
         let settled = session.actions.last().map_or(Time::ZERO, |(at, _)| at.plus_ms(AFTERMATH_MS));
-        let overruled = overruled(&session.actions, setting);
+        let overruled = override_in_actions(&session.actions, setting);
         let until = session.cursor.max(settled);
         Ok(Self { as_it_is, changed, actions: session.actions.clone(), overruled, until })
     }
@@ -46,7 +46,7 @@ impl WhatIf {
 
 /// Rewrites `actions` so that `setting` stays in force: `kafka-configs --add-config KEY=VALUE` and similar actions get
 /// the new value.
-pub(super) fn overruled(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
+pub(super) fn override_in_actions(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
     let setting = normalize(setting);
     let Some((key, new)) = setting.split_once('=') else { return actions.to_vec() };
     // `orders.retention.ms` applies to one topic. `log.retention.ms` is a broker setting, which topic settings
@@ -105,11 +105,11 @@ mod tests {
         };
         let kill = (Time::from_ms(8), Action::Kill { node: NodeId(1) });
         for setting in ["retention.ms=5", "orders.retention.ms=5"] {
-            let changed = overruled(&[typed("1000"), kill.clone(), config("2000")], setting);
+            let changed = override_in_actions(&[typed("1000"), kill.clone(), config("2000")], setting);
             assert_eq!(changed, [typed("5"), kill.clone(), config("5")]);
         }
         let done = [typed("1000"), kill, config("2000")];
-        assert_eq!(overruled(&done, "log.retention.ms=5"), done);
+        assert_eq!(override_in_actions(&done, "log.retention.ms=5"), done);
     }
 
     #[test]

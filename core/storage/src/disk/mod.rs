@@ -35,7 +35,7 @@ pub enum DiskError {
 
 impl DiskError {
     /// Whether the error is transient, so that a retry may succeed.
-    pub fn may_pass(&self) -> bool {
+    pub fn is_transient(&self) -> bool {
         matches!(self, Self::Full | Self::TooManyOpenFiles)
     }
 }

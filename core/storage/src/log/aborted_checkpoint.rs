@@ -15,7 +15,7 @@ impl Log {
 
     /// Returns the base offset of the first segment whose index lacks a checkpointed marker. If the cleaner removed the
     /// marker, this causes one unnecessary scan.
-    pub(super) fn first_lacking_aborted(&self, disk: &dyn Disk) -> Option<i64> {
+    pub(super) fn first_incomplete_txn_index(&self, disk: &dyn Disk) -> Option<i64> {
         let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
         let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());
         markers.filter(|marker| (self.log_start_offset..self.log_end_offset()).contains(marker)).find_map(|marker| {

@@ -107,7 +107,7 @@ impl Log {
         fetched: &Bytes,
         now_ms: Option<i64>,
     ) -> Result<Option<Appended>, AppendError> {
-        let found = self.continuing(disk, fetched)?;
+        let found = self.validate_fetched(disk, fetched)?;
         let (Some(first), Some(last)) = (found.first(), found.last()) else { return Ok(None) };
         let appended = Appended {
             base_offset: first.header.base_offset,
@@ -140,7 +140,9 @@ impl Log {
             let interval = self.config.index_interval_bytes;
             self.active_mut().append(disk, &[&bytes[..run_bytes]], &headers, interval)?;
             if !bug!(ProducersUnknownToFollowers) {
-                rest[..run].iter().for_each(|batch| self.note_producer(disk, &batch.header, &batch.records_bytes()));
+                rest[..run]
+                    .iter()
+                    .for_each(|batch| self.update_producer_state(disk, &batch.header, &batch.records_bytes()));
             }
             (rest, bytes) = (&rest[run..], &bytes[run_bytes..]);
         }
@@ -148,7 +150,7 @@ impl Log {
     }
 
     /// Parses the complete batches in `fetched` and checks that each continues the log.
-    fn continuing(&mut self, disk: &mut dyn Disk, fetched: &Bytes) -> Result<Vec<Batch>, AppendError> {
+    fn validate_fetched(&mut self, disk: &mut dyn Disk, fetched: &Bytes) -> Result<Vec<Batch>, AppendError> {
         let mut found = Vec::new();
         let mut next = self.log_end_offset();
         for batch in batches(fetched) {
@@ -199,7 +201,7 @@ impl Log {
         self.epochs.assign(disk, leader_epoch, base_offset)?;
         let interval = self.config.index_interval_bytes;
         self.active_mut().append(disk, &[&header.encode(), records], &[header], interval)?;
-        self.note_producer(disk, &header, records);
+        self.update_producer_state(disk, &header, records);
         Ok(Appended {
             base_offset,
             last_offset: header.last_offset(),
@@ -211,7 +213,7 @@ impl Log {
     }
 
     /// Updates producer state for an appended batch, and indexes the transaction if the batch aborts one.
-    fn note_producer(&mut self, disk: &mut dyn Disk, header: &BatchHeader, records: &Bytes) {
+    fn update_producer_state(&mut self, disk: &mut dyn Disk, header: &BatchHeader, records: &Bytes) {
         if let Some(completed) = self.producers.update(header, records)
             && let Some(aborted) = self.producers.aborted(&completed)
         {

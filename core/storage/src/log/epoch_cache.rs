@@ -98,7 +98,7 @@ impl EpochCache {
     /// because recovery drops the epochs that begin at or after the log end.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
-            Err(error) if error.may_pass() => {
+            Err(error) if error.is_transient() => {
                 self.in_memory = true;
                 let result = change(self);
                 (self.in_memory, self.deferred) = (false, true);

@@ -7,7 +7,7 @@ use crate::disk::DiskError;
 use lab_protocol::wire::batch::BatchError;
 
 /// Maximum number of invalid records listed in a batch's error message.
-const NAMED_IN_MESSAGE: usize = 3;
+const MAX_RECORDS_IN_MESSAGE: usize = 3;
 
 /// The reason that a batch was not appended. The log is unchanged after any of these errors.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -78,7 +78,7 @@ impl AppendError {
 
 /// Builds one message for all of a batch's record errors (`LogValidator.processRecordErrors`).
 fn describe(bad: &BadRecords) -> String {
-    let named = bad.records.iter().take(NAMED_IN_MESSAGE);
+    let named = bad.records.iter().take(MAX_RECORDS_IN_MESSAGE);
     let named: Vec<String> = named.map(|(index, why)| format!("record {index}: {why}")).collect();
     format!("the batch is rejected because of single records, first these: {}", named.join("; "))
 }

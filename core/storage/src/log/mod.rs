@@ -9,7 +9,7 @@ pub mod cleaner;
 mod config;
 mod error;
 mod partition_log;
-pub mod refusal;
+pub mod rejection;
 pub mod validator;
 
 // Components of a log.
@@ -48,8 +48,8 @@ pub use self::{
 };
 
 #[cfg(test)]
-mod properties;
+mod property_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
-mod torn;
+mod torn_write_tests;

@@ -6,7 +6,7 @@ use super::{
     epoch_cache::EpochCache,
     files,
     producer_state::{ProducerStates, snapshots},
-    retention::Doomed,
+    retention::DeletedSegment,
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult, SyncTarget};
@@ -27,7 +27,7 @@ pub struct Log {
     pub(super) cleaned_to: Option<i64>,
     pub(super) epochs: EpochCache,
     pub(super) producers: ProducerStates,
-    pub(super) doomed: Vec<Doomed>,
+    pub(super) doomed: Vec<DeletedSegment>,
     /// Counts truncations, so that a flush started before a truncation is ignored when it completes.
     pub(super) truncations: u32,
     /// The topic id stored in `partition.metadata`. `None` if the log does not belong to a topic.

@@ -141,7 +141,7 @@ impl Log {
         for segment in &self.segments[first..] {
             let window = left.min(1 << 20);
             let mut scan = Scan::new(segment.file, position, segment.size, window);
-            while let Some((_, batch)) = scan.batch(disk).map_err(|error| error.broken(&self.dir))? {
+            while let Some((_, batch)) = scan.batch(disk).map_err(|error| error.into_disk_error(&self.dir))? {
                 if batch.bytes.len() > left && !found.is_empty() {
                     return Ok(found);
                 }
@@ -165,7 +165,8 @@ impl Log {
             }
             let from = segment.base_offset + i64::from(segment.times.offset_before(disk, timestamp)?);
             let from = from.max(self.log_start_offset);
-            let found = self.first_record(disk, segment, from, Reading::All, |record_time| record_time >= timestamp)?;
+            let found =
+                self.first_record(disk, segment, from, DecodeMode::All, |record_time| record_time >= timestamp)?;
             if found.is_some() {
                 return Ok(found);
             }
@@ -185,7 +186,7 @@ impl Log {
             .expect("the maximum comes from one of the segments");
         // If no record has a timestamp, Kafka returns the first record without one.
         let before = if newest < 0 { 0 } else { i64::from(segment.times.offset_before(disk, newest)?) };
-        self.first_record(disk, segment, segment.base_offset + before, Reading::UpToIt, |time| time == newest)
+        self.first_record(disk, segment, segment.base_offset + before, DecodeMode::UpToIt, |time| time == newest)
     }
 
     /// Segment and position of the batch that holds `offset`, or of the first one after it.
@@ -204,12 +205,12 @@ impl Log {
         disk: &dyn Disk,
         segment: &Segment,
         from: i64,
-        reading: Reading,
+        reading: DecodeMode,
         wanted: impl Fn(i64) -> bool,
     ) -> Result<Option<TimestampOffset>, LookupError> {
         let Some(position) = segment.position_of(disk, from)? else { return Ok(None) };
         let mut scan = Scan::new(segment.file, position, segment.size, 64 << 10);
-        while let Some((at, header)) = scan.header(disk).map_err(|error| error.broken(&self.dir))? {
+        while let Some((at, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
             if !wanted(header.max_timestamp) {
                 continue;
             }
@@ -226,7 +227,7 @@ impl Log {
 
 /// Selects how much of a compressed batch a lookup decodes, and so whether it detects corruption in later records.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reading {
+enum DecodeMode {
     /// Decodes every record (`DefaultRecordBatch.iterator`).
     All,
     /// Stops at the first match (`DefaultRecordBatch.streamingIterator`).
@@ -236,7 +237,7 @@ enum Reading {
 /// Returns the offset and timestamp of the first record that satisfies `is_it`.
 fn find_in(
     batch: &Batch,
-    reading: Reading,
+    reading: DecodeMode,
     is_it: impl Fn(i64, i64) -> bool,
 ) -> Result<Option<(i64, i64)>, BatchError> {
     let header = &batch.header;
@@ -263,7 +264,7 @@ fn find_in(
         }
         if found.is_none() && is_it(offset, timestamp) {
             found = Some((offset, timestamp));
-            if reading == Reading::UpToIt {
+            if reading == DecodeMode::UpToIt {
                 break;
             }
         }

@@ -6,7 +6,7 @@ use super::{
     files,
     partition_log::Log,
     producer_state::ProducerStates,
-    scan::{SHORT, Scan, ScanError},
+    scan::{SMALL_WINDOW, Scan, ScanError},
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult};
@@ -88,7 +88,7 @@ impl Log {
         log.recovery_point = from.recovery_point.min(end);
         // A segment that lost its indexes may have lost its transaction index too (`LogLoader.recoverSegment`).
         let unindexed = bases.iter().find(|(_, has_indexes)| !has_indexes).map(|(base, _)| *base);
-        let lacking = log.first_lacking_aborted(disk);
+        let lacking = log.first_incomplete_txn_index(disk);
         log.rebuild_producers(disk, [unindexed, lacking].into_iter().flatten().fold(trusted.min(end), i64::min))?;
         if lacking.is_some() {
             disk.remove(&log.aborted_checkpoint())?;
@@ -145,8 +145,8 @@ impl Log {
     /// Rebuilds the epoch cache from the batch headers when its file is lost.
     fn rebuild_epochs(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         for segment in &self.segments {
-            let mut scan = Scan::new(segment.file, 0, segment.size, SHORT);
-            while let Some((_, header)) = scan.header(disk).map_err(|error| error.broken(&self.dir))? {
+            let mut scan = Scan::new(segment.file, 0, segment.size, SMALL_WINDOW);
+            while let Some((_, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
                 self.epochs.assign(disk, header.partition_leader_epoch, header.base_offset)?;
             }
         }

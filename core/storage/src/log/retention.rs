@@ -7,13 +7,13 @@ use lab_common::bug;
 /// A segment that was removed from the log. Its files, renamed to `.deleted`, remain for `file.delete.delay.ms` so that
 /// in-flight fetches can finish.
 #[derive(Clone, Debug)]
-pub(super) struct Doomed {
+pub(super) struct DeletedSegment {
     due_ms: i64,
     files: [FileId; 3],
     paths: Vec<String>,
 }
 
-impl Doomed {
+impl DeletedSegment {
     pub(super) fn close(&self, disk: &mut dyn Disk) {
         self.files.iter().for_each(|&file| disk.close(file));
     }
@@ -47,7 +47,7 @@ impl Log {
                 // A log needs an active segment, so roll before deleting the last one.
                 self.roll(disk)?;
             }
-            self.doom_first(disk, now_ms)?;
+            self.delete_first_segment(disk, now_ms)?;
             gone += 1;
         }
         if gone > 0 {
@@ -79,18 +79,18 @@ impl Log {
         Ok(())
     }
 
-    fn doom_first(&mut self, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
+    fn delete_first_segment(&mut self, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         disk.remove(&snapshot_path(&self.dir, self.segments[0].base_offset))?;
-        self.doom(disk, 0, now_ms)
+        self.delete_segment(disk, 0, now_ms)
     }
 
     /// Removes a segment from the log and schedules its files for deletion.
-    pub(super) fn doom(&mut self, disk: &mut dyn Disk, at: usize, now_ms: i64) -> DiskResult<()> {
+    pub(super) fn delete_segment(&mut self, disk: &mut dyn Disk, at: usize, now_ms: i64) -> DiskResult<()> {
         let segment: &Segment = &self.segments[at];
         let paths = files::mark_deleted(disk, &self.dir, segment.base_offset)?;
         let files = [segment.file, segment.offsets.file(), segment.times.file()];
         let due_ms = now_ms.saturating_add(i64::try_from(self.config.file_delete_delay_ms).unwrap_or(i64::MAX));
-        self.doomed.push(Doomed { due_ms, files, paths });
+        self.doomed.push(DeletedSegment { due_ms, files, paths });
         self.segments.remove(at);
         Ok(())
     }

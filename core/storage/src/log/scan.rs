@@ -6,9 +6,9 @@ use crate::disk::{Disk, DiskError, FileId};
 use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN};
 
 /// Read buffer size for scanning a few headers.
-pub(super) const SHORT: usize = 8 << 10;
+pub(super) const SMALL_WINDOW: usize = 8 << 10;
 /// Read buffer size for scanning a whole segment.
-pub(super) const LONG: usize = 1 << 20;
+pub(super) const LARGE_WINDOW: usize = 1 << 20;
 
 /// The reason that a scan stopped before the end of the file.
 #[derive(Debug)]
@@ -21,7 +21,7 @@ pub(super) enum ScanError {
 impl ScanError {
     /// Converts this to a disk error. Used for segments that were valid when opened, where an invalid batch means disk
     /// corruption.
-    pub(super) fn broken(self, what: &str) -> DiskError {
+    pub(super) fn into_disk_error(self, what: &str) -> DiskError {
         match self {
             Self::Disk(error) => error,
             Self::Batch(error) => DiskError::Broken(format!("{what}: {error}")),

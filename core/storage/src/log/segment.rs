@@ -5,7 +5,7 @@ use super::{
     config::LogConfig,
     files,
     offset_index::{OffsetEntry, OffsetIndex},
-    scan::{LONG, SHORT, Scan, ScanError},
+    scan::{LARGE_WINDOW, SMALL_WINDOW, Scan, ScanError},
     tail::Tail,
     time_index::{TimeEntry, TimeIndex},
 };
@@ -174,7 +174,7 @@ impl Segment {
         let mut position = disk.append(self.file, parts)?;
         assert_eq!(position, self.size, "the segment file was modified by another writer");
         for header in batches {
-            self.note(disk, header, position, Some(index_interval));
+            self.track_batch(disk, header, position, Some(index_interval));
             position += header.total_len() as u64;
         }
         self.size = position;
@@ -183,7 +183,7 @@ impl Segment {
 
     /// Updates the segment's state for the batch at `position`. With `index_interval`, also indexes the batch if more
     /// than that many bytes precede it since the last entry, as `LogSegment.append` does.
-    fn note(&mut self, disk: &mut dyn Disk, header: &BatchHeader, position: u64, index_interval: Option<u32>) {
+    fn track_batch(&mut self, disk: &mut dyn Disk, header: &BatchHeader, position: u64, index_interval: Option<u32>) {
         let entry = OffsetEntry { last_offset: self.relative(header.last_offset()), position: position as u32 };
         self.first_timestamp.get_or_insert(header.max_timestamp);
         if header.max_timestamp > self.max_timestamp {
@@ -233,10 +233,10 @@ impl Segment {
         self.bytes_since_index = 0;
         self.next_offset = self.base_offset;
         let from = self.offsets.last().map_or(0, |last| u64::from(last.position));
-        let mut scan = Scan::new(self.file, from, self.size, SHORT);
+        let mut scan = Scan::new(self.file, from, self.size, SMALL_WINDOW);
         while let Some((position, header)) = scan.header(disk)? {
             self.check_order(&header).map_err(ScanError::Batch)?;
-            self.note(disk, &header, position, None);
+            self.track_batch(disk, &header, position, None);
         }
         Ok(())
     }
@@ -256,7 +256,7 @@ impl Segment {
         (self.max_timestamp, self.offset_of_max_timestamp, self.first_timestamp) = (-1, -1, None);
         self.bytes_since_index = 0;
         self.next_offset = self.base_offset;
-        let mut scan = Scan::new(self.file, 0, self.size, LONG);
+        let mut scan = Scan::new(self.file, 0, self.size, LARGE_WINDOW);
         loop {
             let at = scan.position();
             let error = match scan.batch(disk) {
@@ -265,7 +265,7 @@ impl Segment {
                     Err(error) if !bug!(RecoveryWithoutChecksum) => error,
                     _ => {
                         visit(disk, &batch)?;
-                        self.note(disk, &batch.header, at, Some(index_interval));
+                        self.track_batch(disk, &batch.header, at, Some(index_interval));
                         continue;
                     }
                 },
@@ -303,8 +303,8 @@ impl Segment {
             return Ok(Some(position));
         }
         let from = self.offsets.position_before(disk, relative)?;
-        let mut scan = Scan::new(self.file, from, self.size, SHORT);
-        while let Some((position, header)) = scan.header(disk).map_err(|e| e.broken("segment"))? {
+        let mut scan = Scan::new(self.file, from, self.size, SMALL_WINDOW);
+        while let Some((position, header)) = scan.header(disk).map_err(|e| e.into_disk_error("segment"))? {
             if header.last_offset() >= offset {
                 return Ok(Some(position));
             }
@@ -329,8 +329,8 @@ impl Segment {
             return Ok((position.max(from), self.base_offset + i64::from(before) + 1));
         }
         let start = self.offsets.boundary_before(disk, limit)?.max(from);
-        let mut scan = Scan::new(self.file, start, self.size, SHORT);
-        while let Some((position, header)) = scan.header(disk).map_err(|e| e.broken("segment"))? {
+        let mut scan = Scan::new(self.file, start, self.size, SMALL_WINDOW);
+        while let Some((position, header)) = scan.header(disk).map_err(|e| e.into_disk_error("segment"))? {
             if position + header.total_len() as u64 > limit {
                 return Ok((position, header.base_offset));
             }
@@ -344,7 +344,7 @@ impl Segment {
             return Ok((end.unwrap_or(self.size), self.base_offset + i64::from(last) + 1));
         }
         let mut scan = Scan::new(self.file, start, self.size, 0);
-        match scan.header(disk).map_err(|e| e.broken("segment"))? {
+        match scan.header(disk).map_err(|e| e.into_disk_error("segment"))? {
             Some((_, header)) => Ok((scan.position(), header.next_offset())),
             None => Ok((start, self.next_offset)),
         }
@@ -360,7 +360,7 @@ impl Segment {
         disk.truncate(self.file, position)?;
         self.size = position;
         (self.max_timestamp, self.offset_of_max_timestamp) = (-1, -1);
-        self.load(disk).map_err(|error| error.broken("segment"))?;
+        self.load(disk).map_err(|error| error.into_disk_error("segment"))?;
         if position == 0 {
             (self.first_timestamp, self.created_ms) = (None, disk.modified_ms(self.file));
         }

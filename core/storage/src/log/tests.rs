@@ -8,18 +8,18 @@ use super::{
     AppendError, Appended, Flush, Log, LogConfig, OpenFrom, Recovery, checkpoint,
     cleaner::{
         OffsetMap,
-        tests::{Dying, clean},
+        tests::{CrashingDisk, clean},
     },
 };
 use crate::disk::{Disk, DiskError, MemDisk};
 use lab_common::id::TopicPartition;
 use lab_common::part::Part;
 use lab_protocol::wire::batch::{Batch, BatchBuilder, Codec, ControlType, batches, control_batch};
-use lab_testkit::Words;
+use lab_testkit::CommandArgs;
 
 #[test]
 fn text_files() {
-    lab_testkit::play("log", || {
+    lab_testkit::run_scripts("log", || {
         let mut world = World::default();
         move |command| world.run(command)
     });
@@ -48,16 +48,16 @@ impl World {
     }
 
     fn run(&mut self, command: &str) -> String {
-        let (verb, words) = Words::of(command);
+        let (verb, words) = CommandArgs::of(command);
         self.disk.set_clock(self.now_ms);
-        match self.act(verb, &words) {
+        match self.run_action(verb, &words) {
             Ok(said) => said,
             Err(error) => format!("disk error: {error}"),
         }
     }
 
     /// Runs a command that modifies a log.
-    fn act(&mut self, verb: &str, words: &Words<'_>) -> Result<String, DiskError> {
+    fn run_action(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {
             "config" => self.configure(words),
@@ -105,13 +105,13 @@ impl World {
                 let flush = self.flush.take().expect("it began");
                 self.log().flushed(&flush);
             }
-            _ => return self.harm(verb, words),
+            _ => return self.inject_fault(verb, words),
         }
         Ok(out)
     }
 
     /// Runs a command that injects a disk fault.
-    fn harm(&mut self, verb: &str, words: &Words<'_>) -> Result<String, DiskError> {
+    fn inject_fault(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         match verb {
             "crash" => {
                 self.logs.clear();
@@ -139,7 +139,7 @@ impl World {
     }
 
     /// Runs a command that inspects or queries a log.
-    fn show(&mut self, verb: &str, words: &Words<'_>) -> Result<String, DiskError> {
+    fn show(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {
             "read" => out = self.read(words),
@@ -181,7 +181,7 @@ impl World {
         Ok(out)
     }
 
-    fn configure(&mut self, words: &Words<'_>) {
+    fn configure(&mut self, words: &CommandArgs<'_>) {
         let config = &mut self.config;
         let set = |field: &mut u32, key: &str| *field = words.number(key).unwrap_or(*field);
         set(&mut config.segment_bytes, "segment.bytes");
@@ -201,7 +201,7 @@ impl World {
         config.log_append_time |= words.flag("log-append-time");
     }
 
-    fn open(&mut self, words: &Words<'_>) -> Result<Recovery, DiskError> {
+    fn open(&mut self, words: &CommandArgs<'_>) -> Result<Recovery, DiskError> {
         let from = OpenFrom {
             clean_shutdown: words.flag("clean"),
             recovery_point: words.number("recovery-point").unwrap_or(0),
@@ -214,7 +214,7 @@ impl World {
         Ok(recovery)
     }
 
-    fn marker(&self, words: &Words<'_>) -> Bytes {
+    fn marker(&self, words: &CommandArgs<'_>) -> Bytes {
         let kind = if words.flag("abort") { ControlType::Abort } else { ControlType::Commit };
         let mut value = vec![0, 0];
         value.extend_from_slice(&words.number::<i32>("coordinator").unwrap_or(0).to_be_bytes());
@@ -224,13 +224,13 @@ impl World {
         batch.build()
     }
 
-    fn append_internal(&mut self, batch: &Bytes, words: &Words<'_>) -> String {
+    fn append_internal(&mut self, batch: &Bytes, words: &CommandArgs<'_>) -> String {
         let (log, disk) = self.parts();
         describe_append(log.append_internal(disk, batch, words.number("epoch").unwrap()))
     }
 
     /// Replicates another log as a follower does, one fetch at a time.
-    fn follow(&mut self, words: &Words<'_>) -> String {
+    fn follow(&mut self, words: &CommandArgs<'_>) -> String {
         let leader = self.logs[words.0[0]].clone();
         let (max, now_ms) = (words.number("max").unwrap_or(1000), self.now_ms);
         let (log, disk) = self.parts();
@@ -245,7 +245,7 @@ impl World {
         out
     }
 
-    fn retain(&mut self, words: &Words<'_>) -> Result<String, DiskError> {
+    fn retain(&mut self, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let now_ms = self.now_ms;
         let (log, disk) = self.parts();
         let high_watermark = words.number("hw").unwrap_or(log.log_end_offset());
@@ -255,8 +255,8 @@ impl World {
     }
 
     /// Runs a cleaning pass. `keys` sets the capacity of the offset map.
-    fn clean(&mut self, words: &Words<'_>) -> Result<String, DiskError> {
-        let mut disk = Dying { disk: std::mem::take(&mut self.disk), left: usize::MAX };
+    fn clean(&mut self, words: &CommandArgs<'_>) -> Result<String, DiskError> {
+        let mut disk = CrashingDisk { disk: std::mem::take(&mut self.disk), left: usize::MAX };
         let log = self.logs.get_mut(&self.name).expect("open a log first");
         let stable = log.last_stable_offset(words.number("hw").unwrap_or(log.log_end_offset()));
         let map = OffsetMap::new(words.number("keys").map_or(1 << 20, |keys: u64| keys * 24), 1.0);
@@ -313,7 +313,7 @@ impl World {
         Ok(format!("{} targets, recovery point {}", flush.targets.len(), flush.up_to))
     }
 
-    fn read(&mut self, words: &Words<'_>) -> String {
+    fn read(&mut self, words: &CommandArgs<'_>) -> String {
         let (log, disk) = self.parts();
         let (offset, max) = (words.number("offset").unwrap(), words.number("max").unwrap_or(1 << 20));
         let upto = words.number("upto").unwrap_or(log.log_end_offset());
@@ -333,7 +333,7 @@ impl World {
     }
 
     /// Prints what a `read_committed` consumer receives: the last stable offset and the aborted transactions.
-    fn stable(&mut self, words: &Words<'_>) -> Result<String, DiskError> {
+    fn stable(&mut self, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let (log, disk) = self.parts();
         let high_watermark = words.number("hw").unwrap_or(log.log_end_offset());
         let (offset, max) = (words.number("offset").unwrap_or(0), words.number("max").unwrap_or(1 << 20));
@@ -380,7 +380,7 @@ impl World {
     /// `append epoch=1 a b c [pid=7 pepoch=0 seq=0] [codec=gzip] [txn] [ts=5] [step=1]`. Arguments that are not options
     /// are record values, whose timestamps increase by `step`. With `keyed`, `a:1` is a key and value, and `a:null` a
     /// tombstone.
-    fn append(&mut self, words: &Words<'_>) -> String {
+    fn append(&mut self, words: &CommandArgs<'_>) -> String {
         let mut batch = BatchBuilder::new();
         if let Some(pid) = words.number("pid") {
             let (epoch, sequence) = (words.number("pepoch").unwrap_or(0), words.number("seq").unwrap());

@@ -84,7 +84,7 @@ impl Transactions {
     }
 
     /// Expires verifications that no append followed.
-    pub fn forget_old(&mut self) {
+    pub fn expire_verifications(&mut self) {
         self.verifications.retain(|_, verification| !std::mem::replace(&mut verification.is_old, true));
     }
 

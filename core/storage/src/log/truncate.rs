@@ -6,7 +6,7 @@ use super::{
     aborted::AbortedTxn,
     partition_log::Log,
     producer_state::{ProducerStates, snapshot_path, snapshots},
-    scan::{SHORT, Scan},
+    scan::{SMALL_WINDOW, Scan},
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult};
@@ -31,13 +31,13 @@ impl Log {
         let segment = self.active_mut();
         if let Some(position) = segment.position_of(disk, offset)? {
             let mut scan = Scan::new(segment.file, position, segment.size, 0);
-            let at = scan.header(disk).map_err(|error| error.broken("segment"))?;
+            let at = scan.header(disk).map_err(|error| error.into_disk_error("segment"))?;
             let first = at.map_or(offset, |(_, header)| header.base_offset);
             segment.truncate(disk, position, first.min(offset))?;
             segment.next_offset = first.min(offset);
         } else {
             // The whole segment precedes the truncation point and becomes active again.
-            segment.load(disk).map_err(|error| error.broken("segment"))?;
+            segment.load(disk).map_err(|error| error.into_disk_error("segment"))?;
             // Compaction may have removed its last records.
             segment.next_offset = offset;
         }
@@ -107,8 +107,8 @@ impl Log {
         let mut aborted = Vec::new();
         let segment = &self.segments[at];
         if let Some(position) = segment.position_of(disk, from)? {
-            let mut scan = Scan::new(segment.file, position, segment.size, SHORT);
-            while let Some((position, header)) = scan.header(disk).map_err(|error| error.broken(&self.dir))? {
+            let mut scan = Scan::new(segment.file, position, segment.size, SMALL_WINDOW);
+            while let Some((position, header)) = scan.header(disk).map_err(|error| error.into_disk_error(&self.dir))? {
                 let mut records = Bytes::new();
                 if ProducerStates::wants_body(&header) {
                     let (from, len) = (position + HEADER_LEN as u64, header.total_len() - HEADER_LEN);

@@ -120,9 +120,9 @@ pub fn validate(bytes: &Bytes, rules: &RecordRules) -> Result<ValidBatch, Append
     let target = rules.compression.unwrap_or(Compression { codec: source, level: -1 });
     let batch = Unchecked { header, records: bytes.slice(HEADER_LEN..), source, rules };
     let valid = match (source, target.codec) {
-        (Codec::None, Codec::None) => batch.keep_plain()?,
-        (source, target) if source == target => batch.keep_packed()?,
-        _ => batch.pack_anew(target)?,
+        (Codec::None, Codec::None) => batch.validate_uncompressed()?,
+        (source, target) if source == target => batch.validate_compressed()?,
+        _ => batch.recompress(target)?,
     };
     let size = valid.header.total_len();
     if size > rules.max_message_bytes as usize {
@@ -182,8 +182,8 @@ struct Unchecked<'a> {
 impl Unchecked<'_> {
     /// Validates an uncompressed batch in place (`assignOffsetsNonCompressed`). The records' offset deltas are not
     /// checked.
-    fn keep_plain(self) -> Result<ValidBatch, AppendError> {
-        let mut seen = Seen::new(&self);
+    fn validate_uncompressed(self) -> Result<ValidBatch, AppendError> {
+        let mut seen = RecordValidator::new(&self);
         let mut rest = &self.records[..];
         for index in 0..self.header.record_count {
             let record = BorrowedRecord::parse(rest)?;
@@ -193,12 +193,12 @@ impl Unchecked<'_> {
         if !rest.is_empty() {
             return Err(BatchError::Record("bytes behind the last record").into());
         }
-        self.keep(seen)
+        self.finish_in_place(seen)
     }
 
     /// Validates a compressed batch in place (`validateMessagesAndAssignOffsetsCompressed`).
-    fn keep_packed(self) -> Result<ValidBatch, AppendError> {
-        let mut seen = Seen::new(&self);
+    fn validate_compressed(self) -> Result<ValidBatch, AppendError> {
+        let mut seen = RecordValidator::new(&self);
         let mut dense = true;
         let mut stream = RecordStream::new(self.source, &self.records, DEFAULT_DECOMPRESSED_LIMIT)?;
         for index in 0..self.header.record_count {
@@ -213,10 +213,10 @@ impl Unchecked<'_> {
         let sparse =
             AppendError::Unreadable(BatchError::Invalid("offset deltas of packed records are not 0, 1, 2, ..."));
         seen.check_records()?;
-        if dense { self.keep(seen) } else { Err(sparse) }
+        if dense { self.finish_in_place(seen) } else { Err(sparse) }
     }
 
-    fn keep(self, seen: Seen<'_>) -> Result<ValidBatch, AppendError> {
+    fn finish_in_place(self, seen: RecordValidator<'_>) -> Result<ValidBatch, AppendError> {
         let mut header = self.header;
         let max_timestamp = seen.finish()?;
         header.set_max_timestamp(self.rules.log_append_time, max_timestamp, &self.records);
@@ -224,9 +224,9 @@ impl Unchecked<'_> {
     }
 
     /// Decodes the records in full and rebuilds the batch with the topic's codec (`buildRecordsAndAssignOffsets`).
-    fn pack_anew(self, target: Compression) -> Result<ValidBatch, AppendError> {
+    fn recompress(self, target: Compression) -> Result<ValidBatch, AppendError> {
         let header = &self.header;
-        let mut seen = Seen::new(&self);
+        let mut seen = RecordValidator::new(&self);
         let mut builder = BatchBuilder::new().codec(target.codec).producer(
             header.producer_id,
             header.producer_epoch,
@@ -277,14 +277,14 @@ impl Unchecked<'_> {
         if header.producer_id != NO_PRODUCER_ID && unsound {
             return unreadable("a producer id without epoch or sequence");
         }
-        let (mut header, records) = builder.pack(|records| target.compress(records));
+        let (mut header, records) = builder.compress_with(|records| target.compress(records));
         header.set_max_timestamp(self.rules.log_append_time, max_timestamp, &records);
         Ok(ValidBatch { header, records, origin: Origin::Client })
     }
 }
 
 /// Accumulates the maximum timestamp and the errors of the records validated so far.
-struct Seen<'a> {
+struct RecordValidator<'a> {
     rules: &'a RecordRules,
     base_timestamp: i64,
     /// The batch's timestamp, if the client marked it as `LogAppendTime`.
@@ -293,7 +293,7 @@ struct Seen<'a> {
     wrong: BadRecords,
 }
 
-impl<'a> Seen<'a> {
+impl<'a> RecordValidator<'a> {
     fn new(batch: &Unchecked<'a>) -> Self {
         let header = &batch.header;
         Self {
@@ -313,7 +313,7 @@ impl<'a> Seen<'a> {
     fn record(&mut self, index: i32, timestamp_delta: i64, has_key: bool) -> bool {
         let timestamp = self.timestamp(timestamp_delta);
         self.max_timestamp = self.max_timestamp.max(timestamp);
-        let Some((untimely, why)) = self.fault(timestamp, has_key) else { return true };
+        let Some((untimely, why)) = self.record_error(timestamp, has_key) else { return true };
         self.wrong.untimely |= untimely;
         if self.wrong.records.len() < RECORD_ERRORS_MAX {
             self.wrong.records.push((index, why));
@@ -321,7 +321,7 @@ impl<'a> Seen<'a> {
         false
     }
 
-    fn fault(&self, timestamp: i64, has_key: bool) -> Option<(bool, String)> {
+    fn record_error(&self, timestamp: i64, has_key: bool) -> Option<(bool, String)> {
         let rules = self.rules;
         if rules.keys_required && !has_key {
             return Some((false, "a compacted topic takes no record without a key".to_owned()));

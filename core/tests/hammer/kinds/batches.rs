@@ -5,7 +5,7 @@ use bytes::Bytes;
 use fastrand::Rng;
 use lab_core::{
     id::NodeId,
-    sim::Answer,
+    sim::ExternalResponse,
     wire::{
         annotate,
         batch::{self, BatchBuilder, Codec},
@@ -15,7 +15,7 @@ use lab_core::{
     },
 };
 
-use super::{BLOCK, mutate::mutate, requests, within};
+use super::{BLOCK, assert_memory_bounded, mutate::mutate, requests};
 
 const HEADER_LEN: usize = 61;
 /// The decompression limit in these tests.
@@ -29,13 +29,13 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
         for _ in 0..BLOCK {
             let bytes = hostile(&mut rng);
             // A zstd frame declares the size of its tables and window, up to the decoder's own limit.
-            within(bytes.len(), 16 * LIMIT, 64, "reading a batch", || read(&bytes));
-            within(bytes.len(), 16 * LIMIT, 128, "annotating a batch", || {
+            assert_memory_bounded(bytes.len(), 16 * LIMIT, 64, "reading a batch", || read(&bytes));
+            assert_memory_bounded(bytes.len(), 16 * LIMIT, 128, "annotating a batch", || {
                 drop(annotate::annotate_batches(&bytes, true));
             });
             let produce = produce(bytes.clone());
-            within(bytes.len(), 64 << 20, 256, "producing a batch", || {
-                assert_ne!(world.ask(NodeId(1), produce, 20), Answer::Refused, "the broker has ended");
+            assert_memory_bounded(bytes.len(), 64 << 20, 256, "producing a batch", || {
+                assert_ne!(world.request(NodeId(1), produce, 20), ExternalResponse::Refused, "the broker has ended");
             });
         }
     })

@@ -13,7 +13,7 @@ use lab_core::{
     sim::{Scenario, World},
 };
 
-use super::{BLOCK, lone::Lone, mutate::mutate, within};
+use super::{BLOCK, assert_memory_bounded, lone::IsolatedMachine, mutate::mutate};
 
 /// One node's files, and the program that starts on them.
 struct Node {
@@ -22,7 +22,7 @@ struct Node {
 }
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
-    let (nodes, recordings) = ran();
+    let (nodes, recordings) = run_cluster();
     Box::new(move |seed| {
         let mut rng = Rng::with_seed(seed);
         for _ in 0..BLOCK {
@@ -35,7 +35,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
 }
 
 /// Runs a cluster with a producer and a group for a few seconds, and returns its nodes and recordings.
-fn ran() -> (Vec<Node>, Vec<Bytes>) {
+fn run_cluster() -> (Vec<Node>, Vec<Bytes>) {
     let mut scenario = Scenario::parse("one-broker").expect("a scenario");
     scenario.node_config.offsets_topic_num_partitions = 1;
     let mut world = World::recorded(scenario, 1);
@@ -69,13 +69,13 @@ fn file(rng: &mut Rng, nodes: &[Node]) {
     let size: usize = files.iter().map(|(_, bytes)| bytes.len()).sum();
     let disk = MemDisk::with_files(files);
     match rng.u8(..4) {
-        0 => within(size, 16 << 20, 64, "a start", || start(node, disk)),
-        _ => within(size, 16 << 20, 64, "opening logs", || open_logs(rng, disk)),
+        0 => assert_memory_bounded(size, 16 << 20, 64, "a start", || start(node, disk)),
+        _ => assert_memory_bounded(size, 16 << 20, 64, "opening logs", || open_logs(rng, disk)),
     }
 }
 
 fn start(node: &Node, disk: MemDisk) {
-    let Ok(mut lone) = Lone::start(node.program.clone(), disk) else { return };
+    let Ok(mut lone) = IsolatedMachine::start(node.program.clone(), disk) else { return };
     (0..4).for_each(|_| lone.wake());
 }
 
@@ -111,7 +111,7 @@ fn recording(rng: &mut Rng, recordings: &[Bytes]) {
     // Use only a prefix, because a full recording takes long to replay.
     let mut bytes = whole[..whole.len().min(rng.usize(1_000..8_000))].to_vec();
     mutate(rng, &mut bytes);
-    within(bytes.len(), 64 << 20, 64, "a recording", || {
+    assert_memory_bounded(bytes.len(), 64 << 20, 64, "a recording", || {
         if let Ok(recording) = Recording::open(bytes) {
             let _ = recording.replay();
         }

@@ -10,7 +10,7 @@ use lab_core::{
     seam::{Ctx, Input, Machine, Now, Outbox, Output, Part, Time},
 };
 
-pub struct Lone {
+pub struct IsolatedMachine {
     process: Process,
     disk: MemDisk,
     out: Outbox,
@@ -19,7 +19,7 @@ pub struct Lone {
     pub asked: Vec<(ConnId, Bytes)>,
 }
 
-impl Lone {
+impl IsolatedMachine {
     pub fn start(program: Program, mut disk: MemDisk) -> Result<Self, StartError> {
         let mut out = Outbox::new(program.node(), 0, false);
         let now = Now { mono: Time::from_ms(1), wall_ms: 1_700_000_000_000 };

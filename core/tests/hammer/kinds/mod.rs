@@ -33,7 +33,7 @@ pub fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
 }
 
 /// Asserts that `work` uses at most `base + per_byte * bytes` bytes of memory.
-fn within(bytes: usize, base: usize, per_byte: usize, what: &str, work: impl FnOnce()) {
+fn assert_memory_bounded(bytes: usize, base: usize, per_byte: usize, what: &str, work: impl FnOnce()) {
     let taken = memory::peak(work);
     assert!(taken <= base + per_byte * bytes, "{what}: {taken} bytes of memory for {bytes}");
 }

@@ -8,11 +8,11 @@ use fastrand::Rng;
 use lab_core::{
     id::{NodeId, Uuid},
     seam::{Listener, Time},
-    sim::{Answer, Scenario, World},
+    sim::{ExternalResponse, Scenario, World},
     wire::{annotate, api::ApiKey, frame, header::RequestHeader, message::Message},
 };
 
-use super::{BLOCK, mutate::mutate, random, within};
+use super::{BLOCK, assert_memory_bounded, mutate::mutate, random};
 
 /// The memory that a request may use beyond its own size. It covers the response, the largest of which lists all
 /// configurations.
@@ -32,16 +32,16 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
         for _ in 0..BLOCK {
             let (node, apis) = &nodes[rng.usize(..nodes.len())];
             let bytes = request(&mut rng, apis, &palette);
-            within(bytes.len(), 4096, 128, "annotating", || {
-                drop(annotate::annotate(&bytes, annotate::What::Request));
+            assert_memory_bounded(bytes.len(), 4096, 128, "annotating", || {
+                drop(annotate::annotate(&bytes, annotate::FrameKind::Request));
             });
             let len = bytes.len();
             let what = format!("request {:?}", bytes.get(..4));
             let creates = matches!(&bytes[..], [0, 19 | 37, ..]);
-            within(len, if creates { CREATING } else { BASE }, PER_BYTE, &what, || {
+            assert_memory_bounded(len, if creates { CREATING } else { BASE }, PER_BYTE, &what, || {
                 let _ = frame::parse_request(&bytes);
-                let answer = world.ask(*node, bytes, 20);
-                assert_ne!(answer, Answer::Refused, "node {node} has ended");
+                let answer = world.request(*node, bytes, 20);
+                assert_ne!(answer, ExternalResponse::Refused, "node {node} has ended");
             });
         }
     })

@@ -16,7 +16,9 @@ use lab_core::{
     wire::{annotate, api::ApiKey, frame, message::Message, schema::Schema},
 };
 
-use super::{BLOCK, lone::Lone, messages::for_each_message, mutate::mutate, random, requests, within};
+use super::{
+    BLOCK, assert_memory_bounded, lone::IsolatedMachine, messages::for_each_message, mutate::mutate, random, requests,
+};
 
 type Decode = fn(i16, &Bytes);
 
@@ -30,7 +32,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     Box::new(move |seed| {
         let mut rng = Rng::with_seed(seed);
         let (program, disk, command) = &starts[rng.usize(..starts.len())];
-        let mut lone = Lone::start(program.clone(), disk.clone()).expect("a formatted disk");
+        let mut lone = IsolatedMachine::start(program.clone(), disk.clone()).expect("a formatted disk");
         lone.input(Input::Wake);
         command.iter().for_each(|command| lone.input(Input::Command(command.clone())));
         for _ in 0..BLOCK {
@@ -39,17 +41,17 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
                 let version = rng.i16(schema.versions.from..=schema.versions.to);
                 let bytes = body(&mut rng, schema, version, &palette);
                 let decode = decoders.iter().find(|(name, _)| *name == schema.name).expect("every message is listed").1;
-                within(bytes.len(), 256, 64, schema.name, || decode(version, &bytes));
-                let what = annotate::What::Response { api_key: key, api_version: version };
-                within(bytes.len(), 4096, 128, "annotating", || drop(annotate::annotate(&bytes, what)));
+                assert_memory_bounded(bytes.len(), 256, 64, schema.name, || decode(version, &bytes));
+                let what = annotate::FrameKind::Response { api_key: key, api_version: version };
+                assert_memory_bounded(bytes.len(), 4096, 128, "annotating", || drop(annotate::annotate(&bytes, what)));
             }
-            answer(&mut rng, &mut lone, &palette);
+            respond(&mut rng, &mut lone, &palette);
         }
     })
 }
 
 /// Responds to one of the machine's requests, or advances time if there is none.
-fn answer(rng: &mut Rng, lone: &mut Lone, palette: &random::Palette) {
+fn respond(rng: &mut Rng, lone: &mut IsolatedMachine, palette: &random::Palette) {
     if lone.asked.is_empty() {
         return lone.wake();
     }
@@ -60,7 +62,7 @@ fn answer(rng: &mut Rng, lone: &mut Lone, palette: &random::Palette) {
     frame.extend(vec![0; head.api_key.response_header_version(head.api_version) as usize]);
     frame.extend(body(rng, schema, head.api_version, palette));
     let bytes = Bytes::from(frame);
-    within(bytes.len(), BASE, 256, schema.name, || match rng.u8(..20) {
+    assert_memory_bounded(bytes.len(), BASE, 256, schema.name, || match rng.u8(..20) {
         0 => lone.input(Input::Closed { conn }),
         _ => lone.input(Input::Frame { conn, bytes, cause: None }),
     });

@@ -8,7 +8,7 @@ use lab_core::{
     wire::metadata_records,
 };
 
-use super::{BLOCK, mutate::mutate, random, requests, within};
+use super::{BLOCK, assert_memory_bounded, mutate::mutate, random, requests};
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
     let palette = requests::palette();
@@ -22,7 +22,7 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
                 mutate(&mut rng, &mut file);
             }
             let file = Bytes::from(file);
-            within(file.len(), 64 << 10, 256, "a snapshot", || load(&file));
+            assert_memory_bounded(file.len(), 64 << 10, 256, "a snapshot", || load(&file));
         }
     })
 }

@@ -90,7 +90,7 @@ pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
                 program.close(Stream::Stdout);
             }
             status = signals.next() => program.interrupt(status).await,
-            () = program.tool.stirred() => {}
+            () = program.tool.wait_for_activity() => {}
             _ = ticks.tick() => program.check_time(),
         }
     }
@@ -181,7 +181,7 @@ impl Program {
                 self.tool.with(|tool, _| tool.abandon());
             }
         }
-        let Some(cause) = self.tool.read(|tool, _, _| tool.trouble()) else {
+        let Some(cause) = self.tool.read(|tool, _, _| tool.retry_cause()) else {
             self.trouble = None;
             return;
         };

@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
 use lab_core::{
-    live::{Ask, ServerMessage, SessionInfo, from_hex},
+    live::{LiveRequest, ServerMessage, SessionInfo, from_hex},
     seam::Time,
     trace::EventKind,
     view::FrameView,
@@ -13,7 +13,7 @@ use wasm_bindgen::{JsCast, JsValue, closure::Closure};
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{MessageEvent, WebSocket};
 
-use super::{FLYING_MOST, KEPT_EVENTS, LiveState, SHOWN_MS, Shared};
+use super::{LiveState, MAX_EVENTS, MAX_IN_FLIGHT, SHOWN_MS, Shared};
 
 /// Fetches the session token and opens the socket with it.
 pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> Result<(), String> {
@@ -44,7 +44,7 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
         Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
             let text = event.data().as_string().unwrap_or_default();
             match serde_json::from_str(&text) {
-                Ok(message) => take(&mut shared.borrow_mut(), message),
+                Ok(message) => handle_message(&mut shared.borrow_mut(), message),
                 Err(error) => {
                     let trouble = format!("The server sent a message that this page cannot parse: {error}");
                     shared.borrow_mut().state.trouble = Some(trouble);
@@ -71,13 +71,13 @@ fn listen(socket: &WebSocket, shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>
     on_close.forget();
 }
 
-fn take(shared: &mut Shared, message: ServerMessage) {
+fn handle_message(shared: &mut Shared, message: ServerMessage) {
     match message {
         ServerMessage::Hello { bootstrap, cannot, .. } => {
             shared.state = LiveState { connected: true, bootstrap, trouble: None };
             shared.cannot = cannot.into_iter().map(|c| (c.what, c.why)).collect();
             if let Some(lesson) = shared.lesson.clone() {
-                match shared.send(Ask::Lesson { lesson }) {
+                match shared.send(LiveRequest::Lesson { lesson }) {
                     Ok(id) => shared.lesson_asked = Some(id),
                     Err(why) => shared.lesson_begun = Some(Err(why)),
                 }
@@ -98,14 +98,14 @@ fn take(shared: &mut Shared, message: ServerMessage) {
                     let sent_at = event.at.max(Time(now.0.saturating_sub(SHOWN_MS * 250)));
                     let mut facts = (**facts).clone();
                     facts.arrives_at = sent_at.plus_ms(SHOWN_MS);
-                    if shared.flying.len() == FLYING_MOST {
+                    if shared.flying.len() == MAX_IN_FLIGHT {
                         shared.flying.pop_front();
                     }
                     shared.flying.push_back(FrameView { event: event.id, sent_at, facts });
                 }
             }
             shared.events.extend(events);
-            let surplus = shared.events.len().saturating_sub(KEPT_EVENTS);
+            let surplus = shared.events.len().saturating_sub(MAX_EVENTS);
             shared.events.drain(..surplus);
             shared.forgotten += surplus;
         }

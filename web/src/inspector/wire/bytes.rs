@@ -7,7 +7,7 @@ use ::bytes::Bytes;
 use lab_core::{
     trace::FrameFacts,
     wire::{
-        annotate::{Note, What, annotate},
+        annotate::{FrameKind, Note, annotate},
         api::ApiKey,
     },
 };
@@ -17,8 +17,8 @@ use yew::prelude::*;
 use super::meaning;
 
 /// The maximum number of bytes shown. The remainder is only counted.
-const SHOWN: usize = 4096;
-const MOST_FIELDS: usize = 400;
+const MAX_BYTES: usize = 4096;
+const MAX_FIELDS: usize = 400;
 
 #[derive(Properties, PartialEq)]
 pub struct BytesProps {
@@ -35,8 +35,10 @@ pub struct BytesProps {
 pub fn BytesOf(props: &BytesProps) -> Html {
     let notes = use_memo(props.bytes.clone(), |bytes| {
         let what = match ApiKey::from_code(props.facts.api_key) {
-            Some(api_key) if props.facts.response => What::Response { api_key, api_version: props.facts.api_version },
-            _ => What::Request,
+            Some(api_key) if props.facts.response => {
+                FrameKind::Response { api_key, api_version: props.facts.api_version }
+            }
+            _ => FrameKind::Request,
         };
         annotate(bytes, what)
     });
@@ -64,7 +66,7 @@ pub fn BytesOf(props: &BytesProps) -> Html {
     html! {
         <>
             <Hex bytes={props.bytes.clone()} notes={notes.clone()} {lit} choose={choose.clone()} {go} row={props.row} />
-            if props.roomy { { sentence(&notes, lit) } }
+            if props.roomy { { field_description(&notes, lit) } }
             <Fields {notes} {lit} {choose} {id} roomy={props.roomy} />
         </>
     }
@@ -76,7 +78,7 @@ fn id_of(facts: &FrameFacts) -> AttrValue {
 }
 
 /// Renders the description of the highlighted field.
-fn sentence(notes: &[Note], lit: Option<usize>) -> Html {
+fn field_description(notes: &[Note], lit: Option<usize>) -> Html {
     let Some(note) = lit.and_then(|lit| notes.get(lit)) else { return Html::default() };
     let length = note.range.len();
     let bytes = if length == 1 { "1 byte".into() } else { format!("{length} bytes") };
@@ -102,7 +104,7 @@ fn Hex(props: &HexProps) -> Html {
     let lit = props.lit.and_then(|lit| props.notes.get(lit)).map_or(0..0, |note| note.range.clone());
     let owner = |at: usize| props.notes.partition_point(|note| note.range.end <= at);
     let on = |at: usize| lit.contains(&at).then_some("on");
-    let rows = props.bytes.chunks(props.row).take(SHOWN / props.row).enumerate().map(|(row, chunk)| {
+    let rows = props.bytes.chunks(props.row).take(MAX_BYTES / props.row).enumerate().map(|(row, chunk)| {
         let base = row * props.row;
         let cells = chunk.iter().enumerate().map(|(i, byte)| {
             let at = base + i;
@@ -125,7 +127,7 @@ fn Hex(props: &HexProps) -> Html {
             </>
         }
     });
-    let more = props.bytes.len().saturating_sub(SHOWN);
+    let more = props.bytes.len().saturating_sub(MAX_BYTES);
     html! {
         <>
             <div class="hexview" role="img" aria-label={format!("{} bytes, decoded in the fields below", props.bytes.len())}>{ for rows }</div>
@@ -146,7 +148,7 @@ struct FieldsProps {
 #[component]
 fn Fields(props: &FieldsProps) -> Html {
     let mut heading = "";
-    let fields = props.notes.iter().enumerate().take(MOST_FIELDS).map(|(i, note)| {
+    let fields = props.notes.iter().enumerate().take(MAX_FIELDS).map(|(i, note)| {
         let choose = props.choose.reform(move |_: MouseEvent| i);
         let focus = props.choose.reform(move |_: FocusEvent| i);
         let parent = meaning::parent(&note.path);

@@ -23,7 +23,7 @@ use crate::{
     lab::{Lab, Snapshot},
     pace,
     stage::chip::Chip,
-    ui::Choose,
+    ui::UiAction,
 };
 use bytes::BytesOf;
 pub use room::Room;
@@ -42,7 +42,7 @@ pub struct WireProps {
 #[component]
 pub fn Wire(props: &WireProps) -> Html {
     let lab = use_lab();
-    let widen = use_click(|| Choose::Wide(true));
+    let widen = use_click(|| UiAction::Wide(true));
     let frames = listed(&lab, &props.snapshot);
     let chosen = props.frame.or(frames.last().map(|(id, ..)| *id));
     let Some(chosen) = chosen else {
@@ -113,7 +113,7 @@ struct RowProps {
 fn Row(props: &RowProps) -> Html {
     let choose = use_choose();
     let (id, facts) = (props.id, &props.facts);
-    let onclick = Callback::from(move |_| choose.dispatch(Choose::Frame(id)));
+    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Frame(id)));
     html! {
         <button {onclick} aria-current={props.current.then_some("true")} tabindex={if props.current { "0" } else { "-1" }}>
             <svg width="40" height="18" aria-hidden="true"><Chip api_key={facts.api_key} response={facts.response} records={facts.records} x=18.0 y=9.0 /></svg>
@@ -146,6 +146,6 @@ struct OtherProps {
 fn Other(props: &OtherProps) -> Html {
     let choose = use_choose();
     let id = props.id;
-    let onclick = Callback::from(move |_| choose.dispatch(Choose::Frame(id)));
+    let onclick = Callback::from(move |_| choose.dispatch(UiAction::Frame(id)));
     html! { <button class="btn low" {onclick}>{ if props.response { "Show its request" } else { "Show its response" } }</button> }
 }

@@ -18,7 +18,7 @@ use crate::{
     inspector::Tabs,
     lab::{Lab, Snapshot},
     stage::chip::Chip,
-    ui::{Choose, Ui},
+    ui::{Ui, UiAction},
 };
 
 /// Bytes per row.
@@ -33,7 +33,7 @@ pub struct RoomProps {
 #[component]
 pub fn Room(props: &RoomProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
-    let back = use_click(|| Choose::Wide(false));
+    let back = use_click(|| UiAction::Wide(false));
     let snapshot = &props.snapshot;
     let frames = listed(&lab, snapshot);
     // Default to the newest complete pair.
@@ -51,7 +51,7 @@ pub fn Room(props: &RoomProps) -> Html {
         let choose = choose.clone();
         let onclick = Callback::from(move |_| {
             if let Some(id) = to {
-                choose.dispatch(Choose::Frame(id));
+                choose.dispatch(UiAction::Frame(id));
             }
         });
         let (label, icon) = if by < 0 { ("Earlier message", "up") } else { ("Later message", "down") };

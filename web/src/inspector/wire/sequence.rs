@@ -11,8 +11,8 @@ use crate::{pace, stage::chip::Chip};
 const WIDTH: f64 = 1080.0;
 const LEFT: f64 = 150.0;
 const RIGHT: f64 = 930.0;
-const ASKER: f64 = 30.0;
-const ASKED: f64 = 72.0;
+const CLIENT_Y: f64 = 30.0;
+const SERVER_Y: f64 = 72.0;
 
 #[derive(Properties, PartialEq)]
 pub struct SequenceProps {
@@ -31,21 +31,21 @@ pub fn Sequence(props: &SequenceProps) -> Html {
         if any.facts.response { (any.facts.to, any.facts.from) } else { (any.facts.from, any.facts.to) };
     let x = |step: f64| LEFT + (RIGHT - LEFT) * step / 3.0;
     let waited = question.as_ref().zip(answer.as_ref()).map(|(q, a)| a.sent_at.ms_since(q.facts.arrives_at));
-    let words = words(&props.pair);
+    let words = description(&props.pair);
     html! {
         <svg class="sequence" viewBox={format!("0 0 {WIDTH} 92")} role="img" aria-label={words}>
-            <text class="t b" x="16" y={(ASKER + 4.0).to_string()}>{ props.view.name(asker) }</text>
-            <text class="t b" x="16" y={(ASKED + 4.0).to_string()}>{ props.view.name(asked) }</text>
-            <path class="thin2" d={format!("M{} {ASKER}H{}M{} {ASKED}H{}", LEFT - 20.0, WIDTH - 16.0, LEFT - 20.0, WIDTH - 16.0)} />
-            if let Some(q) = question { { flight(q, props.now, (x(0.0), ASKER), (x(1.0), ASKED)) } }
+            <text class="t b" x="16" y={(CLIENT_Y + 4.0).to_string()}>{ props.view.name(asker) }</text>
+            <text class="t b" x="16" y={(SERVER_Y + 4.0).to_string()}>{ props.view.name(asked) }</text>
+            <path class="thin2" d={format!("M{} {CLIENT_Y}H{}M{} {SERVER_Y}H{}", LEFT - 20.0, WIDTH - 16.0, LEFT - 20.0, WIDTH - 16.0)} />
+            if let Some(q) = question { { flight(q, props.now, (x(0.0), CLIENT_Y), (x(1.0), SERVER_Y)) } }
             if let (Some(_), Some(ms)) = (question, waited) {
-                <rect x={x(1.0).to_string()} y={(ASKED - 8.0).to_string()} width={(x(2.0) - x(1.0)).to_string()} height="16" rx="3" fill="var(--panel)" stroke="var(--rule-2)" />
-                <text class="t to-mid" x={((x(1.0) + x(2.0)) / 2.0).to_string()} y={(ASKED + 4.0).to_string()}>
+                <rect x={x(1.0).to_string()} y={(SERVER_Y - 8.0).to_string()} width={(x(2.0) - x(1.0)).to_string()} height="16" rx="3" fill="var(--panel)" stroke="var(--rule-2)" />
+                <text class="t to-mid" x={((x(1.0) + x(2.0)) / 2.0).to_string()} y={(SERVER_Y + 4.0).to_string()}>
                     { if ms > 0 { format!("held for {ms} ms") } else { "immediate response".to_string() } }</text>
             }
-            if let Some(a) = answer { { flight(a, props.now, (x(2.0), ASKED), (x(3.0), ASKER)) } }
+            if let Some(a) = answer { { flight(a, props.now, (x(2.0), SERVER_Y), (x(3.0), CLIENT_Y)) } }
             if question.is_some() && answer.is_none() {
-                <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(ASKED - 7.0).to_string()}>{ "no response yet" }</text>
+                <text class="t d" x={(x(1.0) + 14.0).to_string()} y={(SERVER_Y - 7.0).to_string()}>{ "no response yet" }</text>
             }
         </svg>
     }
@@ -61,7 +61,7 @@ fn flight(half: &Half, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
     let (chip_x, chip_y) = at(if share >= 1.0 { 0.5 } else { share });
     let hot = half.facts.response;
     let up = to.1 < from.1;
-    let label_y = |y: f64| if y == ASKER { y - 8.0 } else { y + 18.0 };
+    let label_y = |y: f64| if y == CLIENT_Y { y - 8.0 } else { y + 18.0 };
     html! {
         <>
             <path class="lane" stroke-dasharray="3 3" d={format!("M{} {}L{} {}", from.0, from.1, to.0, to.1)} />
@@ -75,7 +75,7 @@ fn flight(half: &Half, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
     }
 }
 
-fn words(pair: &Pair) -> String {
+fn description(pair: &Pair) -> String {
     let say = |half: &Half, what: &str| {
         format!("{what} sent {}, arrives {}", pace::seconds(half.sent_at), pace::seconds(half.facts.arrives_at))
     };

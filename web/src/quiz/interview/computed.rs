@@ -15,7 +15,7 @@ use crate::{
     quiz::QuestionForm,
     scene::{SceneView, Subject},
     shell::HealthLine,
-    ui::Choose,
+    ui::UiAction,
 };
 
 #[component]
@@ -36,7 +36,7 @@ pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
 
 #[component]
 pub(super) fn Cluster(InterviewPageProps { snapshot, ui }: &InterviewPageProps) -> Html {
-    let (lab, section, close) = (use_lab(), use_node_ref(), use_click(|| Choose::Inspect(false)));
+    let (lab, section, close) = (use_lab(), use_node_ref(), use_click(|| UiAction::Inspect(false)));
     let place = snapshot.interview.as_ref().map(|interview| &interview.place);
     let is_showing = matches!(place, Some(Place::Asking { showing: true, .. }));
     use_effect_with((is_showing, section.clone()), |(is_showing, section)| {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use lab_lessons::{
     LIST,
-    interview::{LEVELS, MINUTES, Wish, modules, question_count},
+    interview::{InterviewOptions, LEVELS, MINUTES, modules, question_count},
 };
 use yew::prelude::*;
 
@@ -19,7 +19,12 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     let (lab, heading, memory) = (use_lab(), use_heading(), use_memory());
     let wish = use_state(|| {
         let level = LEVELS.iter().find(|(letter, _)| *letter == interview.sitting.level).unwrap_or(&LEVELS[0]).0;
-        Wish { level: level.into(), modules: all_modules(), minutes: MINUTES[1], ..Wish::default() }
+        InterviewOptions {
+            level: level.into(),
+            modules: all_modules(),
+            minutes: MINUTES[1],
+            ..InterviewOptions::default()
+        }
     });
     let (has_clock, is_starting) = (use_state(|| false), use_state(|| false));
     let onsubmit = {
@@ -38,7 +43,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             name,
             None,
             wish.level == letter,
-            set(&wish, Wish { level: letter.into(), ..(*wish).clone() }),
+            set(&wish, InterviewOptions { level: letter.into(), ..(*wish).clone() }),
         )
     };
     let length = |minutes: usize| {
@@ -49,7 +54,7 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
             &name,
             Some(detail),
             wish.minutes == minutes,
-            set(&wish, Wish { minutes, ..(*wish).clone() }),
+            set(&wish, InterviewOptions { minutes, ..(*wish).clone() }),
         )
     };
     let toggle_clock = set(&has_clock, !*has_clock);
@@ -83,8 +88,8 @@ pub(super) fn Setup(ViewProps { interview }: &ViewProps) -> Html {
     }
 }
 
-fn topics(wish: &UseStateHandle<Wish>, memory: &Memory) -> Html {
-    let with = |modules: BTreeSet<String>| Wish { modules, ..(**wish).clone() };
+fn topics(wish: &UseStateHandle<InterviewOptions>, memory: &Memory) -> Html {
+    let with = |modules: BTreeSet<String>| InterviewOptions { modules, ..(**wish).clone() };
     let started = LIST.iter().filter(|lesson| memory.lessons.contains_key(lesson.name));
     let started: BTreeSet<String> = started.map(|lesson| lesson.module.into()).collect();
     let topic = |module: &'static str| {

@@ -5,7 +5,7 @@ mod members;
 mod phases;
 
 use lab_core::{
-    goal::Mishap,
+    goal::ProcessingAnomaly,
     id::{NodeId, TopicPartition},
     trace::EventKind,
     view::{GroupView, PoolView, ProcessState, ReplicaView},
@@ -53,7 +53,8 @@ impl Progress<'_> {
 
     /// A record is grey once it has been read and, if that takes time, processed.
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
-        let is_its = |it: &&Mishap| it.offset == offset && it.partition == self.log.name && it.group == self.group;
+        let is_its =
+            |it: &&ProcessingAnomaly| it.offset == offset && it.partition == self.log.name && it.group == self.group;
         let tag = cx.mishaps.iter().find(is_its).map(|it| if it.is_done_again { "twice" } else { "lost" });
         let task =
             |pool: &PoolView| pool.unfinished.iter().position(|(name, it)| *name == self.log.name && *it == offset);

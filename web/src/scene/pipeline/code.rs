@@ -4,38 +4,38 @@ use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
 /// A line of code, and the phase in which it is the current line.
-type Line = (&'static str, Option<At>);
+type Line = (&'static str, Option<CodePosition>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum At {
+enum CodePosition {
     Init,
     Send,
     Phase(ApplicationPhase),
 }
 
 const TRANSACTIONAL: &[Line] = &[
-    ("producer.initTransactions();", Some(At::Init)),
+    ("producer.initTransactions();", Some(CodePosition::Init)),
     ("while (true) {", None),
-    ("  var orders = consumer.poll(timeout);", Some(At::Phase(ApplicationPhase::Polling))),
+    ("  var orders = consumer.poll(timeout);", Some(CodePosition::Phase(ApplicationPhase::Polling))),
     ("  producer.beginTransaction();", None),
     ("  for (var order : orders) {", None),
-    ("    gateway.charge(order);", Some(At::Phase(ApplicationPhase::Processing))),
-    ("    producer.send(payment(order));", Some(At::Send)),
+    ("    gateway.charge(order);", Some(CodePosition::Phase(ApplicationPhase::Processing))),
+    ("    producer.send(payment(order));", Some(CodePosition::Send)),
     ("  }", None),
-    ("  producer.sendOffsetsToTransaction(…);", Some(At::Phase(ApplicationPhase::SendingOffsets))),
-    ("  producer.commitTransaction();", Some(At::Phase(ApplicationPhase::CommittingTransaction))),
-    ("} // on error: abortTransaction()", Some(At::Phase(ApplicationPhase::AbortingTransaction))),
+    ("  producer.sendOffsetsToTransaction(…);", Some(CodePosition::Phase(ApplicationPhase::SendingOffsets))),
+    ("  producer.commitTransaction();", Some(CodePosition::Phase(ApplicationPhase::CommittingTransaction))),
+    ("} // on error: abortTransaction()", Some(CodePosition::Phase(ApplicationPhase::AbortingTransaction))),
 ];
 
 const AT_LEAST_ONCE: &[Line] = &[
     ("while (true) {", None),
-    ("  var orders = consumer.poll(timeout);", Some(At::Phase(ApplicationPhase::Polling))),
+    ("  var orders = consumer.poll(timeout);", Some(CodePosition::Phase(ApplicationPhase::Polling))),
     ("  for (var order : orders) {", None),
-    ("    gateway.charge(order);", Some(At::Phase(ApplicationPhase::Processing))),
-    ("    producer.send(payment(order));", Some(At::Send)),
+    ("    gateway.charge(order);", Some(CodePosition::Phase(ApplicationPhase::Processing))),
+    ("    producer.send(payment(order));", Some(CodePosition::Send)),
     ("  }", None),
-    ("  producer.flush();", Some(At::Phase(ApplicationPhase::Flushing))),
-    ("  consumer.commitSync();", Some(At::Phase(ApplicationPhase::CommittingOffsets))),
+    ("  producer.flush();", Some(CodePosition::Phase(ApplicationPhase::Flushing))),
+    ("  consumer.commitSync();", Some(CodePosition::Phase(ApplicationPhase::CommittingOffsets))),
     ("}", None),
 ];
 
@@ -58,9 +58,9 @@ pub(crate) fn java(line: &str) -> Html {
 pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
     let lines = if application.exactly_once { TRANSACTIONAL } else { AT_LEAST_ONCE };
     let at = match application.phase {
-        _ if application.exactly_once && application.producer.producer_id < 0 => At::Init,
-        ApplicationPhase::Processing | ApplicationPhase::SendingOffsets if is_sending => At::Send,
-        phase => At::Phase(phase),
+        _ if application.exactly_once && application.producer.producer_id < 0 => CodePosition::Init,
+        ApplicationPhase::Processing | ApplicationPhase::SendingOffsets if is_sending => CodePosition::Send,
+        phase => CodePosition::Phase(phase),
     };
     let current = lines.iter().position(|(_, line)| *line == Some(at));
     let first = current.unwrap_or_default().saturating_sub(fitting / 2).min(lines.len().saturating_sub(fitting));

@@ -1,6 +1,6 @@
 //! The list of interview questions, and the sheet of one model answer.
 
-use lab_lessons::{LIST, answers::Answer, course, coverage::Asked};
+use lab_lessons::{LIST, answers::Answer, course, coverage::InterviewQuestion};
 use yew::prelude::*;
 
 use super::{
@@ -36,7 +36,7 @@ pub(super) fn AnswerList(props: &AnswerListProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct AnswerPageProps {
-    pub asked: Asked,
+    pub asked: InterviewQuestion,
 }
 
 #[component]

@@ -154,7 +154,7 @@ fn comparison(page: &Page, table: &Comparison) -> Item {
 }
 
 /// An interview question. Its answer is searched too, once the answers have been downloaded.
-fn question(asked: &coverage::Asked, answers: &[Answer]) -> Item {
+fn question(asked: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
     let answer = answers.iter().find(|answer| answer.id == asked.id);
     let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);
     Item::new(Kind::Question, &asked.text.replace('`', ""), "Model answer".into(), answer_address(asked.id))

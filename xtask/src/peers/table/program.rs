@@ -14,11 +14,11 @@ use serde_json::Value;
 use crate::{interrupt, peers::install::Program};
 
 /// Interval at which a wait checks for an interrupt.
-const LOOK: Duration = Duration::from_millis(200);
+const INTERRUPT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum Response {
     Done(Value),
     /// The library does not support the feature, for the given reason.
     Lacks(String),
@@ -56,38 +56,39 @@ impl Running {
             String::from_utf8_lossy(&all).into_owned()
         });
         let mut running = Self { child, input, said, errors: Some(errors), version: String::new() };
-        let first = running.hear(limit).map_err(|why| anyhow!(why))?;
+        let first = running.read_response(limit).map_err(|why| anyhow!(why))?;
         running.version = first["version"].as_str().context("its first line names its version")?.to_owned();
         Ok(running)
     }
 
     /// Sends a command and waits for the response. If `Running::is_alive` is false after an error, the caller must
     /// restart the program.
-    pub fn ask(&mut self, command: &Value, limit: Duration) -> Answer {
+    pub fn request(&mut self, command: &Value, limit: Duration) -> Response {
         if let Err(error) = writeln!(self.input, "{command}").and_then(|()| self.input.flush()) {
-            return Answer::Failed(format!("the program is gone: {error}"));
+            return Response::Failed(format!("the program is gone: {error}"));
         }
-        match self.hear(limit) {
-            Err(why) => Answer::Failed(why),
+        match self.read_response(limit) {
+            Err(why) => Response::Failed(why),
             Ok(answer) => match (answer["error"].as_str(), answer["lacks"].as_str()) {
-                (Some(error), _) => Answer::Failed(error.to_owned()),
-                (None, Some(why)) => Answer::Lacks(why.to_owned()),
-                (None, None) => Answer::Done(answer),
+                (Some(error), _) => Response::Failed(error.to_owned()),
+                (None, Some(why)) => Response::Lacks(why.to_owned()),
+                (None, None) => Response::Done(answer),
             },
         }
     }
 
     /// Returns the next line that is a JSON object, skipping the libraries' own output.
-    fn hear(&mut self, limit: Duration) -> Result<Value, String> {
+    fn read_response(&mut self, limit: Duration) -> Result<Value, String> {
         let until = Instant::now() + limit;
         loop {
-            match self.said.recv_timeout(LOOK.min(until.saturating_duration_since(Instant::now()))) {
+            match self.said.recv_timeout(INTERRUPT_CHECK_INTERVAL.min(until.saturating_duration_since(Instant::now())))
+            {
                 Ok(line) => {
                     if let Ok(answer @ Value::Object(_)) = serde_json::from_str(&line) {
                         return Ok(answer);
                     }
                 }
-                Err(RecvTimeoutError::Timeout) if interrupt::came() => {
+                Err(RecvTimeoutError::Timeout) if interrupt::is_interrupted() => {
                     self.end();
                     return Err("interrupted".to_owned());
                 }

@@ -6,16 +6,16 @@ use std::{collections::BTreeMap, path::Path, process::Command, time::Duration};
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
-use super::program::Answer;
+use super::program::Response;
 use crate::{lab, peers::cluster::Cluster};
 
 /// A column of a table.
 pub struct Step {
     pub name: &'static str,
-    pub what: What,
+    pub what: StepKind,
 }
 
-pub enum What {
+pub enum StepKind {
     Create,
     AutoCreate,
     Write(Records, Write),
@@ -60,40 +60,40 @@ pub struct Stage<'a> {
     pub binary: &'a Path,
     /// Prefix of its topic and group names.
     pub prefix: String,
-    pub ask: &'a mut dyn FnMut(Value) -> Answer,
+    pub ask: &'a mut dyn FnMut(Value) -> Response,
 }
 
 impl Stage<'_> {
     /// Runs a step. `Ok` holds the library's response to the deciding command, and an error means that a result was
     /// incorrect.
-    pub fn play(&mut self, step: &Step) -> Result<Answer> {
+    pub fn run(&mut self, step: &Step) -> Result<Response> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
-            What::Create => self.create(&topic),
-            What::AutoCreate => self.write(&topic, Records::Plain, Write::default()),
-            What::Write(records, write) => {
+            StepKind::Create => self.create(&topic),
+            StepKind::AutoCreate => self.write(&topic, Records::Plain, Write::default()),
+            StepKind::Write(records, write) => {
                 self.cluster.create_topic(self.binary, &topic, PARTITIONS)?;
                 self.write(&topic, records, write)
             }
-            What::Group => self.group(&topic),
-            What::Since => self.since(&topic),
-            What::Configs => self.configs(&topic),
-            What::Groups => self.groups(),
-            What::Copy => self.copy(&topic),
-            What::Delete => self.delete(&topic),
-            What::BadName => self.bad_name(),
+            StepKind::Group => self.group(&topic),
+            StepKind::Since => self.since(&topic),
+            StepKind::Configs => self.configs(&topic),
+            StepKind::Groups => self.groups(),
+            StepKind::Copy => self.copy(&topic),
+            StepKind::Delete => self.delete(&topic),
+            StepKind::BadName => self.bad_name(),
         }
     }
 
-    fn create(&mut self, topic: &str) -> Result<Answer> {
+    fn create(&mut self, topic: &str) -> Result<Response> {
         let answer = (self.ask)(json!({ "do": "create", "topic": topic, "partitions": PARTITIONS }));
-        if let Answer::Done(done) = &answer {
+        if let Response::Done(done) = &answer {
             ensure!(done["partitions"] == PARTITIONS, "described with {} partitions", done["partitions"]);
         }
         Ok(answer)
     }
 
-    fn write(&mut self, topic: &str, records: Records, write: Write) -> Result<Answer> {
+    fn write(&mut self, topic: &str, records: Records, write: Write) -> Result<Response> {
         let records = records.make();
         let mut command = json!({ "do": "write", "topic": topic, "records": records });
         if let Some(on) = write.idempotence {
@@ -105,12 +105,12 @@ impl Stage<'_> {
             }
         }
         let answer = (self.ask)(command);
-        if !matches!(answer, Answer::Done(_)) {
+        if !matches!(answer, Response::Done(_)) {
             return Ok(answer);
         }
         self.is_written(topic, &records).context("kafka-lab consume")?;
         let read = (self.ask)(json!({ "do": "read", "topic": topic, "count": records.len() }));
-        if let Answer::Done(read) = &read {
+        if let Response::Done(read) = &read {
             same(&records, &read["records"]).context("read back")?;
         }
         Ok(read)
@@ -148,19 +148,19 @@ impl Stage<'_> {
     }
 
     /// Produces and consumes in a group twice, to check that the group resumes from its committed offsets.
-    fn group(&mut self, topic: &str) -> Result<Answer> {
+    fn group(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, PARTITIONS)?;
-        let mut answer = Answer::Done(Value::Null);
+        let mut answer = Response::Done(Value::Null);
         for records in [Records::Keyed, Records::Text] {
             let records = records.make();
             answer = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
-            if !matches!(answer, Answer::Done(_)) {
+            if !matches!(answer, Response::Done(_)) {
                 return Ok(answer);
             }
             let group = format!("{}-group", self.prefix);
             answer = (self.ask)(json!({ "do": "group", "topic": topic, "group": group, "count": records.len() }));
             match &answer {
-                Answer::Done(read) => same(&records, &read["records"])?,
+                Response::Done(read) => same(&records, &read["records"])?,
                 _ => return Ok(answer),
             }
         }
@@ -168,7 +168,7 @@ impl Stage<'_> {
     }
 
     /// Consumes starting from a timestamp.
-    fn since(&mut self, topic: &str) -> Result<Answer> {
+    fn since(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, 1)?;
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_millis() as i64;
         // The records are an hour apart, none in the future or beyond the topic's retention.
@@ -178,33 +178,33 @@ impl Stage<'_> {
             .map(|hours| json!({ "key": "k", "value": format!("{hours} h ago"), "headers": [], "timestamp": time(hours) }))
             .collect();
         let answer = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
-        if !matches!(answer, Answer::Done(_)) {
+        if !matches!(answer, Response::Done(_)) {
             return Ok(answer);
         }
         // With acks=1, records are acknowledged before they are committed, and a timestamp lookup finds only committed
         // records.
         self.is_written(topic, &records).context("kafka-lab consume")?;
         let answer = (self.ask)(json!({ "do": "read", "topic": topic, "since": time(2) - 1, "count": 2 }));
-        if let Answer::Done(read) = &answer {
+        if let Response::Done(read) = &answer {
             same(&records[2..], &read["records"])?;
         }
         Ok(answer)
     }
 
-    fn configs(&mut self, topic: &str) -> Result<Answer> {
+    fn configs(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, 1)?;
         let answer = (self.ask)(json!({ "do": "configs", "topic": topic }));
-        if let Answer::Done(done) = &answer {
+        if let Response::Done(done) = &answer {
             let retention = &done["configs"]["retention.ms"];
             ensure!(retention == "604800000", "retention.ms is {retention}");
         }
         Ok(answer)
     }
 
-    fn groups(&mut self) -> Result<Answer> {
+    fn groups(&mut self) -> Result<Response> {
         let group = format!("{}-group", self.prefix);
         let answer = (self.ask)(json!({ "do": "groups" }));
-        if let Answer::Done(done) = &answer {
+        if let Response::Done(done) = &answer {
             let listed = done["groups"].as_array().is_some_and(|groups| groups.iter().any(|found| *found == group));
             ensure!(listed, "{group} is not listed");
         }
@@ -213,19 +213,19 @@ impl Stage<'_> {
 
     /// Consumes in a group and produces the records again: first in an aborted transaction, then in one that commits
     /// with the group's offsets (KIP-98, KIP-447). Only the second may be visible.
-    fn copy(&mut self, topic: &str) -> Result<Answer> {
+    fn copy(&mut self, topic: &str) -> Result<Response> {
         let (into, group) = (format!("{topic}-copied"), format!("{topic}-group"));
         for topic in [topic, &into] {
             self.cluster.create_topic(self.binary, topic, PARTITIONS)?;
         }
         let records = Records::Keyed.make();
         let answer = (self.ask)(json!({ "do": "write", "topic": topic, "records": records }));
-        if !matches!(answer, Answer::Done(_)) {
+        if !matches!(answer, Response::Done(_)) {
             return Ok(answer);
         }
         let answer =
             (self.ask)(json!({ "do": "copy", "topic": topic, "into": into, "group": group, "count": records.len() }));
-        if let Answer::Done(read) = &answer {
+        if let Response::Done(read) = &answer {
             let copied = |record: &Value| {
                 let value = record["value"].as_str().unwrap_or_default();
                 json!({ "key": record["key"], "value": format!("copied {value}"), "headers": [] })
@@ -237,10 +237,10 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    fn delete(&mut self, topic: &str) -> Result<Answer> {
+    fn delete(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, 1)?;
         let answer = (self.ask)(json!({ "do": "delete", "topic": topic }));
-        if let Answer::Done(_) = &answer {
+        if let Response::Done(_) = &answer {
             let gone = lab::poll(Duration::from_secs(10), || {
                 let topics = self.cluster.topics(self.binary).ok()?;
                 (!topics.iter().any(|found| found == topic)).then_some(())
@@ -251,11 +251,11 @@ impl Stage<'_> {
     }
 
     /// Checks that an invalid topic name is rejected. Kafka allows only ASCII letters, digits and `._-`.
-    fn bad_name(&mut self) -> Result<Answer> {
+    fn bad_name(&mut self) -> Result<Response> {
         match (self.ask)(json!({ "do": "create", "topic": "ключ", "partitions": 1 })) {
-            Answer::Failed(why) if why.starts_with("hangs") => Ok(Answer::Failed(why)),
-            Answer::Failed(why) => Ok(Answer::Done(json!(why))),
-            Answer::Done(_) => Ok(Answer::Failed("was created".into())),
+            Response::Failed(why) if why.starts_with("hangs") => Ok(Response::Failed(why)),
+            Response::Failed(why) => Ok(Response::Done(json!(why))),
+            Response::Done(_) => Ok(Response::Failed("was created".into())),
             lacks => Ok(lacks),
         }
     }

@@ -11,7 +11,7 @@ mod work;
 use std::collections::{BTreeMap, VecDeque};
 
 pub use self::config::{APPLICATION_SETTINGS, ApplicationConfig};
-use self::work::Doing;
+use self::work::State;
 pub use self::work::source_of;
 use super::{Consumer, FetchedRecord, OffsetAndEpoch, Producer, ProducerConfig, Results};
 use lab_common::id::TopicPartition;
@@ -28,7 +28,7 @@ pub struct Application {
     into: String,
     processing_ms: u64,
     exactly_once: bool,
-    doing: Doing,
+    doing: State,
     /// Records that were polled but not yet processed.
     given: VecDeque<FetchedRecord>,
     /// The first offset of the last poll, by partition.
@@ -65,7 +65,7 @@ impl Application {
             into,
             processing_ms,
             exactly_once,
-            doing: Doing::Polling,
+            doing: State::Polling,
             given: VecDeque::new(),
             given_from: BTreeMap::new(),
             read_to: BTreeMap::new(),
@@ -112,14 +112,14 @@ impl Application {
 
     fn phase(&self) -> ApplicationPhase {
         match self.doing {
-            Doing::Polling => ApplicationPhase::Polling,
-            Doing::Working { .. } => ApplicationPhase::Processing,
-            Doing::Ending if self.producer.is_aborting() => ApplicationPhase::AbortingTransaction,
-            Doing::Ending if self.producer.is_sending_offsets() => ApplicationPhase::SendingOffsets,
-            Doing::Ending => ApplicationPhase::CommittingTransaction,
-            Doing::Flushing => ApplicationPhase::Flushing,
-            Doing::Committing => ApplicationPhase::CommittingOffsets,
-            Doing::Leaving => ApplicationPhase::Closing,
+            State::Polling => ApplicationPhase::Polling,
+            State::Working { .. } => ApplicationPhase::Processing,
+            State::Ending if self.producer.is_aborting() => ApplicationPhase::AbortingTransaction,
+            State::Ending if self.producer.is_sending_offsets() => ApplicationPhase::SendingOffsets,
+            State::Ending => ApplicationPhase::CommittingTransaction,
+            State::Flushing => ApplicationPhase::Flushing,
+            State::Committing => ApplicationPhase::CommittingOffsets,
+            State::Leaving => ApplicationPhase::Closing,
         }
     }
 
@@ -146,11 +146,11 @@ impl Machine for Application {
                 self.consumer.handle(ctx, input);
             }
         }
-        self.go_on(ctx);
+        self.drive(ctx);
     }
 
     fn deadline(&self) -> Option<Time> {
-        let works = if let Doing::Working { done_ms } = self.doing { Some(Time::from_ms(done_ms)) } else { None };
+        let works = if let State::Working { done_ms } = self.doing { Some(Time::from_ms(done_ms)) } else { None };
         self.consumer.deadline().into_iter().chain(self.producer.deadline()).chain(works).min()
     }
 }

@@ -18,7 +18,7 @@ use lab_runtime::{
 const SOURCE: &str = "source";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doing {
+pub(super) enum State {
     /// Waiting for records.
     Polling,
     /// Processing the first record, until `done_ms`.
@@ -35,7 +35,7 @@ pub(super) enum Doing {
 
 impl Application {
     /// Runs the loop until it has to wait.
-    pub(super) fn go_on(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) {
         while self.failed.is_none() && self.step(ctx) {}
         if self.failed.is_none() && self.producer.is_fenced() {
             self.fail(ctx, "another producer has taken over its transactional.id".into());
@@ -45,25 +45,25 @@ impl Application {
     /// Runs one step. Returns whether another may be possible.
     fn step(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.doing {
-            Doing::Polling => self.poll(ctx),
+            State::Polling => self.poll(ctx),
             _ if self.producer.is_fenced() => false,
-            Doing::Working { .. } if self.producer.is_aborting() => {
+            State::Working { .. } if self.producer.is_aborting() => {
                 // In Java, the next call to the producer would throw.
                 self.given.clear();
-                self.doing = Doing::Ending;
+                self.doing = State::Ending;
                 true
             }
-            Doing::Working { done_ms } => done_ms <= ctx.ms() && self.work(ctx, done_ms),
-            Doing::Ending => self.hear_outcome(ctx),
-            Doing::Flushing => self.flushed(ctx),
-            Doing::Committing => {
+            State::Working { done_ms } => done_ms <= ctx.ms() && self.work(ctx, done_ms),
+            State::Ending => self.handle_transaction_outcome(ctx),
+            State::Flushing => self.flushed(ctx),
+            State::Committing => {
                 let is_done = !self.consumer.waits_for_commit();
                 if is_done {
-                    self.doing = Doing::Polling;
+                    self.doing = State::Polling;
                 }
                 is_done
             }
-            Doing::Leaving => false,
+            State::Leaving => false,
         }
     }
 
@@ -85,11 +85,11 @@ impl Application {
             self.given_from.entry(record.partition.clone()).or_insert(record.offset);
         }
         self.given = VecDeque::from(records);
-        self.failed_before = self.producer.given_up();
+        self.failed_before = self.producer.failed_records();
         if self.exactly_once {
             self.producer.begin(ctx.ms());
         }
-        self.doing = Doing::Working { done_ms: ctx.ms() + self.processing_ms };
+        self.doing = State::Working { done_ms: ctx.ms() + self.processing_ms };
         true
     }
 
@@ -112,7 +112,7 @@ impl Application {
         *worked_to = (*worked_to).max(offset + 1);
         ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
         let next_ms = if self.given.is_empty() { done_ms } else { done_ms + self.processing_ms };
-        self.doing = Doing::Working { done_ms: next_ms };
+        self.doing = State::Working { done_ms: next_ms };
         true
     }
 
@@ -138,15 +138,15 @@ impl Application {
             }
             self.producer.end(true);
             self.producer.handle(ctx, Input::Wake);
-            self.doing = Doing::Ending;
+            self.doing = State::Ending;
         } else {
             self.producer.handle(ctx, Input::Command(Command::Flush));
-            self.doing = Doing::Flushing;
+            self.doing = State::Flushing;
         }
         true
     }
 
-    fn hear_outcome(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    fn handle_transaction_outcome(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Some(committed) = self.producer.take_outcome() else { return false };
         if committed {
             self.committed += 1;
@@ -154,16 +154,16 @@ impl Application {
         } else {
             self.aborted += 1;
             if !bug!(AbortedNotDoneAgain) {
-                self.go_back(ctx);
+                self.rewind(ctx);
             }
         }
-        self.doing = Doing::Polling;
+        self.doing = State::Polling;
         true
     }
 
     /// Rewinds to the start of the last poll, which is where the group's committed offsets are. It does not fetch them,
     /// because a deposed coordinator could return stale ones.
-    fn go_back(&mut self, ctx: &mut Ctx<'_>) {
+    fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.
             let _ = self.consumer.seek(ctx, &partition, OffsetReset::Offset(offset));
@@ -174,13 +174,13 @@ impl Application {
         if self.producer.waiting() > 0 {
             return false;
         }
-        if self.producer.given_up() > self.failed_before {
-            self.go_back(ctx);
-            self.doing = Doing::Polling;
+        if self.producer.failed_records() > self.failed_before {
+            self.rewind(ctx);
+            self.doing = State::Polling;
         } else {
-            self.consumer.commit_by_hand(ctx, true);
+            self.consumer.commit_manually(ctx, true);
             self.consumer.handle(ctx, Input::Wake);
-            self.doing = Doing::Committing;
+            self.doing = State::Committing;
         }
         true
     }
@@ -192,7 +192,7 @@ impl Application {
     }
 
     fn leave(&mut self, ctx: &mut Ctx<'_>) {
-        self.doing = Doing::Leaving;
+        self.doing = State::Leaving;
         self.consumer.handle(ctx, Input::Shutdown);
     }
 }

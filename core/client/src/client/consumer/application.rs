@@ -83,12 +83,12 @@ impl OffsetCommits {
 pub(super) struct Application {
     config: PollingConfig,
     pool: Pool,
-    doing: Doing,
+    doing: State,
     polled_ms: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Doing {
+enum State {
     /// Waiting for records.
     Polling,
     /// Waiting for `commitSync` to complete.
@@ -99,7 +99,7 @@ enum Doing {
 
 impl Application {
     pub(super) fn new(config: PollingConfig) -> Self {
-        Self { config, pool: Pool::default(), doing: Doing::Polling, polled_ms: 0 }
+        Self { config, pool: Pool::default(), doing: State::Polling, polled_ms: 0 }
     }
 
     pub(super) fn set_processing_ms(&mut self, processing_ms: u64) {
@@ -111,7 +111,7 @@ impl Application {
     }
 
     pub(super) fn poll(&self) -> Poll {
-        if self.doing == Doing::Polling { Poll::Inside } else { Poll::Outside { since_ms: self.polled_ms } }
+        if self.doing == State::Polling { Poll::Inside } else { Poll::Outside { since_ms: self.polled_ms } }
     }
 
     /// The first record in progress, and how many records are unfinished.
@@ -126,13 +126,13 @@ impl Application {
     }
 
     pub(super) fn deadline_ms(&self) -> Option<u64> {
-        if let Doing::Working { done_ms } = self.doing { Some(done_ms) } else { None }
+        if let State::Working { done_ms } = self.doing { Some(done_ms) } else { None }
     }
 
     /// Starts the next records, or returns to polling if there are none.
-    fn go_on(&mut self, now_ms: u64) {
+    fn advance(&mut self, now_ms: u64) {
         let next = self.pool.start_records(&self.config, now_ms);
-        self.doing = next.map_or(Doing::Polling, |done_ms| Doing::Working { done_ms });
+        self.doing = next.map_or(State::Polling, |done_ms| State::Working { done_ms });
     }
 }
 
@@ -141,11 +141,11 @@ impl Consumer {
     pub(super) fn work(&mut self, ctx: &mut Ctx<'_>) {
         let waits = self.waits_for_commit();
         let Some(application) = &mut self.application else { return };
-        if application.doing == Doing::Committing && !waits {
-            application.go_on(ctx.ms());
+        if application.doing == State::Committing && !waits {
+            application.advance(ctx.ms());
         }
         let (mut worked_off, mut has_finished_one) = (false, false);
-        while let Doing::Working { done_ms } = application.doing
+        while let State::Working { done_ms } = application.doing
             && done_ms <= ctx.ms()
         {
             let (partition, offset) = application.pool.finish_record(done_ms);
@@ -153,15 +153,15 @@ impl Consumer {
             if application.config.processing_ms > 0 {
                 ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
             }
-            application.go_on(done_ms);
-            (worked_off, has_finished_one) = (application.doing == Doing::Polling, true);
+            application.advance(done_ms);
+            (worked_off, has_finished_one) = (application.doing == State::Polling, true);
         }
         match application.config.commits {
             OffsetCommits::After if worked_off => {
-                application.doing = Doing::Committing;
-                self.commit_by_hand(ctx, true);
+                application.doing = State::Committing;
+                self.commit_manually(ctx, true);
             }
-            OffsetCommits::Async if worked_off => self.commit_by_hand(ctx, false),
+            OffsetCommits::Async if worked_off => self.commit_manually(ctx, false),
             commits @ (OffsetCommits::Highest | OffsetCommits::Lowest) if has_finished_one => {
                 let pool = &application.pool;
                 let offsets = if commits == OffsetCommits::Highest {
@@ -170,7 +170,7 @@ impl Consumer {
                     pool.lowest_unfinished()
                 };
                 if let Some(membership) = &mut self.membership {
-                    membership.commit_by_hand(ctx, offsets, false);
+                    membership.commit_manually(ctx, offsets, false);
                 }
             }
             _ => {}
@@ -178,25 +178,25 @@ impl Consumer {
     }
 
     /// Passes buffered records to the application if it is polling. Returns whether it now has work to do.
-    pub(super) fn give(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    pub(super) fn deliver_to_application(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let waits = self.waits_for_commit();
         match &self.application {
-            Some(application) if application.doing == Doing::Committing => return !waits,
-            Some(application) if application.doing == Doing::Polling && !self.closing => {}
+            Some(application) if application.doing == State::Committing => return !waits,
+            Some(application) if application.doing == State::Polling && !self.closing => {}
             _ => return false,
         }
-        if self.membership.as_ref().is_some_and(Membership::is_giving_up) {
+        if self.membership.as_ref().is_some_and(Membership::is_pending_revocation) {
             return false;
         }
-        let records = self.hand_out(ctx);
+        let records = self.collect_records(ctx);
         let Some(application) = self.application.as_mut().filter(|_| !records.is_empty()) else { return false };
         application.polled_ms = ctx.ms();
         application.pool.submit(&records, application.config.slow_value.as_deref());
         if application.config.commits == OffsetCommits::Before {
-            application.doing = Doing::Committing;
-            self.commit_by_hand(ctx, true);
+            application.doing = State::Committing;
+            self.commit_manually(ctx, true);
         } else {
-            application.go_on(ctx.ms());
+            application.advance(ctx.ms());
         }
         self.given.extend(records);
         true
@@ -212,10 +212,10 @@ impl Consumer {
     }
 
     /// Commits the current positions with `commitSync` or `commitAsync`. Does nothing without a group.
-    pub(in crate::client) fn commit_by_hand(&mut self, ctx: &Ctx<'_>, sync: bool) {
+    pub(in crate::client) fn commit_manually(&mut self, ctx: &Ctx<'_>, sync: bool) {
         let positions = self.positions();
         if let Some(membership) = &mut self.membership {
-            membership.commit_by_hand(ctx, positions, sync);
+            membership.commit_manually(ctx, positions, sync);
         }
     }
 }

@@ -14,7 +14,7 @@ use lab_runtime::seam::Ctx;
 impl Consumer {
     /// Returns whether the application is inside `poll()`. A driver that closes the consumer counts as inside, since it
     /// has finished its records.
-    pub(super) fn where_application_is(&self) -> Poll {
+    pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),
             None if self.polling || self.closing => Poll::Inside,
@@ -36,8 +36,8 @@ impl Consumer {
     }
 
     /// Applies the group's assignment changes, or assigns all partitions if there is no group.
-    pub(super) fn follow_group(&mut self, ctx: &mut Ctx<'_>) {
-        let (positions, poll) = (self.positions(), self.where_application_is());
+    pub(super) fn update_assignment(&mut self, ctx: &mut Ctx<'_>) {
+        let (positions, poll) = (self.positions(), self.poll_state());
         let Some(membership) = &mut self.membership else { return self.assign(ctx.now.wall_ms) };
         if self.closing && poll == Poll::Inside {
             membership.leave();
@@ -50,7 +50,7 @@ impl Consumer {
                     // A leader with an older epoch than the committed one is stale
                     // (`ConsumerUtils.refreshCommittedOffsets`; KIP-320).
                     if let Some(committed) = committed {
-                        self.metadata.seen(&partition, committed.leader_epoch);
+                        self.metadata.update_last_seen_epoch(&partition, committed.leader_epoch);
                     }
                     self.positions.insert(partition, Position::start(start, committed, ctx.now.wall_ms));
                 }
@@ -70,8 +70,8 @@ impl Consumer {
     /// Stops the consumer on an error that `poll()` throws in Java: a partition with no position and no reset policy, a
     /// corrupt record, or a fatal group error (`NoOffsetForPartitionException`, `OffsetOutOfRangeException`,
     /// `CorruptRecordException`, `FencedInstanceIdException`).
-    pub(super) fn fail_if_lost(&mut self, ctx: &mut Ctx<'_>) {
-        if self.where_application_is() != Poll::Inside || self.failed.is_some() {
+    pub(super) fn check_fatal_errors(&mut self, ctx: &mut Ctx<'_>) {
+        if self.poll_state() != Poll::Inside || self.failed.is_some() {
             return;
         }
         let lost = self.positions.iter().find(|(_, p)| p.is_lost()).map(|(partition, _)| {
@@ -79,18 +79,18 @@ impl Consumer {
         });
         // A driver checks for corrupt records itself, and may seek past them.
         let unreadable = if self.application.is_some() { self.unreadable() } else { None };
-        let thrown = self.membership.as_ref().and_then(Membership::thrown);
+        let thrown = self.membership.as_ref().and_then(Membership::fatal_error);
         let thrown = thrown.or(self.links.request_error()).map(str::to_owned);
         if let Some(why) = lost.or(unreadable).or(thrown) {
             self.failed = Some(why);
             self.closing = true;
-            self.follow_group(ctx);
+            self.update_assignment(ctx);
         }
     }
 
     /// Whether the consumer has shut down and left its group.
     pub fn is_closed(&self) -> bool {
-        let done = self.where_application_is() == Poll::Inside;
+        let done = self.poll_state() == Poll::Inside;
         self.closing && done && self.membership.as_ref().is_none_or(Membership::has_left)
     }
 

@@ -18,7 +18,7 @@ impl Consumer {
     pub fn seek(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, to: OffsetReset) -> Result<(), String> {
         let position = self.positions.get_mut(partition).ok_or_else(|| format!("{partition} is not assigned"))?;
         position.seek(to, ctx.now.wall_ms);
-        self.move_on(ctx);
+        self.drive(ctx);
         Ok(())
     }
 
@@ -29,7 +29,7 @@ impl Consumer {
     pub fn pause(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, paused: bool) -> Result<(), String> {
         let position = self.positions.get_mut(partition).ok_or_else(|| format!("{partition} is not assigned"))?;
         position.paused = paused;
-        self.move_on(ctx);
+        self.drive(ctx);
         Ok(())
     }
 

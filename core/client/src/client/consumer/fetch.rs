@@ -68,7 +68,7 @@ impl Consumer {
         }
     }
 
-    pub(super) fn fetch_answer(
+    pub(super) fn handle_fetch_response(
         &mut self,
         ctx: &mut Ctx<'_>,
         partitions: &[(TopicPartition, i64)],
@@ -97,21 +97,25 @@ impl Consumer {
             if self.positions.get(partition).is_none_or(|position| position.asked != Some(*fetch_offset)) {
                 continue;
             }
-            match self.find_answer(&response, partition) {
-                Some(answer) => self.partition_answer(ctx, partition, answer),
+            match self.find_partition_data(&response, partition) {
+                Some(answer) => self.handle_partition_data(ctx, partition, answer),
                 None => self.retry_later(ctx, partition, ErrorCode::UnknownServerError),
             }
         }
     }
 
-    fn find_answer<'a>(&self, response: &'a FetchResponse, partition: &TopicPartition) -> Option<&'a PartitionData> {
+    fn find_partition_data<'a>(
+        &self,
+        response: &'a FetchResponse,
+        partition: &TopicPartition,
+    ) -> Option<&'a PartitionData> {
         let topic = response.responses.iter().find(|t| {
             t.topic == partition.topic || self.metadata.name_of(t.topic_id) == Some(partition.topic.as_str())
         })?;
         topic.partitions.iter().find(|p| p.partition_index == partition.partition)
     }
 
-    fn partition_answer(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, answer: &PartitionData) {
+    fn handle_partition_data(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, answer: &PartitionData) {
         let error = ErrorCode::from_code(answer.error_code);
         let Some(position) = self.positions.get_mut(partition) else { return };
         if position.asked.take() != position.fetch_offset {
@@ -132,7 +136,7 @@ impl Consumer {
             ErrorCode::None => {
                 (position.busy, position.failures) = (false, 0);
                 position.high_watermark = answer.high_watermark;
-                self.take(partition, answer);
+                self.buffer_records(partition, answer);
             }
             ErrorCode::OffsetOutOfRange => {
                 position.out_of_range(self.config.auto_offset_reset, ctx.now.wall_ms);
@@ -155,7 +159,7 @@ impl Consumer {
 
     /// Buffers the response's records from the fetch offset on. Records that precede a corrupt one are still returned
     /// to the application (`CompletedFetch`).
-    fn take(&mut self, partition: &TopicPartition, answer: &PartitionData) {
+    fn buffer_records(&mut self, partition: &TopicPartition, answer: &PartitionData) {
         let position = self.positions.get_mut(partition).expect("the caller checked the assignment");
         let mut aborted = Aborted::new(answer);
         for batch in batch::batches(&answer.records.bytes()) {
@@ -196,7 +200,7 @@ impl Consumer {
     }
 
     /// Drains up to `max.poll.records` buffered records, one partition at a time (`FetchCollector`).
-    pub(super) fn hand_out(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
+    pub(super) fn collect_records(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         let mut records = Vec::new();
         for _ in 0..self.ready.len() {
             let Some(partition) = self.ready.pop_front() else { break };

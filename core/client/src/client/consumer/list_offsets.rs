@@ -13,7 +13,7 @@ use lab_protocol::wire::{
 use lab_runtime::seam::Ctx;
 
 impl Consumer {
-    pub(super) fn ask_offsets(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_list_offsets(&mut self, ctx: &mut Ctx<'_>) {
         for (leader, partitions) in self.by_leader(ctx.ms(), |p| p.fetch_offset.is_none() && !p.is_lost()) {
             if !self.links.ready(ctx, leader) {
                 continue;
@@ -48,7 +48,7 @@ impl Consumer {
         }
     }
 
-    pub(super) fn offsets_answer(
+    pub(super) fn handle_list_offsets_response(
         &mut self,
         ctx: &mut Ctx<'_>,
         partitions: &[(TopicPartition, i64)],
@@ -74,7 +74,7 @@ impl Consumer {
                     let position = self.positions.get_mut(partition).expect("it is there");
                     position.fetch_offset = Some(p.offset);
                     (position.busy, position.failures) = (false, 0);
-                    self.metadata.seen(partition, p.leader_epoch);
+                    self.metadata.update_last_seen_epoch(partition, p.leader_epoch);
                 }
                 Some(p) if p.error_code == 0 => {
                     let position = self.positions.get_mut(partition).expect("the partition is assigned");

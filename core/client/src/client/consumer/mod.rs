@@ -91,8 +91,8 @@ impl Consumer {
             retry_backoff_max_ms: config.retry_backoff_max_ms,
             allow_auto_topic_creation: config.allow_auto_topic_creation,
         });
-        config.topics.iter().for_each(|topic| metadata.want(topic));
-        config.partitions.iter().for_each(|p| metadata.want(&p.topic));
+        config.topics.iter().for_each(|topic| metadata.add_topic(topic));
+        config.partitions.iter().for_each(|p| metadata.add_topic(&p.topic));
         let mut consumer = Self {
             links: Links::new(&config.bootstrap, config.network(), rng.fork()),
             membership: config
@@ -115,7 +115,7 @@ impl Consumer {
             last_error: None,
             failed: None,
         };
-        consumer.move_on(ctx);
+        consumer.drive(ctx);
         consumer
     }
 
@@ -129,9 +129,9 @@ impl Consumer {
     pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         self.polled_ms = ctx.ms();
         self.polling = true;
-        self.move_on(ctx);
+        self.drive(ctx);
         self.polling = false;
-        self.hand_out(ctx)
+        self.collect_records(ctx)
     }
 
     /// Whether the application has consumed every assigned partition up to the last known high watermark.
@@ -211,19 +211,19 @@ impl Consumer {
         }
     }
 
-    fn move_on(&mut self, ctx: &mut Ctx<'_>) {
+    fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.links.expire(ctx);
         self.link_events(ctx);
         self.metadata.refresh(ctx, &mut self.links, Tag::Metadata);
         loop {
             self.work(ctx);
-            self.follow_group(ctx);
-            if !self.give(ctx) {
+            self.update_assignment(ctx);
+            if !self.deliver_to_application(ctx) {
                 break;
             }
         }
-        self.fail_if_lost(ctx);
-        self.ask_offsets(ctx);
+        self.check_fatal_errors(ctx);
+        self.send_list_offsets(ctx);
         self.fetch(ctx);
         self.wake_ms = self.next_wake(ctx.ms());
     }
@@ -232,16 +232,16 @@ impl Consumer {
         for event in self.links.take_events(ctx) {
             match event {
                 NetworkEvent::Answer { tag: Tag::Metadata, version, frame, .. } => {
-                    self.metadata.answer(ctx, &mut self.links, version, &frame, &mut self.rng);
+                    self.metadata.handle_response(ctx, &mut self.links, version, &frame, &mut self.rng);
                 }
                 NetworkEvent::Disconnected { .. } => self.metadata.expire(),
-                NetworkEvent::Lost { tag: Tag::Metadata, .. } => self.metadata.lost(ctx, &mut self.rng),
+                NetworkEvent::Lost { tag: Tag::Metadata, .. } => self.metadata.handle_failure(ctx, &mut self.rng),
                 NetworkEvent::Answer { tag: Tag::ListOffsets(partitions), version, frame, .. } => {
-                    self.offsets_answer(ctx, &partitions, version, &frame);
+                    self.handle_list_offsets_response(ctx, &partitions, version, &frame);
                 }
                 NetworkEvent::Answer { node, tag: Tag::Fetch(partitions), version, frame } => {
                     self.fetching.remove(&node.0);
-                    self.fetch_answer(ctx, &partitions, version, &frame);
+                    self.handle_fetch_response(ctx, &partitions, version, &frame);
                 }
                 NetworkEvent::Lost { node, tag: Tag::ListOffsets(partitions) | Tag::Fetch(partitions) } => {
                     self.fetching.remove(&node.0);
@@ -280,7 +280,7 @@ impl Consumer {
         let links = self.links.deadline_ms(now_ms);
         let metadata = self.metadata.deadline_ms().map(|at| at.max(now_ms + 50));
         let positions = self.positions.values().filter(|p| !p.busy).map(|p| p.not_before_ms);
-        let poll = self.where_application_is();
+        let poll = self.poll_state();
         let membership = self.membership.as_ref().and_then(|m| m.deadline_ms(now_ms, poll));
         let application = self.application.as_ref().and_then(Application::deadline_ms);
         let all = links.into_iter().chain(metadata).chain(membership).chain(application).chain(positions);
@@ -302,7 +302,7 @@ impl Machine for Consumer {
             }
         }
         self.link_events(ctx);
-        self.move_on(ctx);
+        self.drive(ctx);
         if self.is_closed() {
             ctx.out.push(Output::Exit);
         }

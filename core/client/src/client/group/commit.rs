@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{Membership, Stage, Tag, offsets::BY_NAME};
+use super::{Membership, Stage, Tag, offsets::LAST_VERSION_BY_NAME};
 use crate::client::{OffsetAndEpoch, links::Peer, producer::GroupOffsets};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
@@ -16,7 +16,7 @@ use lab_runtime::seam::Ctx;
 
 /// An offset commit that the application requested.
 #[derive(Clone, Debug)]
-pub(super) struct ByHand {
+pub(super) struct ManualCommit {
     offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
     /// The deadline of a `commitSync`, or `None` for `commitAsync`.
     sync_until_ms: Option<u64>,
@@ -26,28 +26,28 @@ pub(super) struct ByHand {
 impl Membership {
     /// Starts a `commitSync` or `commitAsync`. Only `commitSync` blocks and is retried, for up to
     /// `default.api.timeout.ms` (`ConsumerCoordinator.commitOffsetsSync`).
-    pub(in crate::client) fn commit_by_hand(
+    pub(in crate::client) fn commit_manually(
         &mut self,
         ctx: &Ctx<'_>,
         offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,
         sync: bool,
     ) {
         let sync_until_ms = sync.then_some(ctx.ms() + self.config.default_api_timeout_ms);
-        self.by_hand = Some(ByHand { offsets, sync_until_ms, sent: false });
+        self.by_hand = Some(ManualCommit { offsets, sync_until_ms, sent: false });
     }
 
     pub(in crate::client) fn waits_for_commit(&self) -> bool {
-        self.gives_up_commit_ms().is_some()
+        self.commit_deadline_ms().is_some()
     }
 
     /// The time at which the pending `commitSync` times out.
-    pub(super) fn gives_up_commit_ms(&self) -> Option<u64> {
+    pub(super) fn commit_deadline_ms(&self) -> Option<u64> {
         self.by_hand.as_ref()?.sync_until_ms
     }
 
     /// Times out an overdue `commitSync` (`TimeoutException`). A request that was already sent may still succeed.
-    pub(super) fn give_up_commit(&mut self, ctx: &Ctx<'_>) {
-        if self.gives_up_commit_ms().is_some_and(|until_ms| until_ms <= ctx.ms()) {
+    pub(super) fn expire_commit(&mut self, ctx: &Ctx<'_>) {
+        if self.commit_deadline_ms().is_some_and(|until_ms| until_ms <= ctx.ms()) {
             self.by_hand = None;
             self.last_error = Some("an offset commit failed: it did not complete within default.api.timeout.ms".into());
         }
@@ -55,7 +55,7 @@ impl Membership {
 
     /// Sends the pending manual commit. It fails if the group is rebalancing or the member was removed, because the
     /// partitions may have a new owner (`CommitFailedException`, `RebalanceInProgressException`).
-    pub(super) fn send_by_hand(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
+    pub(super) fn send_manual_commit(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         if self.committing || self.not_before_ms > ctx.ms() {
             return;
         }
@@ -74,7 +74,7 @@ impl Membership {
     }
 
     /// Whether `enable.auto.commit` is on and the member is in a stable generation.
-    pub(super) fn commits_by_itself(&self) -> bool {
+    pub(super) fn can_auto_commit(&self) -> bool {
         self.config.enable_auto_commit && self.stage == Stage::Stable
     }
 
@@ -85,7 +85,7 @@ impl Membership {
         coordinator: Peer,
         positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
     ) {
-        if self.commits_by_itself() && ctx.ms() >= self.next_commit_ms {
+        if self.can_auto_commit() && ctx.ms() >= self.next_commit_ms {
             self.next_commit_ms = ctx.ms() + self.config.auto_commit_interval_ms;
             self.commit(ctx, coordinator, positions);
         }
@@ -96,7 +96,7 @@ impl Membership {
         !self.config.enable_auto_commit && self.config.application.as_ref().is_some_and(|a| a.commits.on_revoke())
     }
 
-    pub(super) fn commits_before_giving_up(&self) -> bool {
+    pub(super) fn commits_before_revocation(&self) -> bool {
         self.config.enable_auto_commit || self.commits_on_revoke()
     }
 
@@ -115,7 +115,7 @@ impl Membership {
         };
         let offsets: BTreeMap<TopicPartition, OffsetAndEpoch> =
             positions.iter().filter(mine).filter(new).map(|(p, &reached)| (p.clone(), reached)).collect();
-        let version = self.links.negotiate::<OffsetCommitRequest>(coordinator, BY_NAME);
+        let version = self.links.negotiate::<OffsetCommitRequest>(coordinator, LAST_VERSION_BY_NAME);
         let (Some(version), false, false) = (version, offsets.is_empty(), self.committing) else { return false };
         let mut topics: Vec<OffsetCommitRequestTopic> = Vec::new();
         for (partition, reached) in &offsets {
@@ -165,7 +165,7 @@ impl Membership {
         self.committed.extend(offsets.into_iter().filter(|(partition, _)| self.owned.contains(partition)));
     }
 
-    pub(super) fn commit_answered(
+    pub(super) fn handle_commit_response(
         &mut self,
         ctx: &mut Ctx<'_>,
         offsets: &BTreeMap<TopicPartition, OffsetAndEpoch>,
@@ -196,7 +196,7 @@ impl Membership {
         if let Some(error) = refused
             && self.stage == Stage::Stable
         {
-            self.refused(ctx, error);
+            self.handle_error(ctx, error);
         }
     }
 }

@@ -27,21 +27,21 @@ impl Membership {
         None
     }
 
-    pub(super) fn coordinator_found(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_find_coordinator_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         self.finding = false;
         let Ok((_, response)) = frame::parse_response::<FindCoordinatorRequest>(version, bytes) else {
-            return self.try_later(ctx, ErrorCode::UnknownServerError);
+            return self.back_off(ctx, ErrorCode::UnknownServerError);
         };
         let Coordinator { error_code, node_id: id, host, port, .. } = response.into_coordinator();
         if error_code != 0 {
-            return self.try_later(ctx, ErrorCode::from_code(error_code));
+            return self.back_off(ctx, ErrorCode::from_code(error_code));
         }
         self.failures = 0;
         self.links.add_broker(id, Endpoint { host, port: port as u16 });
         self.coordinator = Some(id);
     }
 
-    pub(super) fn try_later(&mut self, ctx: &Ctx<'_>, error: ErrorCode) {
+    pub(super) fn back_off(&mut self, ctx: &Ctx<'_>, error: ErrorCode) {
         self.failures += 1;
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         self.not_before_ms = ctx.ms() + backoff_ms(base, max, self.failures, &mut self.rng);

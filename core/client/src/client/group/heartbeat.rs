@@ -9,7 +9,7 @@ use lab_protocol::wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest};
 use lab_runtime::seam::Ctx;
 
 impl Membership {
-    pub(super) fn beat(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
+    pub(super) fn maybe_send_heartbeat(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         if self.stage != Stage::Stable || self.heartbeat_sent || ctx.ms() < self.next_heartbeat_ms {
             return;
         }
@@ -25,7 +25,7 @@ impl Membership {
         self.links.send(ctx, coordinator, version, &request, Tag::Heartbeat);
     }
 
-    pub(super) fn heard(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_heartbeat_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         self.heartbeat_sent = false;
         let Ok((_, response)) = frame::parse_response::<HeartbeatRequest>(version, bytes) else { return };
         match ErrorCode::from_code(response.error_code) {
@@ -36,17 +36,17 @@ impl Membership {
             // An error for an earlier generation does not apply to this one.
             _ if self.stage != Stage::Stable => {}
             ErrorCode::RebalanceInProgress => self.rejoin = true,
-            error => self.refused(ctx, error),
+            error => self.handle_error(ctx, error),
         }
     }
 
     /// Updates the membership after an error from any group request.
-    pub(super) fn refused(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
+    pub(super) fn handle_error(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
         self.last_error = Some(error.name().into());
         match error {
             ErrorCode::CoordinatorNotAvailable | ErrorCode::NotCoordinator => {
                 self.coordinator = None;
-                self.try_later(ctx, error);
+                self.back_off(ctx, error);
             }
             ErrorCode::RebalanceInProgress => self.rejoin = true,
             // The member was removed from the group, and others may already own its partitions.
@@ -55,7 +55,7 @@ impl Membership {
                     self.member_id.clear();
                 }
                 self.lose_all();
-                self.try_later(ctx, error);
+                self.back_off(ctx, error);
             }
             // Another member took over the instance ID, or this one can never join.
             ErrorCode::FencedInstanceId
@@ -67,7 +67,7 @@ impl Membership {
                 self.lose_all();
                 self.fatal = true;
             }
-            _ => self.try_later(ctx, error),
+            _ => self.back_off(ctx, error),
         }
     }
 

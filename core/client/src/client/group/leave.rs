@@ -20,12 +20,12 @@ impl Membership {
         self.lost = true;
     }
 
-    pub(super) fn give_up_all(&mut self, ctx: &mut Ctx<'_>, lost: bool) {
+    pub(super) fn revoke_all(&mut self, ctx: &mut Ctx<'_>, lost: bool) {
         let partitions: Vec<TopicPartition> = std::mem::take(&mut self.owned).into_iter().collect();
-        self.give_up(ctx, partitions, lost);
+        self.revoke(ctx, partitions, lost);
     }
 
-    pub(super) fn give_up(&mut self, ctx: &mut Ctx<'_>, partitions: Vec<TopicPartition>, lost: bool) {
+    pub(super) fn revoke(&mut self, ctx: &mut Ctx<'_>, partitions: Vec<TopicPartition>, lost: bool) {
         if partitions.is_empty() {
             return;
         }
@@ -55,7 +55,7 @@ impl Membership {
         }
     }
 
-    pub(super) fn say_goodbye(
+    pub(super) fn commit_and_leave(
         &mut self,
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
@@ -64,13 +64,13 @@ impl Membership {
         if self.committing {
             return;
         }
-        if self.commits_before_giving_up() && self.stage == Stage::Stable && !self.prepared {
+        if self.commits_before_revocation() && self.stage == Stage::Stable && !self.prepared {
             self.prepared = true;
             if self.commit(ctx, coordinator, positions) {
                 return;
             }
         }
-        self.give_up_all(ctx, false);
+        self.revoke_all(ctx, false);
         let sent = self.send_leave(ctx, coordinator, "the consumer is being closed");
         self.leaving = if sent { Leaving::Sent } else { Leaving::Done };
     }
@@ -94,7 +94,7 @@ impl Membership {
     }
 
     /// Completes the leave, whether the LeaveGroup request succeeded, failed or was lost.
-    pub(super) fn goodbye_answered(&mut self) {
+    pub(super) fn complete_leave(&mut self) {
         if self.leaving == Leaving::Sent {
             self.leaving = Leaving::Done;
         }

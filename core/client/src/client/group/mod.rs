@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use self::commit::ByHand;
+use self::commit::ManualCommit;
 use super::{
     ConsumerConfig, OffsetAndEpoch,
     links::{Links, Peer},
@@ -132,7 +132,7 @@ pub(super) struct Membership {
     committed: BTreeMap<TopicPartition, OffsetAndEpoch>,
     committing: bool,
     /// A pending manual offset commit.
-    by_hand: Option<ByHand>,
+    by_hand: Option<ManualCommit>,
     commits: OffsetCommitCounts,
     next_commit_ms: u64,
 
@@ -226,7 +226,7 @@ impl Membership {
     }
 
     /// The fatal group error, which `poll()` throws in Java.
-    pub(super) fn thrown(&self) -> Option<&str> {
+    pub(super) fn fatal_error(&self) -> Option<&str> {
         self.last_error.as_deref().filter(|_| self.fatal)
     }
 
@@ -260,7 +260,7 @@ impl Membership {
         if poll == Poll::Inside {
             self.catch_up(ctx, metadata, positions);
         }
-        self.give_up_commit(ctx);
+        self.expire_commit(ctx);
         if self.fatal || self.leaving == Leaving::Done {
             self.by_hand = None;
             return;
@@ -270,19 +270,19 @@ impl Membership {
             return;
         }
         if self.leaving == Leaving::Asked {
-            return self.say_goodbye(ctx, coordinator, positions);
+            return self.commit_and_leave(ctx, coordinator, positions);
         }
-        self.share_out_again(metadata);
-        self.beat(ctx, coordinator);
-        self.send_by_hand(ctx, coordinator);
+        self.rejoin_if_metadata_changed(metadata);
+        self.maybe_send_heartbeat(ctx, coordinator);
+        self.send_manual_commit(ctx, coordinator);
         match poll {
             Poll::Outside { since_ms } => self.leave_unless_polled(ctx, coordinator, since_ms),
             // The new assignment is waiting for an offset commit before partitions are revoked.
             Poll::Inside if self.given.is_some() => {}
             Poll::Inside => {
-                self.ask_committed(ctx, coordinator);
+                self.fetch_committed_offsets(ctx, coordinator);
                 if self.rejoin && matches!(self.stage, Stage::Unjoined | Stage::Stable) {
-                    self.join_again(ctx, coordinator, positions);
+                    self.send_join_group(ctx, coordinator, positions);
                 } else {
                     self.maybe_auto_commit(ctx, coordinator, positions);
                 }
@@ -298,17 +298,17 @@ impl Membership {
         positions: &BTreeMap<TopicPartition, OffsetAndEpoch>,
     ) {
         if let Some((version, frame)) = self.join_answer.take() {
-            self.joined(ctx, version, &frame, metadata);
+            self.handle_join_response(ctx, version, &frame, metadata);
         }
         self.take_assignment(ctx, positions);
         if std::mem::take(&mut self.lost) {
-            self.give_up_all(ctx, true);
+            self.revoke_all(ctx, true);
         }
     }
 
     pub(super) fn deadline_ms(&self, now_ms: u64, poll: Poll) -> Option<u64> {
         let mut deadlines: Vec<u64> = self.links.deadline_ms(now_ms).into_iter().collect();
-        deadlines.extend(self.gives_up_commit_ms());
+        deadlines.extend(self.commit_deadline_ms());
         if self.not_before_ms > now_ms {
             deadlines.push(self.not_before_ms);
         }
@@ -318,7 +318,7 @@ impl Membership {
                 deadlines.push(self.next_heartbeat_ms);
             }
             match poll {
-                Poll::Inside if self.commits_by_itself() => deadlines.push(self.next_commit_ms),
+                Poll::Inside if self.can_auto_commit() => deadlines.push(self.next_commit_ms),
                 Poll::Outside { since_ms } if matches!(self.stage, Stage::Syncing | Stage::Stable) => {
                     deadlines.push(since_ms + self.config.max_poll_interval_ms);
                 }
@@ -336,13 +336,13 @@ impl Membership {
         for event in self.links.take_events(ctx) {
             match event {
                 NetworkEvent::Answer { tag, version, frame, .. } => match tag {
-                    Tag::FindCoordinator => self.coordinator_found(ctx, version, &frame),
+                    Tag::FindCoordinator => self.handle_find_coordinator_response(ctx, version, &frame),
                     Tag::Join => self.join_answer = Some((version, frame)),
-                    Tag::Sync => self.synced(ctx, version, &frame),
-                    Tag::Heartbeat => self.heard(ctx, version, &frame),
-                    Tag::Commit(offsets) => self.commit_answered(ctx, &offsets, version, &frame),
-                    Tag::FetchOffsets => self.committed_fetched(ctx, version, &frame),
-                    Tag::Leave => self.goodbye_answered(),
+                    Tag::Sync => self.handle_sync_response(ctx, version, &frame),
+                    Tag::Heartbeat => self.handle_heartbeat_response(ctx, version, &frame),
+                    Tag::Commit(offsets) => self.handle_commit_response(ctx, &offsets, version, &frame),
+                    Tag::FetchOffsets => self.handle_offset_fetch_response(ctx, version, &frame),
+                    Tag::Leave => self.complete_leave(),
                 },
                 NetworkEvent::Lost { tag, .. } => {
                     match tag {
@@ -354,15 +354,15 @@ impl Membership {
                         Tag::Heartbeat => self.heartbeat_sent = false,
                         Tag::Commit(_) => self.committing = false,
                         Tag::FetchOffsets => self.fetching_offsets = false,
-                        Tag::Leave => self.goodbye_answered(),
+                        Tag::Leave => self.complete_leave(),
                     }
                     self.coordinator = None;
-                    self.try_later(ctx, ErrorCode::NetworkException);
+                    self.back_off(ctx, ErrorCode::NetworkException);
                 }
                 // The coordinator is unreachable and may have moved, so look it up again.
                 NetworkEvent::Disconnected { .. } if self.coordinator.is_some() && !self.is_connected() => {
                     self.coordinator = None;
-                    self.try_later(ctx, ErrorCode::CoordinatorNotAvailable);
+                    self.back_off(ctx, ErrorCode::CoordinatorNotAvailable);
                 }
                 NetworkEvent::Disconnected { .. } => {}
             }

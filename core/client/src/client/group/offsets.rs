@@ -18,16 +18,18 @@ use lab_protocol::{
 use lab_runtime::seam::Ctx;
 
 /// The last version that identifies topics by name rather than ID.
-pub(super) const BY_NAME: i16 = 9;
+pub(super) const LAST_VERSION_BY_NAME: i16 = 9;
 
 impl Membership {
     /// Sends OffsetFetch for the assigned partitions that have no position yet.
-    pub(super) fn ask_committed(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
+    pub(super) fn fetch_committed_offsets(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         let idle = !self.fetching_offsets && self.not_before_ms <= ctx.ms();
         if self.stage != Stage::Stable || self.unpositioned.is_empty() || !idle {
             return;
         }
-        let Some(version) = self.links.negotiate::<OffsetFetchRequest>(coordinator, BY_NAME) else { return };
+        let Some(version) = self.links.negotiate::<OffsetFetchRequest>(coordinator, LAST_VERSION_BY_NAME) else {
+            return;
+        };
         let wanted: Vec<TopicPartition> = self.unpositioned.iter().cloned().collect();
         let mut request = OffsetFetchRequest { require_stable: version >= 7, ..Default::default() };
         if version >= OffsetFetchRequest::BATCHED_SINCE {
@@ -51,14 +53,14 @@ impl Membership {
         self.links.send(ctx, coordinator, version, &request, Tag::FetchOffsets);
     }
 
-    pub(super) fn committed_fetched(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_offset_fetch_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         self.fetching_offsets = false;
         let Ok((_, response)) = frame::parse_response::<OffsetFetchRequest>(version, bytes) else {
-            return self.try_later(ctx, ErrorCode::UnknownServerError);
+            return self.back_off(ctx, ErrorCode::UnknownServerError);
         };
         let group = response.into_group();
         if group.error_code != 0 {
-            return self.refused(ctx, ErrorCode::from_code(group.error_code));
+            return self.handle_error(ctx, ErrorCode::from_code(group.error_code));
         }
         let offsets = group.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|p| {
@@ -68,7 +70,7 @@ impl Membership {
         });
         for (partition, reached, error) in offsets {
             if error != 0 {
-                self.try_later(ctx, ErrorCode::from_code(error));
+                self.back_off(ctx, ErrorCode::from_code(error));
             } else if self.unpositioned.remove(&partition) {
                 let committed = Some(reached).filter(|reached| reached.offset >= 0);
                 if let Some(committed) = committed {

@@ -32,11 +32,11 @@ impl Membership {
 
     /// Whether an eager member is about to rejoin. Its partitions are pending revocation, so no more of their records
     /// are returned (KAFKA-14196, `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`).
-    pub(in crate::client) fn is_giving_up(&self) -> bool {
+    pub(in crate::client) fn is_pending_revocation(&self) -> bool {
         self.rejoin && self.stage == Stage::Stable && self.coordinator.is_some() && !self.is_cooperative()
     }
 
-    pub(super) fn join_again(
+    pub(super) fn send_join_group(
         &mut self,
         ctx: &mut Ctx<'_>,
         coordinator: Peer,
@@ -45,7 +45,8 @@ impl Membership {
         if self.committing || self.heartbeat_sent || self.fetching_offsets || self.not_before_ms > ctx.ms() {
             return;
         }
-        let commits_first = self.config.enable_auto_commit || self.commits_before_giving_up() && !self.is_cooperative();
+        let commits_first =
+            self.config.enable_auto_commit || self.commits_before_revocation() && !self.is_cooperative();
         if commits_first && self.stage == Stage::Stable && !self.prepared {
             self.prepared = true;
             if self.commit(ctx, coordinator, positions) {
@@ -55,7 +56,7 @@ impl Membership {
         let Some(version) = self.links.negotiate::<JoinGroupRequest>(coordinator, i16::MAX) else { return };
         if !self.is_cooperative() && !self.owned.is_empty() {
             self.had = (self.owned.iter().cloned().collect(), self.generation);
-            self.give_up_all(ctx, false);
+            self.revoke_all(ctx, false);
         }
         let (had, generation) = if self.is_cooperative() {
             (self.owned.iter().cloned().collect(), self.generation)
@@ -85,31 +86,31 @@ impl Membership {
         self.stage = Stage::Joining;
         (self.rejoin, self.prepared) = (false, false);
         let patience_ms = self.config.max_poll_interval_ms + JOIN_GRACE_MS;
-        self.links.send_patiently(ctx, coordinator, version, &request, Tag::Join, patience_ms);
+        self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Join, patience_ms);
     }
 
-    pub(super) fn joined(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes, metadata: &Metadata) {
+    pub(super) fn handle_join_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes, metadata: &Metadata) {
         if self.stage != Stage::Joining {
             return;
         }
         self.stage = Stage::Unjoined;
         self.rejoin = true;
         let Ok((_, response)) = frame::parse_response::<JoinGroupRequest>(version, bytes) else {
-            return self.try_later(ctx, ErrorCode::UnknownServerError);
+            return self.back_off(ctx, ErrorCode::UnknownServerError);
         };
         match ErrorCode::from_code(response.error_code) {
-            ErrorCode::None => self.enter(ctx, response, metadata),
+            ErrorCode::None => self.enter_generation(ctx, response, metadata),
             ErrorCode::MemberIdRequired => self.member_id = response.member_id,
             // The member's generation is no longer valid, so its partitions are lost.
             ErrorCode::UnknownMemberId => {
                 self.member_id.clear();
                 self.lose_all();
             }
-            error => self.refused(ctx, error),
+            error => self.handle_error(ctx, error),
         }
     }
 
-    fn enter(&mut self, ctx: &mut Ctx<'_>, response: JoinGroupResponse, metadata: &Metadata) {
+    fn enter_generation(&mut self, ctx: &mut Ctx<'_>, response: JoinGroupResponse, metadata: &Metadata) {
         let Some(coordinator) = self.coordinator else { return };
         self.failures = 0;
         self.member_id.clone_from(&response.member_id);
@@ -118,7 +119,7 @@ impl Membership {
         let leads = response.leader == response.member_id;
         self.shared_out = None;
         let assignments = match self.assignor {
-            Some(assignor) if leads => self.share_out(assignor, &response, metadata),
+            Some(assignor) if leads => self.perform_assignment(assignor, &response, metadata),
             _ => Vec::new(),
         };
         let Some(version) = self.links.negotiate::<SyncGroupRequest>(coordinator, i16::MAX) else { return };
@@ -134,12 +135,12 @@ impl Membership {
         self.stage = Stage::Syncing;
         self.rejoin = false;
         let patience_ms = self.config.max_poll_interval_ms + JOIN_GRACE_MS;
-        self.links.send_patiently(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
+        self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
     /// Computes the assignment as the group leader. A static leader that rejoins skips the assignment, but still
     /// monitors the partition counts (KIP-814, `ConsumerCoordinator.onLeaderElected`).
-    fn share_out(
+    fn perform_assignment(
         &mut self,
         assignor: Assignor,
         response: &JoinGroupResponse,
@@ -167,7 +168,7 @@ impl Membership {
     }
 
     /// On the group leader, triggers a rebalance if the partition counts have changed since the last assignment.
-    pub(super) fn share_out_again(&mut self, metadata: &Metadata) {
+    pub(super) fn rejoin_if_metadata_changed(&mut self, metadata: &Metadata) {
         let Some(shared_out) = &self.shared_out else { return };
         let now = counts(shared_out.keys().chain(&self.config.topics), metadata);
         if self.stage == Stage::Stable && now != *shared_out {
@@ -175,23 +176,23 @@ impl Membership {
         }
     }
 
-    pub(super) fn synced(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_sync_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         if self.stage != Stage::Syncing {
             return;
         }
         self.stage = Stage::Unjoined;
         self.rejoin = true;
         let Ok((_, response)) = frame::parse_response::<SyncGroupRequest>(version, bytes) else {
-            return self.try_later(ctx, ErrorCode::UnknownServerError);
+            return self.back_off(ctx, ErrorCode::UnknownServerError);
         };
         match ErrorCode::from_code(response.error_code) {
-            ErrorCode::None => self.take(ctx, &response.assignment),
+            ErrorCode::None => self.receive_assignment(ctx, &response.assignment),
             ErrorCode::RebalanceInProgress => {}
-            error => self.refused(ctx, error),
+            error => self.handle_error(ctx, error),
         }
     }
 
-    fn take(&mut self, ctx: &mut Ctx<'_>, assignment: &Bytes) {
+    fn receive_assignment(&mut self, ctx: &mut Ctx<'_>, assignment: &Bytes) {
         // Treat a missing assignment as empty.
         let message: ConsumerProtocolAssignment = consumer_protocol::decode(assignment).unwrap_or_default();
         self.given = Some(assign::flat(&message.assigned_partitions).into_iter().collect());
@@ -231,7 +232,7 @@ impl Membership {
         self.unpositioned.extend(added);
         if !revoked.is_empty() {
             // Cooperative protocol: rejoin, so that the next rebalance assigns the revoked partitions.
-            self.give_up(ctx, revoked, false);
+            self.revoke(ctx, revoked, false);
             self.rejoin = true;
         }
     }

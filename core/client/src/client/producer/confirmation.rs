@@ -26,7 +26,7 @@ impl Producer {
 
     pub(super) fn confirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
         for (topic, partition, serial) in batches {
-            self.stored(ctx, &topic, partition, serial, -1);
+            self.complete_batch(ctx, &topic, partition, serial, -1);
         }
     }
 

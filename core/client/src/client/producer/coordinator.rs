@@ -12,7 +12,7 @@ use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 /// The FindCoordinator key type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum CoordinatorOf {
+pub(super) enum CoordinatorType {
     Group = 0,
     Transaction = 1,
 }
@@ -27,7 +27,7 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    pub(super) fn may_be_asked(&self, now_ms: u64) -> bool {
+    pub(super) fn can_send(&self, now_ms: u64) -> bool {
         !self.is_asking && self.not_before_ms <= now_ms
     }
 
@@ -38,21 +38,21 @@ impl Coordinator {
 }
 
 impl Producer {
-    pub(super) fn coordinator(&mut self, of: CoordinatorOf) -> &mut Coordinator {
+    pub(super) fn coordinator(&mut self, of: CoordinatorType) -> &mut Coordinator {
         match of {
-            CoordinatorOf::Group => &mut self.group_coordinator,
-            CoordinatorOf::Transaction => &mut self.transaction_coordinator,
+            CoordinatorType::Group => &mut self.group_coordinator,
+            CoordinatorType::Transaction => &mut self.transaction_coordinator,
         }
     }
 
     /// Returns the coordinator of `key` if it is ready for a request, and otherwise starts connecting or looking it up.
-    pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorOf, key: &str) -> Option<Peer> {
+    pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorType, key: &str) -> Option<Peer> {
         // Metadata omits a fenced broker, so no connection attempt would ever fail and trigger a new lookup.
         let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer) || bug!(FencedCoordinatorAwaited));
         if let Some(known) = known {
             return self.links.ready(ctx, known).then_some(known);
         }
-        if !self.coordinator(of).may_be_asked(ctx.ms()) {
+        if !self.coordinator(of).can_send(ctx.ms()) {
             return None;
         }
         let any = self.links.any_ready(ctx)?;
@@ -63,7 +63,13 @@ impl Producer {
         None
     }
 
-    pub(super) fn coordinator_answer(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorOf, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_find_coordinator_response(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        of: CoordinatorType,
+        version: i16,
+        bytes: &Bytes,
+    ) {
         let response = frame::parse_response::<FindCoordinatorRequest>(version, bytes);
         let found = response.ok().map(|(_, response)| response.into_coordinator());
         match found {
@@ -82,14 +88,14 @@ impl Producer {
 
     /// Clears any coordinator hosted on a broker that disconnected.
     pub(super) fn coordinator_lost(&mut self, peer: Peer) {
-        for of in [CoordinatorOf::Group, CoordinatorOf::Transaction] {
+        for of in [CoordinatorType::Group, CoordinatorType::Transaction] {
             let coordinator = self.coordinator(of);
             coordinator.peer = coordinator.peer.filter(|&known| known != peer);
         }
     }
 
     /// Backs off before a retry. Unless the error is CONCURRENT_TRANSACTIONS, the coordinator is also looked up again.
-    pub(super) fn coordinator_failed(&mut self, ctx: &Ctx<'_>, of: CoordinatorOf, error: ErrorCode) {
+    pub(super) fn coordinator_failed(&mut self, ctx: &Ctx<'_>, of: CoordinatorType, error: ErrorCode) {
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         let coordinator = self.coordinator(of);
         coordinator.is_asking = false;

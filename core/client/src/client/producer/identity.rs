@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{Producer, Tag, coordinator::CoordinatorOf};
+use super::{Producer, Tag, coordinator::CoordinatorType};
 use lab_common::bug;
 use lab_protocol::wire::{error::ErrorCode, frame, init_producer_id::InitProducerIdRequest};
 use lab_runtime::{net::backoff_ms, seam::Ctx};
@@ -12,10 +12,10 @@ impl Producer {
     /// transactional ID before anything is consumed.
     pub fn init_transactions(&mut self, ctx: &mut Ctx<'_>) {
         self.inits = self.config.transactional_id.is_some();
-        self.move_on(ctx);
+        self.drive(ctx);
     }
 
-    pub(super) fn ask_identity(&mut self, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_init_producer_id(&mut self, ctx: &mut Ctx<'_>) {
         let needed = self.idempotent() && self.identity.is_none() && (self.inits || !self.topics.is_empty());
         if !needed || self.asked_identity || ctx.ms() < self.identity_not_before_ms {
             return;
@@ -36,7 +36,7 @@ impl Producer {
         self.asked_identity = true;
     }
 
-    pub(super) fn identity_answer(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
+    pub(super) fn handle_init_producer_id_response(&mut self, ctx: &mut Ctx<'_>, version: i16, frame: &Bytes) {
         match frame::parse_response::<InitProducerIdRequest>(version, frame) {
             Ok((_, response)) if response.error_code == 0 => {
                 self.asked_identity = false;
@@ -48,7 +48,7 @@ impl Producer {
                 self.last_error = Some(format!("InitProducerId: {}", error.name()));
                 self.retried_error = Some(error);
                 if self.config.transactional_id.is_some() {
-                    self.coordinator_failed(ctx, CoordinatorOf::Transaction, error);
+                    self.coordinator_failed(ctx, CoordinatorType::Transaction, error);
                 }
                 self.identity_failed(ctx);
             }
@@ -65,7 +65,7 @@ impl Producer {
 
     /// Bumps the producer epoch for partitions with a sequence gap, once they have nothing in flight. Partitions
     /// without sequenced batches move to the current epoch.
-    pub(super) fn resolve_numbers(&mut self) {
+    pub(super) fn resolve_sequences(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {
             return self.resolve_in_transaction(identity);

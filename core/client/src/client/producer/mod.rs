@@ -6,13 +6,13 @@
 
 mod record;
 
+mod batching;
 mod generator;
-mod placing;
 
 mod sending;
 
-mod answers;
 mod confirmation;
+mod responses;
 
 mod identity;
 
@@ -27,12 +27,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 pub use self::record::{Delivery, Record, SendError};
-pub(super) use self::{answers::is_stale_metadata, offsets::GroupOffsets};
 use self::{
-    coordinator::{Coordinator, CoordinatorOf},
+    coordinator::{Coordinator, CoordinatorType},
     generator::Generator,
     transaction::Transactions,
 };
+pub(super) use self::{offsets::GroupOffsets, responses::is_stale_metadata};
 use super::{
     Acks, ProducerConfig,
     accumulator::{Queue, record_size},
@@ -51,7 +51,7 @@ use lab_runtime::{
 enum Tag {
     Metadata,
     InitProducerId,
-    FindCoordinator(CoordinatorOf),
+    FindCoordinator(CoordinatorType),
     TxnOffsetCommit,
     EndTxn,
     /// The batches of the request: topic, partition, serial.
@@ -147,7 +147,7 @@ impl Producer {
             retried_error: None,
             confirms_writes: false,
         };
-        producer.move_on(ctx);
+        producer.drive(ctx);
         producer
     }
 
@@ -172,7 +172,7 @@ impl Producer {
         self.next_handle += 1;
         let count = self.metadata.topic(&record.topic).map_or(0, |t| t.partitions.len());
         if count == 0 || self.is_ending() {
-            self.metadata.want(&record.topic);
+            self.metadata.add_topic(&record.topic);
             let topic = self.topics.entry(record.topic.clone()).or_default();
             topic.waiting.push((record, handle, ctx.ms()));
         } else {
@@ -208,7 +208,7 @@ impl Producer {
     }
 
     /// The number of records that failed permanently.
-    pub fn given_up(&self) -> u64 {
+    pub fn failed_records(&self) -> u64 {
         self.failed
     }
 
@@ -266,15 +266,15 @@ impl Producer {
     }
 
     /// Does all pending work and computes the next wake-up time.
-    fn move_on(&mut self, ctx: &mut Ctx<'_>) {
+    fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.links.expire(ctx);
         self.link_events(ctx);
         self.generate(ctx);
         self.place_waiting(ctx);
         self.expire_batches(ctx);
         self.metadata.refresh(ctx, &mut self.links, Tag::Metadata);
-        self.ask_identity(ctx);
-        self.resolve_numbers();
+        self.send_init_producer_id(ctx);
+        self.resolve_sequences();
         self.drive_transaction(ctx);
         self.drain(ctx);
         if self.flush && self.waiting() == 0 {
@@ -291,35 +291,37 @@ impl Producer {
         for event in self.links.take_events(ctx) {
             match event {
                 NetworkEvent::Answer { tag: Tag::Metadata, version, frame, .. } => {
-                    self.metadata.answer(ctx, &mut self.links, version, &frame, &mut self.rng);
+                    self.metadata.handle_response(ctx, &mut self.links, version, &frame, &mut self.rng);
                 }
                 NetworkEvent::Disconnected { node, .. } => {
                     self.metadata.expire();
                     self.coordinator_lost(node.0);
                 }
-                NetworkEvent::Lost { tag: Tag::Metadata, .. } => self.metadata.lost(ctx, &mut self.rng),
+                NetworkEvent::Lost { tag: Tag::Metadata, .. } => self.metadata.handle_failure(ctx, &mut self.rng),
                 NetworkEvent::Answer { tag: Tag::InitProducerId, version, frame, .. } => {
-                    self.identity_answer(ctx, version, &frame);
+                    self.handle_init_producer_id_response(ctx, version, &frame);
                 }
                 NetworkEvent::Lost { tag: Tag::InitProducerId, .. } => self.identity_failed(ctx),
                 NetworkEvent::Answer { tag: Tag::FindCoordinator(of), version, frame, .. } => {
-                    self.coordinator_answer(ctx, of, version, &frame);
+                    self.handle_find_coordinator_response(ctx, of, version, &frame);
                 }
                 NetworkEvent::Answer { tag: Tag::TxnOffsetCommit, version, frame, .. } => {
-                    self.offsets_answer(ctx, version, &frame);
+                    self.handle_txn_offset_commit_response(ctx, version, &frame);
                 }
-                NetworkEvent::Answer { tag: Tag::EndTxn, version, frame, .. } => self.end_answer(ctx, version, &frame),
+                NetworkEvent::Answer { tag: Tag::EndTxn, version, frame, .. } => {
+                    self.handle_end_txn_response(ctx, version, &frame)
+                }
                 NetworkEvent::Lost { tag: Tag::FindCoordinator(of), .. } => {
                     self.coordinator_failed(ctx, of, ErrorCode::NetworkException);
                 }
                 NetworkEvent::Lost { tag: Tag::EndTxn, .. } => {
-                    self.coordinator_failed(ctx, CoordinatorOf::Transaction, ErrorCode::NetworkException);
+                    self.coordinator_failed(ctx, CoordinatorType::Transaction, ErrorCode::NetworkException);
                 }
                 NetworkEvent::Lost { tag: Tag::TxnOffsetCommit, .. } => {
-                    self.coordinator_failed(ctx, CoordinatorOf::Group, ErrorCode::NetworkException);
+                    self.coordinator_failed(ctx, CoordinatorType::Group, ErrorCode::NetworkException);
                 }
                 NetworkEvent::Answer { tag: Tag::Produce(batches), version, frame, .. } => {
-                    self.produce_answer(ctx, batches, version, &frame);
+                    self.handle_produce_response(ctx, batches, version, &frame);
                 }
                 NetworkEvent::Answer { tag: Tag::Confirmation(batches), .. } => self.confirmed(ctx, batches),
                 NetworkEvent::Lost { tag: Tag::Confirmation(batches), .. } => self.unconfirmed(ctx, batches),
@@ -327,7 +329,7 @@ impl Producer {
                     self.metadata.expire();
                     for (topic, partition, serial) in batches {
                         let why = "the connection closed before the response arrived";
-                        self.failed(ctx, &topic, partition, serial, ErrorCode::NetworkException, why, false);
+                        self.retry_or_fail(ctx, &topic, partition, serial, ErrorCode::NetworkException, why, false);
                     }
                 }
             }
@@ -376,7 +378,7 @@ impl Machine for Producer {
             input => self.links.handle(ctx, &input),
         }
         self.link_events(ctx);
-        self.move_on(ctx);
+        self.drive(ctx);
     }
 
     fn deadline(&self) -> Option<Time> {

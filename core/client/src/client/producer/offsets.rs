@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{Producer, Tag, coordinator::CoordinatorOf};
+use super::{Producer, Tag, coordinator::CoordinatorType};
 use crate::client::OffsetAndEpoch;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
@@ -55,10 +55,10 @@ impl Producer {
             return;
         };
         let group_id = group_id.clone();
-        if !self.group_coordinator.may_be_asked(ctx.ms()) {
+        if !self.group_coordinator.can_send(ctx.ms()) {
             return;
         }
-        let Some(coordinator) = self.find_coordinator(ctx, CoordinatorOf::Group, &group_id) else { return };
+        let Some(coordinator) = self.find_coordinator(ctx, CoordinatorType::Group, &group_id) else { return };
         let Some(version) = self.links.negotiate::<TxnOffsetCommitRequest>(coordinator, i16::MAX) else { return };
         let offsets = self.offsets.as_ref().expect("checked above");
         let request = TxnOffsetCommitRequest {
@@ -76,7 +76,7 @@ impl Producer {
         self.begin_transaction(ctx.ms());
     }
 
-    pub(super) fn offsets_answer(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_txn_offset_commit_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         let response = frame::parse_response::<TxnOffsetCommitRequest>(version, bytes);
         let partitions = response.iter().flat_map(|(_, response)| &response.topics).flat_map(|topic| &topic.partitions);
         let refused = partitions.map(|p| ErrorCode::from_code(p.error_code)).find(|error| *error != ErrorCode::None);
@@ -89,7 +89,7 @@ impl Producer {
                 self.group_coordinator.succeeded();
                 self.fenced(ctx);
             }
-            Some(error) if error.is_retriable() => self.coordinator_failed(ctx, CoordinatorOf::Group, error),
+            Some(error) if error.is_retriable() => self.coordinator_failed(ctx, CoordinatorType::Group, error),
             // The member was fenced from its group, or the transaction cannot continue, so abort.
             Some(error) => {
                 self.group_coordinator.succeeded();

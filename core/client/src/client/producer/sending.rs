@@ -92,7 +92,7 @@ impl Producer {
                 continue;
             }
             let mut batch = queue.pending.pop_front().expect("checked above");
-            let numbered = queue.number(&batch, idempotent);
+            let numbered = queue.assign_sequence(&batch, idempotent);
             batch.attempts += 1;
             batch.leader = leader;
             let bytes = batch.seal(numbered, self.config.transactional_id.is_some());
@@ -124,7 +124,7 @@ impl Producer {
         }
         self.begin_transaction(ctx.ms());
         if self.config.acks == Acks::None {
-            self.links.send_quietly(ctx, leader, version, &request);
+            self.links.send_without_response(ctx, leader, version, &request);
             self.written(ctx, leader, batches);
         } else {
             self.links.send(ctx, leader, version, &request, Tag::Produce(batches));

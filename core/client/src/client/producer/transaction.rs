@@ -4,7 +4,7 @@
 
 use bytes::Bytes;
 
-use super::{Producer, Tag, coordinator::CoordinatorOf};
+use super::{Producer, Tag, coordinator::CoordinatorType};
 use crate::client::{accumulator::record_size, links::Peer};
 use lab_common::bug;
 use lab_common::id::TopicPartition;
@@ -17,14 +17,14 @@ pub(super) struct Transactions {
     /// Whether any part of the transaction was sent, so that ending it requires EndTxn.
     is_known: bool,
     /// Set if the application ends the transaction explicitly.
-    by_hand: Option<ByHand>,
+    by_hand: Option<ManualTransaction>,
     ended: u64,
     /// Whether the last transaction committed, until the application takes the result.
     outcome: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ByHand {
+enum ManualTransaction {
     Begun,
     End { committed: bool },
 }
@@ -72,13 +72,13 @@ impl Producer {
 
     /// `beginTransaction`: starts a transaction that the application ends explicitly.
     pub fn begin(&mut self, now_ms: u64) {
-        (self.transactions.by_hand, self.transactions.outcome) = (Some(ByHand::Begun), None);
+        (self.transactions.by_hand, self.transactions.outcome) = (Some(ManualTransaction::Begun), None);
         self.transactions.phase = Phase::Open { since_ms: now_ms };
     }
 
     /// `commitTransaction` or `abortTransaction`. [`Self::take_outcome`] returns the result.
     pub fn end(&mut self, committed: bool) {
-        self.transactions.by_hand = Some(ByHand::End { committed });
+        self.transactions.by_hand = Some(ManualTransaction::End { committed });
     }
 
     /// Returns whether the transaction committed, once it has ended.
@@ -138,7 +138,7 @@ impl Producer {
             match self.transactions.by_hand {
                 None if is_time => self.transactions.phase = Phase::Ending { committed: wanted },
                 // Records still waiting for metadata belong to this transaction, so a commit waits for them.
-                Some(ByHand::End { committed }) if !committed || !self.has_waiting() => {
+                Some(ManualTransaction::End { committed }) if !committed || !self.has_waiting() => {
                     self.transactions.phase = Phase::Ending { committed: committed && wanted };
                 }
                 _ => {}
@@ -158,7 +158,7 @@ impl Producer {
         if queues.all(|queue| queue.pending.is_empty() && queue.in_flight.is_empty())
             && (self.offsets.is_none() && !self.group_coordinator.is_asking || bug!(CommittedWithoutOffsets))
         {
-            self.ask_end(ctx, committed);
+            self.send_end_txn(ctx, committed);
         }
     }
 
@@ -181,11 +181,11 @@ impl Producer {
         }
     }
 
-    fn ask_end(&mut self, ctx: &mut Ctx<'_>, committed: bool) {
+    fn send_end_txn(&mut self, ctx: &mut Ctx<'_>, committed: bool) {
         if !self.transactions.is_known {
-            return self.ended(ctx, committed);
+            return self.complete_transaction(ctx, committed);
         }
-        if !self.transaction_coordinator.may_be_asked(ctx.ms()) {
+        if !self.transaction_coordinator.can_send(ctx.ms()) {
             return;
         }
         let (Some(transactional_id), Some((producer_id, producer_epoch))) =
@@ -202,17 +202,17 @@ impl Producer {
 
     /// Handles an EndTxn response. Each transaction end bumps the producer epoch, so that late requests of the old
     /// transaction are rejected (KIP-890).
-    pub(super) fn end_answer(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
+    pub(super) fn handle_end_txn_response(&mut self, ctx: &mut Ctx<'_>, version: i16, bytes: &Bytes) {
         self.transaction_coordinator.is_asking = false;
         let Ok((_, response)) = frame::parse_response::<EndTxnRequest>(version, bytes) else {
-            return self.coordinator_failed(ctx, CoordinatorOf::Transaction, ErrorCode::UnknownServerError);
+            return self.coordinator_failed(ctx, CoordinatorType::Transaction, ErrorCode::UnknownServerError);
         };
         let Phase::Ending { committed } = self.transactions.phase else { return };
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
                 self.last_verdict = self.identity.map(|of| (of, committed));
                 self.identity = Some((response.producer_id, response.producer_epoch));
-                self.ended(ctx, committed);
+                self.complete_transaction(ctx, committed);
             }
             ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced => self.fenced(ctx),
             // The transaction timed out and the coordinator aborted it. Start over with a new InitProducerId, as a new
@@ -220,13 +220,13 @@ impl Producer {
             error @ (ErrorCode::InvalidTxnState | ErrorCode::InvalidProducerIdMapping) => {
                 self.last_error = Some(error.name().into());
                 self.last_verdict = self.identity.take().map(|of| (of, false));
-                self.ended(ctx, false);
+                self.complete_transaction(ctx, false);
             }
-            error => self.coordinator_failed(ctx, CoordinatorOf::Transaction, error),
+            error => self.coordinator_failed(ctx, CoordinatorType::Transaction, error),
         }
     }
 
-    fn ended(&mut self, ctx: &mut Ctx<'_>, committed: bool) {
+    fn complete_transaction(&mut self, ctx: &mut Ctx<'_>, committed: bool) {
         self.transaction_coordinator.succeeded();
         let (ended, outcome) = (self.transactions.ended + 1, Some(committed));
         self.transactions = Transactions { ended, outcome, ..Transactions::default() };
@@ -252,14 +252,14 @@ impl Producer {
         for (record, handle, _) in waiting {
             self.buffered_bytes -= record_size(&record);
             let partition = TopicPartition::new(&record.topic, record.partition.unwrap_or(-1));
-            self.give_up(ctx, partition, vec![handle], None, error);
+            self.fail_records(ctx, partition, vec![handle], None, error);
         }
     }
 
     /// Returns the transaction coordinator, if it is ready for a request.
     pub(super) fn own_coordinator(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         let transactional_id = self.config.transactional_id.clone()?;
-        self.find_coordinator(ctx, CoordinatorOf::Transaction, &transactional_id)
+        self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
     /// Resolves sequence state for a transactional producer. Its epoch changes only when a transaction ends, so a

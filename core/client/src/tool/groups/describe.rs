@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::{assignment, committed, described, ends};
+use super::{assignment, committed, describe_group, end_offsets};
 use crate::tool::{
     cluster::{Cluster, Stop, failed},
     coordinator::coordinator_of_group,
@@ -55,7 +55,7 @@ const VERBOSE: [&str; 7] = [
 
 pub(super) fn describe(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let at = coordinator_of_group(group, cluster)?;
-    let about = described(group, at.node_id, cluster)?;
+    let about = describe_group(group, at.node_id, cluster)?;
     let name = printable(group);
     match about.group_state.as_str() {
         // Before version 6 of DescribeGroups, a missing group is no error.
@@ -72,7 +72,7 @@ pub(super) fn describe(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>
         let strategy = if about.protocol_data.is_empty() { NOTHING } else { &about.protocol_data };
         let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);
         let row = [group, &at, strategy, &about.group_state, NOTHING, NOTHING, &about.members.len().to_string()];
-        (&[15, 25, 20, 20, 15, 25, 0], vec![words(&STATE_HEAD), words(&row)])
+        (&[15, 25, 20, 20, 15, 25, 0], vec![to_row(&STATE_HEAD), to_row(&row)])
     } else {
         let rows = offsets(group, at.node_id, &about, cluster)?;
         if rows.len() == 1 {
@@ -111,12 +111,12 @@ pub(super) fn table(out: &mut Out, widths: &[usize], rows: &[Vec<String>]) -> Re
     Ok(())
 }
 
-fn words(words: &[&str]) -> Vec<String> {
-    words.iter().map(|word| (*word).to_owned()).collect()
+fn to_row(to_row: &[&str]) -> Vec<String> {
+    to_row.iter().map(|word| (*word).to_owned()).collect()
 }
 
 fn members(group: &DescribedGroup) -> Vec<Vec<String>> {
-    let mut rows = vec![words(&MEMBERS_HEAD)];
+    let mut rows = vec![to_row(&MEMBERS_HEAD)];
     for member in &group.members {
         let mut owned = assignment(&member.member_assignment);
         owned.sort();
@@ -124,7 +124,7 @@ fn members(group: &DescribedGroup) -> Vec<Vec<String>> {
             format!("{}:{}", all[0].topic, ids(&all.iter().map(|p| p.partition).collect::<Vec<_>>()))
         };
         let topics: Vec<String> = owned.chunk_by(|a, b| a.topic == b.topic).map(of_topic).collect();
-        rows.push(words(&[
+        rows.push(to_row(&[
             &group.group_id,
             &member.member_id,
             member.group_instance_id.as_deref().unwrap_or(NOTHING),
@@ -161,8 +161,8 @@ fn offsets(
             all.push((partition, None));
         }
     }
-    let ends = ends(&all.iter().map(|(partition, _)| *partition).collect::<Vec<_>>(), cluster)?;
-    let mut rows = vec![words(&OFFSETS_HEAD)];
+    let ends = end_offsets(&all.iter().map(|(partition, _)| *partition).collect::<Vec<_>>(), cluster)?;
+    let mut rows = vec![to_row(&OFFSETS_HEAD)];
     let number = |number: Option<i64>| number.map_or(NOTHING.into(), |number| number.to_string());
     for ((partition, member), end) in all.into_iter().zip(ends) {
         let (offset, epoch) = committed.iter().find(|(of, _)| of == partition).map(|(_, committed)| *committed).unzip();
@@ -172,7 +172,7 @@ fn offsets(
             member.map_or((NOTHING, NOTHING, NOTHING), |m| (&m.member_id, &m.client_host, &m.client_id));
         let at = partition.partition.to_string();
         let (offset, end, lag) = (number(offset), number(end), number(lag));
-        rows.push(words(&[group, &partition.topic, &at, &epoch, &offset, &end, &lag, id, host, client]));
+        rows.push(to_row(&[group, &partition.topic, &at, &epoch, &offset, &end, &lag, id, host, client]));
     }
     Ok(rows)
 }

@@ -1,14 +1,14 @@
 //! `--reset-offsets`: changes the committed offsets of a group without active members.
 
-use super::{Committed, committed, date::unix_ms, describe::table, described};
+use super::{Committed, committed, date::unix_ms, describe::table, describe_group};
 use crate::tool::{
-    cluster::{Cluster, Stop, To, check, failed, misused},
+    cluster::{Cluster, Destination, Stop, check, failed, misused},
     coordinator::coordinator_of_group,
+    errors::default_message,
     flags::Flags,
     offsets::{EARLIEST, LATEST, offset},
     streams::Out,
     topics::first,
-    words::sentence,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{
@@ -85,7 +85,7 @@ pub(super) fn reset(
     let mut rows = vec![["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"].map(str::to_owned).to_vec()];
     for group in groups {
         let at = coordinator_of_group(group, cluster)?.node_id;
-        let state = match described(group, at, cluster) {
+        let state = match describe_group(group, at, cluster) {
             // Offsets can be committed for a group that does not exist yet.
             Err(Stop::Failed(refusal)) if refusal.code == ErrorCode::GroupIdNotFound => "Dead".into(),
             about => about?.group_state,
@@ -99,7 +99,7 @@ pub(super) fn reset(
         }
         let committed = committed(group, at, cluster)?;
         let mut offsets = Vec::new();
-        for partition in wanted(flags, &committed, cluster)? {
+        for partition in selected_partitions(flags, &committed, cluster)? {
             let now = committed.iter().find(|(of, _)| *of == partition).map(|(_, (offset, _))| *offset);
             let offset = new_offset(target, &partition, now, cluster)?;
             rows.push(vec![
@@ -119,7 +119,7 @@ pub(super) fn reset(
 }
 
 /// Returns the selected partitions: `--topic orders`, `--topic orders:0,1`, or all that have a committed offset.
-pub(super) fn wanted(
+pub(super) fn selected_partitions(
     flags: &Flags,
     committed: &[(TopicPartition, Committed)],
     cluster: &mut Cluster<'_, '_>,
@@ -132,7 +132,7 @@ pub(super) fn wanted(
         let (topic, only) = text.split_once(':').map_or((text, None), |(topic, only)| (topic, Some(only)));
         let metadata = cluster.metadata("describeTopics", Some(&[topic]))?;
         if let code @ 1.. = first(&metadata.topics, |topic| topic.error_code) {
-            let why = sentence(ErrorCode::from_code(code));
+            let why = default_message(ErrorCode::from_code(code));
             return failed(format!("Executing consumer group command failed due to {why}"));
         }
         let existing: Vec<i32> =
@@ -164,7 +164,7 @@ fn new_offset(
     let mut all = metadata.topics.iter().flat_map(|topic| &topic.partitions);
     let leader = all.find(|p| p.partition_index == partition.partition).map_or(-1, |p| p.leader_id);
     if leader < 0 {
-        return failed(sentence(ErrorCode::LeaderNotAvailable));
+        return failed(default_message(ErrorCode::LeaderNotAvailable));
     }
     let (begin, end) = (offset(cluster, partition, leader, EARLIEST)?, offset(cluster, partition, leader, LATEST)?);
     let wanted = match (target, committed) {
@@ -201,10 +201,10 @@ fn commit(
     let topics = offsets.iter().map(topic).collect();
     let request = OffsetCommitRequest { group_id: group.into(), topics, ..Default::default() };
     // From version 10, topics are identified by ID instead of by name.
-    let answer = cluster.ask_with(
+    let answer = cluster.request_with(
         9,
         "alterConsumerGroupOffsets",
-        To::Broker(coordinator),
+        Destination::Broker(coordinator),
         |_| request,
         |answer| first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code)),
     )?;

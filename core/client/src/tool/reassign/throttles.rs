@@ -12,12 +12,12 @@ use crate::tool::{
 use lab_common::printable::printable;
 use lab_protocol::wire::{incremental_alter_configs::AlterableConfig, metadata::MetadataResponse};
 
-const OF_BROKERS: [&str; 3] = [
+const BROKER_THROTTLES: [&str; 3] = [
     "leader.replication.throttled.rate",
     "follower.replication.throttled.rate",
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
-const OF_TOPICS: [&str; 2] = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
+const TOPIC_THROTTLES: [&str; 2] = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 pub(super) fn clear(
     moves: &[Move],
@@ -33,9 +33,9 @@ pub(super) fn clear(
     brokers.sort_unstable();
     writeln!(out, "Clearing broker-level throttles on broker{} {}", plural(brokers.len()), ids(&brokers))?;
     for broker in brokers {
-        change(BROKER, &broker.to_string(), delete(&OF_BROKERS), cluster)?;
+        change(BROKER, &broker.to_string(), delete(&BROKER_THROTTLES), cluster)?;
     }
     let topics = Vec::from_iter(moves.iter().map(|one| one.topic.as_str()).collect::<BTreeSet<_>>());
     writeln!(out, "Clearing topic-level throttles on topic{} {}", plural(topics.len()), printable(&topics.join(",")))?;
-    topics.iter().try_for_each(|topic| change(TOPIC, topic, delete(&OF_TOPICS), cluster))
+    topics.iter().try_for_each(|topic| change(TOPIC, topic, delete(&TOPIC_THROTTLES), cluster))
 }

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::{existing, first, ids};
 use crate::tool::{
-    cluster::{Cluster, Stop, To, check, failed},
+    cluster::{Cluster, Destination, Stop, check, failed},
     flags::Flags,
     streams::Out,
 };
@@ -55,11 +55,11 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
         configuration_keys: None,
     };
     let request = DescribeConfigsRequest { resources: names.iter().map(resource).collect(), ..Default::default() };
-    let configs = cluster.ask("describeConfigs", To::Any, &request, |_| 0)?;
+    let configs = cluster.request("describeConfigs", Destination::Any, &request, |_| 0)?;
     let live: Vec<i32> = cluster.metadata("listNodes", Some(&[]))?.brokers.iter().map(|b| b.node_id).collect();
-    let moving = cluster.ask(
+    let moving = cluster.request(
         "listPartitionReassignments",
-        To::Controller,
+        Destination::Controller,
         &ListPartitionReassignmentsRequest::default(),
         |a| a.error_code,
     )?;
@@ -70,7 +70,7 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
         configs.map_or(Ok(()), |r| check(r.error_code, r.error_message.as_deref()))?;
         let configs = configs.map_or(&[][..], |r| &r.configs);
         let moving = moving.topics.iter().find(|t| t.name == name).map_or(&[][..], |t| &t.partitions);
-        Described { flags, name: &printable(name), topic, configs, moving, live: &live }.print(out)?;
+        TopicDescription { flags, name: &printable(name), topic, configs, moving, live: &live }.print(out)?;
     }
     Ok(())
 }
@@ -123,7 +123,7 @@ fn details(names: &[String], limit: i32, cluster: &mut Cluster<'_, '_>) -> Resul
         let left = names.iter().filter(|name| cursor.as_ref().is_none_or(|cursor| **name >= cursor.topic_name));
         let topics = left.map(|name| TopicRequest { name: name.clone() }).collect();
         let request = DescribeTopicPartitionsRequest { topics, response_partition_limit: limit, cursor };
-        let answer = cluster.ask("describeTopics", To::Any, &request, |_| 0)?;
+        let answer = cluster.request("describeTopics", Destination::Any, &request, |_| 0)?;
         for topic in answer.topics {
             match found.last_mut().filter(|last| last.name == topic.name) {
                 Some(last) => last.partitions.extend(topic.partitions),
@@ -137,7 +137,7 @@ fn details(names: &[String], limit: i32, cluster: &mut Cluster<'_, '_>) -> Resul
     }
 }
 
-struct Described<'a> {
+struct TopicDescription<'a> {
     flags: &'a Flags,
     name: &'a str,
     topic: &'a Topic,
@@ -146,7 +146,7 @@ struct Described<'a> {
     live: &'a [i32],
 }
 
-impl Described<'_> {
+impl TopicDescription<'_> {
     fn print(&self, out: &mut Out) -> Result<(), Stop> {
         let partitions = &self.topic.partitions;
         let all = !FILTERS.iter().any(|flag| self.flags.has(flag));

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{broker_id, described, listed, partitions, print, producers, row, said};
+use super::{broker_id, describe_transaction, list_transactions, partitions, print, producers, row, with_context};
 use crate::tool::{
-    cluster::{Cluster, Refusal, Stop, failed},
+    cluster::{Cluster, Stop, ToolError, failed},
     flags::Flags,
     streams::Out,
 };
@@ -33,14 +33,14 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     let longest_ms = flags.number("max-transaction-timeout")?.unwrap_or(MAX_TIMEOUT_MINUTES).saturating_mul(MINUTE_MS);
     let now_ms = cluster.ctx.now.wall_ms;
     let mut old: Vec<Open> = Vec::new();
-    for partition in searched(flags, broker, cluster)? {
-        let producers = said(producers(&partition, broker, cluster), "Failed to describe producers")?;
+    for partition in partitions_to_search(flags, broker, cluster)? {
+        let producers = with_context(producers(&partition, broker, cluster), "Failed to describe producers")?;
         let is_old = |producer: &ProducerState| {
             producer.current_txn_start_offset >= 0 && now_ms.saturating_sub(producer.last_timestamp) > longest_ms
         };
         old.extend(producers.into_iter().filter(is_old).map(|producer| (partition.clone(), producer)));
     }
-    let expected = expected(&old, cluster)?;
+    let expected = pending_markers(&old, cluster)?;
     let head = [
         "Topic",
         "Partition",
@@ -71,7 +71,11 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
 }
 
 /// Returns the partitions that the flags select.
-fn searched(flags: &Flags, broker: Option<i32>, cluster: &mut Cluster<'_, '_>) -> Result<Vec<TopicPartition>, Stop> {
+fn partitions_to_search(
+    flags: &Flags,
+    broker: Option<i32>,
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<Vec<TopicPartition>, Stop> {
     let topic = flags.value("topic");
     if let (Some(topic), Some(partition)) = (topic, flags.number("partition")?) {
         return Ok(vec![TopicPartition::new(topic, partition)]);
@@ -80,7 +84,10 @@ fn searched(flags: &Flags, broker: Option<i32>, cluster: &mut Cluster<'_, '_>) -
     let mut all = Vec::new();
     for topic in &metadata.topics {
         if topic.error_code != 0 {
-            return said(Err(Stop::Failed(Refusal::new(topic.error_code, None))), "Failed to describe 1 topics");
+            return with_context(
+                Err(Stop::Failed(ToolError::new(topic.error_code, None))),
+                "Failed to describe 1 topics",
+            );
         }
         let there = topic.partitions.iter().filter(|p| broker.is_none_or(|id| p.replica_nodes.contains(&id)));
         let name = topic.name.as_deref().unwrap_or_default();
@@ -91,7 +98,10 @@ fn searched(flags: &Flags, broker: Option<i32>, cluster: &mut Cluster<'_, '_>) -
 }
 
 /// Returns, for each producer in `open`, the partitions to which its coordinator will still write a marker.
-fn expected(open: &[Open], cluster: &mut Cluster<'_, '_>) -> Result<BTreeMap<i64, BTreeSet<TopicPartition>>, Stop> {
+fn pending_markers(
+    open: &[Open],
+    cluster: &mut Cluster<'_, '_>,
+) -> Result<BTreeMap<i64, BTreeSet<TopicPartition>>, Stop> {
     let ids: BTreeSet<i64> = open.iter().map(|(_, producer)| producer.producer_id).collect();
     let mut expected = BTreeMap::new();
     if ids.is_empty() {
@@ -103,8 +113,8 @@ fn expected(open: &[Open], cluster: &mut Cluster<'_, '_>) -> Result<BTreeMap<i64
         duration_filter: -1,
         transactional_id_pattern: None,
     };
-    for (_, listed) in said(listed(&request, cluster), "Failed to list transactions")? {
-        match described(&listed.transactional_id, cluster) {
+    for (_, listed) in with_context(list_transactions(&request, cluster), "Failed to list transactions")? {
+        match describe_transaction(&listed.transactional_id, cluster) {
             Ok((_, state)) => {
                 expected.insert(listed.producer_id, partitions(&state).collect());
             }

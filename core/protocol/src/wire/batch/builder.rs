@@ -133,7 +133,7 @@ impl BatchBuilder {
     pub fn build(self) -> Bytes {
         let codec = self.codec;
         if codec != Codec::None {
-            let (header, packed) = self.pack(|records| codec.compress(records));
+            let (header, packed) = self.compress_with(|records| codec.compress(records));
             return [&header.encode()[..], &packed].concat().into();
         }
         let mut header = self.header(Codec::None, self.buffer.len() - HEADER_LEN);
@@ -143,9 +143,9 @@ impl BatchBuilder {
         batch.freeze()
     }
 
-    /// Returns the batch's header and its records compressed by `pack`, which must match the builder's codec.
-    pub fn pack(self, pack: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
-        let packed = pack(&self.buffer[HEADER_LEN..]);
+    /// Returns the batch's header and its records compressed by `compress_with`, which must match the builder's codec.
+    pub fn compress_with(self, compress_with: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
+        let packed = compress_with(&self.buffer[HEADER_LEN..]);
         let mut header = self.header(self.codec, packed.len());
         header.set_crc(&packed);
         (header, packed.into())

@@ -11,7 +11,7 @@ use super::{
 
 /// A record that compaction retains.
 #[derive(Clone, Copy, Debug)]
-pub struct Kept<'a> {
+pub struct RetainedRecord<'a> {
     /// The record's uncompressed bytes, including its length prefix.
     pub bytes: &'a [u8],
     pub timestamp: i64,
@@ -19,7 +19,11 @@ pub struct Kept<'a> {
 
 /// Rebuilds a batch with only the records in `kept`, which must not be empty. `delete_horizon_ms` is the time after
 /// which its tombstones may be removed (KIP-534).
-pub fn retained(header: &BatchHeader, kept: &[Kept<'_>], delete_horizon_ms: Option<i64>) -> Result<Bytes, BatchError> {
+pub fn retained(
+    header: &BatchHeader,
+    kept: &[RetainedRecord<'_>],
+    delete_horizon_ms: Option<i64>,
+) -> Result<Bytes, BatchError> {
     let codec = header.codec()?;
     let base_timestamp = delete_horizon_ms.unwrap_or(kept[0].timestamp);
     let mut records = BytesMut::with_capacity(kept.iter().map(|record| record.bytes.len() + 10).sum());
@@ -30,7 +34,7 @@ pub fn retained(header: &BatchHeader, kept: &[Kept<'_>], delete_horizon_ms: Opti
     let newest = kept.iter().map(|record| record.timestamp).fold(NO_TIMESTAMP, i64::max);
     let horizon = if delete_horizon_ms.is_some() { DELETE_HORIZON } else { 0 };
     let changed = BatchHeader {
-        attributes: header.attributes & KEPT | codec as i16 | horizon,
+        attributes: header.attributes & PRESERVED_ATTRIBUTES | codec as i16 | horizon,
         base_timestamp,
         max_timestamp: if header.is_log_append_time() { header.max_timestamp } else { newest },
         record_count: kept.len() as i32,
@@ -42,12 +46,12 @@ pub fn retained(header: &BatchHeader, kept: &[Kept<'_>], delete_horizon_ms: Opti
 /// Returns the batch without records. Its header preserves the producer's last sequence number, or the log's next
 /// offset.
 pub fn emptied(header: &BatchHeader) -> Bytes {
-    let attributes = header.attributes & KEPT;
+    let attributes = header.attributes & PRESERVED_ATTRIBUTES;
     assemble(BatchHeader { attributes, base_timestamp: NO_TIMESTAMP, record_count: 0, ..*header }, &[])
 }
 
 /// The attributes that compaction always preserves.
-const KEPT: i16 = LOG_APPEND_TIME | TRANSACTIONAL | CONTROL;
+const PRESERVED_ATTRIBUTES: i16 = LOG_APPEND_TIME | TRANSACTIONAL | CONTROL;
 
 fn assemble(mut header: BatchHeader, records: &[u8]) -> Bytes {
     header.batch_length = (HEADER_LEN - LOG_OVERHEAD + records.len()) as i32;

@@ -120,7 +120,7 @@ impl Nullable for String {
             }
             return Ok(());
         };
-        let text = if writer.lenient { cut(text, i16::MAX as usize) } else { text };
+        let text = if writer.lenient { truncate(text, i16::MAX as usize) } else { text };
         let length = i16::try_from(text.len()).map_err(|_| EncodeError::TooLong { len: text.len() })?;
         if format.flexible {
             writer.uvarint(length as u32 + 1);
@@ -156,7 +156,7 @@ pub(in crate::wire) fn decode_text(mut bytes: &[u8]) -> String {
 }
 
 /// Truncates `text` to at most `most` bytes, at a character boundary.
-fn cut(text: &str, most: usize) -> &str {
+fn truncate(text: &str, most: usize) -> &str {
     let mut end = text.len().min(most);
     while !text.is_char_boundary(end) {
         end -= 1;

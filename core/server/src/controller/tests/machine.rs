@@ -93,10 +93,10 @@ fn a_controller_that_does_not_lead_decides_nothing_and_still_ends_at_once() {
     let mut bench = Bench::started(alone);
     bench.wait_ms(10_000);
     let not_controller = ErrorCode::NotController.code();
-    assert_eq!(bench.ask(&registration(1, 1)).error_code, not_controller);
-    assert_eq!(bench.ask(&heartbeat(1, 5, 5)).error_code, not_controller);
-    assert_eq!(bench.ask(&enveloped(&create("orders"))).error_code, not_controller);
-    assert_eq!(bench.ask(&ApiVersionsRequest::default()).error_code, ErrorCode::InvalidRequest.code());
+    assert_eq!(bench.call(&registration(1, 1)).error_code, not_controller);
+    assert_eq!(bench.call(&heartbeat(1, 5, 5)).error_code, not_controller);
+    assert_eq!(bench.call(&enveloped(&create("orders"))).error_code, not_controller);
+    assert_eq!(bench.call(&ApiVersionsRequest::default()).error_code, ErrorCode::InvalidRequest.code());
 
     bench.handle(Input::Shutdown);
     bench.wait_ms(3000);
@@ -107,19 +107,19 @@ fn a_controller_that_does_not_lead_decides_nothing_and_still_ends_at_once() {
 fn envelopes_carry_the_answer_of_what_is_in_them() {
     let mut bench = Bench::new(config());
     bench.join(&[1]);
-    let response = bench.ask(&enveloped(&create("orders")));
+    let response = bench.call(&enveloped(&create("orders")));
     assert_eq!(response.error_code, 0);
     let (correlation_id, inner) = opened(&response);
     assert_eq!((correlation_id, inner.topics[0].error_code), (99, 0));
-    let (_, again) = opened(&bench.ask(&enveloped(&create("orders"))));
+    let (_, again) = opened(&bench.call(&enveloped(&create("orders"))));
     assert_eq!(again.topics[0].error_code, ErrorCode::TopicAlreadyExists.code());
 
     // Requests that are not forwardable or are malformed are rejected.
     let mut request = enveloped(&create("x"));
     request.request_data = Records::Parts(request_parts(2, 1, "client", &heartbeat(1, 1, 1))).bytes();
-    assert_eq!(bench.ask(&request).error_code, ErrorCode::InvalidRequest.code());
+    assert_eq!(bench.call(&request).error_code, ErrorCode::InvalidRequest.code());
     request.request_data = vec![0, 19, 0, 7, 0, 0, 0, 9, 255, 255, 0, 99].into();
-    assert_eq!(bench.ask(&request).error_code, ErrorCode::InvalidRequest.code());
+    assert_eq!(bench.call(&request).error_code, ErrorCode::InvalidRequest.code());
 }
 
 #[test]
@@ -137,14 +137,14 @@ fn what_cannot_be_read_or_is_not_served_closes_the_connection() {
 fn api_versions_tells_features_and_answers_what_it_does_not_serve() {
     let mut bench = Bench::new(config());
     let request = ApiVersionsRequest { client_software_name: "t".into(), client_software_version: "1.0".into() };
-    let response = bench.ask(&request);
+    let response = bench.call(&request);
     assert_eq!(response.error_code, 0);
     let levels: Vec<(&str, i16)> =
         response.finalized_features.iter().map(|f| (f.name.as_str(), f.max_version_level)).collect();
     let expected = [("eligible.leader.replicas.version", 1), ("metadata.version", 30), ("transaction.version", 2)];
     assert_eq!(levels, expected);
     assert!(response.supported_features.iter().any(|f| f.min_version == 0));
-    let older = bench.ask_at(3, &request);
+    let older = bench.call_version(3, &request);
     assert!(older.supported_features.iter().all(|f| f.min_version > 0), "clients of version 3 cannot read a 0");
 
     let conn = bench.connect();
@@ -162,7 +162,7 @@ fn snapshots_are_taken_by_size_and_hold_the_whole_state() {
     let mut bench = Bench::new(small);
     bench.join(&[1, 2, 3]);
     for i in 0..20 {
-        assert_eq!(bench.ask(&create(&format!("topic{i}"))).topics[0].error_code, 0);
+        assert_eq!(bench.call(&create(&format!("topic{i}"))).topics[0].error_code, 0);
     }
     bench.wait_ms(1000);
     let before = bench.controller.committed.to_records();
@@ -199,5 +199,5 @@ fn a_registration_of_an_older_version_is_understood() {
     let response = parse_response::<BrokerRegistrationRequest>(3, &frame).unwrap().1;
     assert_eq!(response.error_code, 0);
     let heartbeat = heartbeat(1, response.broker_epoch, response.broker_epoch);
-    assert!(!bench.ask_at::<BrokerHeartbeatRequest>(0, &heartbeat).is_fenced);
+    assert!(!bench.call_version::<BrokerHeartbeatRequest>(0, &heartbeat).is_fenced);
 }

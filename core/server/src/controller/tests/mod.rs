@@ -189,12 +189,12 @@ impl Bench {
     }
 
     /// Sends a request at its latest version and returns the response.
-    pub fn ask<R: Request>(&mut self, request: &R) -> R::Response {
+    pub fn call<R: Request>(&mut self, request: &R) -> R::Response {
         let version = *R::versions().end();
-        self.ask_at(version, request)
+        self.call_version(version, request)
     }
 
-    pub fn ask_at<R: Request>(&mut self, version: i16, request: &R) -> R::Response {
+    pub fn call_version<R: Request>(&mut self, version: i16, request: &R) -> R::Response {
         let conn = self.connect();
         self.send(conn, version, request);
         let (to, frame) = self.sent.pop_front().expect("it was answered");
@@ -207,7 +207,7 @@ impl Bench {
     }
 
     pub fn register(&mut self, request: &BrokerRegistrationRequest) -> BrokerRegistrationResponse {
-        self.ask(request)
+        self.call(request)
     }
 
     /// Registers brokers and lets each catch up, so that they are unfenced.
@@ -215,7 +215,7 @@ impl Bench {
         for &broker in brokers {
             let epoch = self.register(&registration(broker, 1)).broker_epoch;
             let request = heartbeat(broker, epoch, epoch);
-            assert!(!self.ask(&request).is_fenced);
+            assert!(!self.call(&request).is_fenced);
         }
     }
 }

@@ -46,12 +46,12 @@ use lab_protocol::wire::{
     update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
 };
 use lab_runtime::{seam::Now, trace::EventKind};
-use lab_testkit::Words;
+use lab_testkit::CommandArgs;
 
 #[test]
 fn text_files() {
-    lab_testkit::play("controller", || {
-        let mut story = Story::new(Bench::new(config()));
+    lab_testkit::run_scripts("controller", || {
+        let mut story = Script::new(Bench::new(config()));
         move |command| story.run(command).join("\n")
     });
 }
@@ -59,7 +59,7 @@ fn text_files() {
 /// Longer lists of events are summarized by a count.
 const EVENTS_SHOWN: usize = 100;
 
-struct Story {
+struct Script {
     bench: Bench,
     /// The brokers that send heartbeats automatically.
     beating: BTreeSet<i32>,
@@ -71,7 +71,7 @@ fn list(text: &str) -> Vec<i32> {
     text.split(',').filter(|id| !id.is_empty()).map(|id| id.parse().unwrap()).collect()
 }
 
-fn said(code: i16, message: &Option<String>) -> String {
+fn format_error(code: i16, message: &Option<String>) -> String {
     let name = ErrorCode::from_code(code).name();
     message.as_ref().map_or_else(|| name.into(), |message| format!("{name}: {message}"))
 }
@@ -82,14 +82,14 @@ fn split(partition: &str) -> (String, i32) {
     (topic.into(), index.parse().unwrap())
 }
 
-impl Story {
+impl Script {
     fn new(bench: Bench) -> Self {
         let (told_events, told_offset) = (bench.events.len(), bench.controller.committed.offset());
         Self { bench, beating: BTreeSet::new(), told_events, told_offset }
     }
 
     fn run(&mut self, command: &str) -> Vec<String> {
-        let (verb, words) = Words::of(command);
+        let (verb, words) = CommandArgs::of(command);
         let mut out = match verb {
             "new" => self.begin(&words),
             "join" => {
@@ -143,7 +143,7 @@ impl Story {
         out
     }
 
-    fn begin(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn begin(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let mut config = config();
         config.unclean_leader_election_enable = words.flag("unclean");
         config.min_insync_replicas = words.number("min-isr").unwrap_or(1);
@@ -155,7 +155,7 @@ impl Story {
         self.bench.controller.committed.broker(NodeId(id)).map_or(-1, |b| b.epoch)
     }
 
-    fn register(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn register(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let id = words.ids()[0];
         let mut request = registration(id, words.number("incarnation").unwrap_or(1));
         request.previous_broker_epoch = match words.text("previous") {
@@ -170,23 +170,23 @@ impl Story {
         if let Some(dir) = words.number::<u8>("dir") {
             request.log_dirs = vec![lab_common::id::Uuid([dir; 16])];
         }
-        let response = self.bench.ask(&request);
+        let response = self.bench.call(&request);
         if response.error_code != 0 {
-            return vec![said(response.error_code, &None)];
+            return vec![format_error(response.error_code, &None)];
         }
         vec![format!("epoch {}", response.broker_epoch)]
     }
 
-    fn heartbeat(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn heartbeat(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let id = words.0[0].parse().unwrap();
         let latest = self.bench.controller.committed.offset();
         let epoch = words.number("epoch").unwrap_or_else(|| self.epoch(id));
         let mut request = heartbeat(id, epoch, words.number("offset").unwrap_or(latest));
         request.want_fence = words.flag("fence");
         request.want_shut_down = words.flag("shutdown");
-        let response = self.bench.ask(&request);
+        let response = self.bench.call(&request);
         if response.error_code != 0 {
-            return vec![said(response.error_code, &None)];
+            return vec![format_error(response.error_code, &None)];
         }
         let is = |flag: bool, yes: &str, no: &str| String::from(if flag { yes } else { no });
         let mut text = is(response.is_fenced, "fenced", "unfenced");
@@ -203,12 +203,12 @@ impl Story {
             for id in self.beating.clone() {
                 let offset = self.bench.controller.committed.offset();
                 let epoch = self.epoch(id);
-                self.bench.ask(&heartbeat(id, epoch, offset));
+                self.bench.call(&heartbeat(id, epoch, offset));
             }
         }
     }
 
-    fn create(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn create(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         // `(empty)` stands for an empty name, and `(long)` for one of 250 characters.
         let name = words.plain().next().unwrap().replace("(empty)", "").replace("(long)", &"a".repeat(250));
         let assignments: Vec<CreatableReplicaAssignment> = words
@@ -237,22 +237,22 @@ impl Story {
         let twice = words.flag("twice");
         let topics = if twice { vec![topic.clone(), topic] } else { vec![topic] };
         let request = CreateTopicsRequest { topics, validate_only: words.flag("validate"), ..Default::default() };
-        let results = self.bench.ask(&request).topics;
+        let results = self.bench.call(&request).topics;
         let text = |r: &lab_protocol::wire::create_topics::CreatableTopicResult| match r.error_code {
             0 => format!("ok: partitions={} rf={}", r.num_partitions, r.replication_factor),
-            code => said(code, &r.error_message),
+            code => format_error(code, &r.error_message),
         };
         results.iter().map(text).collect()
     }
 
-    fn delete(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn delete(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let topics = words.plain().map(|name| DeleteTopicState { name: Some(name.into()), ..Default::default() });
         let request = DeleteTopicsRequest { topics: topics.collect(), timeout_ms: 5000, ..Default::default() };
-        let responses = self.bench.ask(&request).responses;
-        responses.iter().map(|r| said(r.error_code, &r.error_message)).collect()
+        let responses = self.bench.call(&request).responses;
+        responses.iter().map(|r| format_error(r.error_code, &r.error_message)).collect()
     }
 
-    fn grow(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn grow(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let mut plain = words.plain();
         let name = plain.next().unwrap().into();
         let count = plain.next().unwrap().parse().unwrap();
@@ -260,11 +260,11 @@ impl Story {
         let assignments = words.text("assign").map(|text| text.split(';').map(assignment).collect());
         let topics = vec![CreatePartitionsTopic { name, count, assignments }];
         let request = CreatePartitionsRequest { topics, validate_only: words.flag("validate"), timeout_ms: 5000 };
-        let results = self.bench.ask(&request).results;
-        results.iter().map(|r| said(r.error_code, &r.error_message)).collect()
+        let results = self.bench.call(&request).results;
+        results.iter().map(|r| format_error(r.error_code, &r.error_message)).collect()
     }
 
-    fn alter(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn alter(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let mut plain = words.plain();
         let broker: i32 = plain.next().unwrap().parse().unwrap();
         let (topic, partition) = plain.next().unwrap().rsplit_once('-').unwrap();
@@ -290,18 +290,18 @@ impl Story {
             broker_epoch: words.number("broker-epoch").unwrap_or_else(|| self.epoch(broker)),
             topics: vec![TopicData { topic_id, partitions: vec![data] }],
         };
-        let response = self.bench.ask(&request);
+        let response = self.bench.call(&request);
         if response.error_code != 0 {
-            return vec![said(response.error_code, &None)];
+            return vec![format_error(response.error_code, &None)];
         }
         let p = &response.topics[0].partitions[0];
         if p.error_code != 0 {
-            return vec![said(p.error_code, &None)];
+            return vec![format_error(p.error_code, &None)];
         }
         vec![format!("ok: leader={} epoch={}.{} isr={:?}", p.leader_id, p.leader_epoch, p.partition_epoch, p.isr)]
     }
 
-    fn configure(&mut self, verb: &str, words: &Words<'_>) -> Vec<String> {
+    fn configure(&mut self, verb: &str, words: &CommandArgs<'_>) -> Vec<String> {
         let (resource_type, resource_name, rest) = match words.0.as_slice() {
             ["topic", name, rest @ ..] => (2, (*name).to_owned(), rest),
             ["broker", id, rest @ ..] => (4, (*id).to_owned(), rest),
@@ -317,11 +317,11 @@ impl Story {
         let resource =
             AlterConfigsResource { resource_type, resource_name, configs: rest.iter().map(config).collect() };
         let request = IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
-        let responses = self.bench.ask(&request).responses;
-        responses.iter().map(|r| said(r.error_code, &r.error_message)).collect()
+        let responses = self.bench.call(&request).responses;
+        responses.iter().map(|r| format_error(r.error_code, &r.error_message)).collect()
     }
 
-    fn describe(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn describe(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let (resource_type, resource_name, keys) = match words.0.as_slice() {
             ["topic", name, keys @ ..] => (2, *name, keys),
             ["broker", id, keys @ ..] => (4, *id, keys),
@@ -336,9 +336,9 @@ impl Story {
         };
         let request =
             DescribeConfigsRequest { resources: vec![resource], include_synonyms: true, ..Default::default() };
-        let result = self.bench.ask(&request).results.remove(0);
+        let result = self.bench.call(&request).results.remove(0);
         if result.error_code != 0 {
-            return vec![said(result.error_code, &result.error_message)];
+            return vec![format_error(result.error_code, &result.error_message)];
         }
         let text = |c: &lab_protocol::wire::describe_configs::DescribeConfigsResourceResult| {
             let synonym = |s: &lab_protocol::wire::describe_configs::DescribeConfigsSynonym| {
@@ -350,7 +350,7 @@ impl Story {
         result.configs.iter().map(text).collect()
     }
 
-    fn reassign(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn reassign(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let asked = words.0.iter().filter(|word| !word.starts_with("version=") && **word != "same-factor");
         let topic = |word: &&str| {
             let (partition, replicas) = word.split_once('=').map_or((*word, None), |(p, ids)| (p, Some(list(ids))));
@@ -362,21 +362,26 @@ impl Story {
             allow_replication_factor_change: !words.flag("same-factor"),
             ..Default::default()
         };
-        let response = self.bench.ask_at(words.number("version").unwrap_or(1), &request);
+        let response = self.bench.call_version(words.number("version").unwrap_or(1), &request);
         if response.error_code != 0 {
-            return vec![said(response.error_code, &response.error_message)];
+            return vec![format_error(response.error_code, &response.error_message)];
         }
-        response.responses.iter().flat_map(|t| &t.partitions).map(|p| said(p.error_code, &p.error_message)).collect()
+        response
+            .responses
+            .iter()
+            .flat_map(|t| &t.partitions)
+            .map(|p| format_error(p.error_code, &p.error_message))
+            .collect()
     }
 
-    fn reassignments(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn reassignments(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let topic = |word: &str| {
             let (name, index) = split(word);
             ListPartitionReassignmentsTopics { name, partition_indexes: vec![index] }
         };
         let topics: Vec<ListPartitionReassignmentsTopics> = words.plain().map(topic).collect();
         let topics = (!topics.is_empty()).then_some(topics);
-        let response = self.bench.ask(&ListPartitionReassignmentsRequest { topics, ..Default::default() });
+        let response = self.bench.call(&ListPartitionReassignmentsRequest { topics, ..Default::default() });
         let lines = response.topics.iter().flat_map(|t| {
             t.partitions.iter().map(|p| {
                 let (index, adding, removing) = (p.partition_index, &p.adding_replicas, &p.removing_replicas);
@@ -386,7 +391,7 @@ impl Story {
         lines.collect()
     }
 
-    fn elect(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn elect(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let election_type = i8::from(words.0[0] == "unclean");
         let topic = |word: &str| {
             let (topic, index) = split(word);
@@ -395,20 +400,20 @@ impl Story {
         let topics: Vec<TopicPartitions> = words.plain().skip(1).map(topic).collect();
         let topic_partitions = (!topics.is_empty()).then_some(topics);
         let request = ElectLeadersRequest { election_type, topic_partitions, ..Default::default() };
-        let response = self.bench.ask(&request);
+        let response = self.bench.call(&request);
         if response.error_code != 0 {
-            return vec![said(response.error_code, &None)];
+            return vec![format_error(response.error_code, &None)];
         }
         let lines = response.replica_election_results.iter().flat_map(|t| {
             let of = |p: &PartitionResult| {
-                format!("{}-{} {}", t.topic, p.partition_id, said(p.error_code, &p.error_message))
+                format!("{}-{} {}", t.topic, p.partition_id, format_error(p.error_code, &p.error_message))
             };
             t.partition_result.iter().map(of).collect::<Vec<_>>()
         });
         lines.collect()
     }
 
-    fn feature(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn feature(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let upgrade_type = match (words.flag("safe"), words.flag("unsafe")) {
             (true, _) => 2,
             (_, true) => 3,
@@ -422,21 +427,21 @@ impl Story {
             validate_only: words.flag("validate"),
             ..Default::default()
         };
-        let response = self.bench.ask(&request);
-        vec![said(response.error_code, &response.error_message)]
+        let response = self.bench.call(&request);
+        vec![format_error(response.error_code, &response.error_message)]
     }
 
-    fn unregister(&mut self, words: &Words<'_>) -> Vec<String> {
-        let response = self.bench.ask(&UnregisterBrokerRequest { broker_id: words.ids()[0] });
-        vec![said(response.error_code, &response.error_message)]
+    fn unregister(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
+        let response = self.bench.call(&UnregisterBrokerRequest { broker_id: words.ids()[0] });
+        vec![format_error(response.error_code, &response.error_message)]
     }
 
-    fn producer_ids(&mut self, words: &Words<'_>) -> Vec<String> {
+    fn producer_ids(&mut self, words: &CommandArgs<'_>) -> Vec<String> {
         let broker_id = words.ids()[0];
         let broker_epoch = words.number("epoch").unwrap_or_else(|| self.epoch(broker_id));
-        let response = self.bench.ask(&AllocateProducerIdsRequest { broker_id, broker_epoch });
+        let response = self.bench.call(&AllocateProducerIdsRequest { broker_id, broker_epoch });
         if response.error_code != 0 {
-            return vec![said(response.error_code, &None)];
+            return vec![format_error(response.error_code, &None)];
         }
         vec![format!("from {}, {} of them", response.producer_id_start, response.producer_id_len)]
     }

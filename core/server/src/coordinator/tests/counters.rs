@@ -21,14 +21,14 @@ pub(super) struct Counters {
 
 /// A record with a counter's new value, or a tombstone if the value is `None`.
 #[derive(Clone, Debug)]
-pub(super) struct Counted {
+pub(super) struct CounterRecord {
     pub name: String,
     pub value: Option<i64>,
 }
 
 /// A response to a client, with the event that caused it.
 #[derive(Clone, Debug)]
-pub(super) struct Answer {
+pub(super) struct Response {
     pub who: String,
     pub text: String,
     pub cause: Option<EventId>,
@@ -38,23 +38,23 @@ impl Counters {
     pub fn add(&mut self, env: &mut Env<Self>, who: &str, name: &str, by: i64) {
         let value = self.values.get(name).copied().unwrap_or(0) + by;
         env.append(
-            vec![Counted { name: name.into(), value: Some(value) }],
-            answer(env, who, format!("{name}={value}")),
+            vec![CounterRecord { name: name.into(), value: Some(value) }],
+            response(env, who, format!("{name}={value}")),
         );
     }
 
     /// Reads a counter. Appends no records, but responds only once earlier writes are committed.
     pub fn read(&mut self, env: &mut Env<Self>, who: &str, name: &str) {
         let text = self.values.get(name).map_or("none".into(), |value| format!("{name}={value}"));
-        env.append(Vec::new(), answer(env, who, text));
+        env.append(Vec::new(), response(env, who, text));
     }
 }
 
-fn answer(env: &Env<Counters>, who: &str, text: String) -> Answer {
-    Answer { who: who.into(), text, cause: env.ctx.out.cause() }
+fn response(env: &Env<Counters>, who: &str, text: String) -> Response {
+    Response { who: who.into(), text, cause: env.ctx.out.cause() }
 }
 
-impl CoordinatorRecord for Counted {
+impl CoordinatorRecord for CounterRecord {
     fn encode_key(&self) -> Bytes {
         self.name.clone().into()
     }
@@ -74,16 +74,16 @@ impl CoordinatorRecord for Counted {
 impl CoordinatorShard for Counters {
     const TOPIC: &'static str = "__counters";
 
-    type Record = Counted;
-    type Then = Answer;
+    type Record = CounterRecord;
+    type Then = Response;
     type Timer = String;
-    type Effect = Answer;
+    type Effect = Response;
 
     fn write_timeout_ms(_config: &NodeConfig) -> u64 {
         5000
     }
 
-    fn replay(&mut self, _offset: i64, record: Counted, _now_ms: i64) {
+    fn replay(&mut self, _offset: i64, record: CounterRecord, _now_ms: i64) {
         match record.value {
             Some(value) => self.values.insert(record.name, value),
             None => self.values.remove(&record.name),
@@ -91,22 +91,22 @@ impl CoordinatorShard for Counters {
     }
 
     fn loaded(&mut self, env: &mut Env<Self>, records: u64) {
-        env.tell(answer(env, "everybody", format!("loaded {records} records: {:?}", self.values)));
+        env.emit(response(env, "everybody", format!("loaded {records} records: {:?}", self.values)));
     }
 
-    fn go_on(&mut self, env: &mut Env<Self>, then: Answer, result: Result<(), ErrorCode>) {
-        env.tell(match result {
+    fn go_on(&mut self, env: &mut Env<Self>, then: Response, result: Result<(), ErrorCode>) {
+        env.emit(match result {
             Ok(()) => then,
-            Err(error) => Answer { text: error.name().into(), ..then },
+            Err(error) => Response { text: error.name().into(), ..then },
         });
     }
 
     fn timer_due(&mut self, env: &mut Env<Self>, name: String) {
         let text = format!("{name} has ended");
-        env.append(vec![Counted { name, value: None }], answer(env, "everybody", text));
+        env.append(vec![CounterRecord { name, value: None }], response(env, "everybody", text));
     }
 
     fn unload(&mut self, env: &mut Env<Self>) {
-        env.tell(answer(env, "everybody", "the counters are elsewhere".into()));
+        env.emit(response(env, "everybody", "the counters are elsewhere".into()));
     }
 }

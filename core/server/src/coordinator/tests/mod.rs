@@ -17,18 +17,18 @@ mod counters;
 
 use std::{fmt::Write, sync::Arc};
 
-use self::counters::{Answer, Counters};
+use self::counters::{Counters, Response};
 use super::{Append, CoordinatorRuntime, Effect, Env};
 use crate::metadata::image::MetadataImage;
 use lab_common::id::{EventId, NodeId};
 use lab_protocol::wire::{batch::Batch, error::ErrorCode};
 use lab_runtime::seam::{Ctx, Now, Outbox, Time};
 use lab_storage::disk::MemDisk;
-use lab_testkit::Words;
+use lab_testkit::CommandArgs;
 
 #[test]
 fn text_files() {
-    lab_testkit::play("coordinator", || {
+    lab_testkit::run_scripts("coordinator", || {
         let mut world = World {
             runtime: CoordinatorRuntime::new(Arc::default(), fastrand::Rng::with_seed(0)),
             disk: MemDisk::new(),
@@ -67,21 +67,21 @@ impl World {
         self.lines += 1;
         self.out.begin(Some(EventId(self.lines)));
         line.split(", ").for_each(|command| self.perform(command));
-        self.settle();
+        self.drain();
         std::mem::take(&mut self.said)
     }
 
     fn perform(&mut self, command: &str) {
-        let (verb, words) = Words::of(command);
+        let (verb, words) = CommandArgs::of(command);
         let plain: Vec<&str> = words.plain().collect();
         match (verb, plain.as_slice()) {
             ("elect", [epoch]) => self.with(|r, ctx, _| r.elected(ctx.now.mono, 0, epoch.parse().unwrap(), 0)),
             ("resign", []) => self.with(|r, ctx, image| r.resigned(ctx, image, 0)),
             ("load", []) => self.load(words.number("batches").unwrap_or(usize::MAX)),
-            ("add", [who, name, by]) => self.ask(who, |c, env| c.add(env, who, name, by.parse().unwrap())),
-            ("read", [who, name]) => self.ask(who, |c, env| c.read(env, who, name)),
-            ("end", [name, ms]) => self.ask(name, |_, env| env.set_timer((*name).into(), ms.parse().unwrap())),
-            ("keep", [name]) => self.ask(name, |_, env| env.cancel_timer(&(*name).into())),
+            ("add", [who, name, by]) => self.request(who, |c, env| c.add(env, who, name, by.parse().unwrap())),
+            ("read", [who, name]) => self.request(who, |c, env| c.read(env, who, name)),
+            ("end", [name, ms]) => self.request(name, |_, env| env.set_timer((*name).into(), ms.parse().unwrap())),
+            ("keep", [name]) => self.request(name, |_, env| env.cancel_timer(&(*name).into())),
             ("replicate", []) => self.high_watermark = self.end(),
             ("lose", []) => self.log.retain(|batch| batch.header.next_offset() <= self.high_watermark),
             ("refuse", [error]) => self.refusal = ErrorCode::ALL.iter().copied().find(|e| e.name() == *error),
@@ -90,7 +90,7 @@ impl World {
         }
     }
 
-    fn ask(&mut self, who: &str, step: impl FnOnce(&mut Counters, &mut Env<Counters>)) {
+    fn request(&mut self, who: &str, step: impl FnOnce(&mut Counters, &mut Env<Counters>)) {
         let partition = self.runtime.partition_for(&MetadataImage::default(), who);
         if let Err(error) = self.with(|r, ctx, image| r.serve(ctx, image, partition, step)) {
             writeln!(self.said, "{who}: {}", error.name()).unwrap();
@@ -111,17 +111,17 @@ impl World {
         while let Some(at) = self.runtime.deadline().filter(|at| at.as_ms() <= until) {
             self.now_ms = self.now_ms.max(at.as_ms());
             self.with(|r, ctx, image| r.tick(ctx, image));
-            self.settle();
+            self.drain();
         }
         self.now_ms = until;
     }
 
     /// Acts as the broker: executes the runtime's effects until none remain.
-    fn settle(&mut self) {
+    fn drain(&mut self) {
         loop {
             for partition in self.runtime.waiting() {
                 let high_watermark = self.high_watermark;
-                self.with(|r, ctx, image| r.reached(ctx, image, partition, high_watermark));
+                self.with(|r, ctx, image| r.update_high_watermark(ctx, image, partition, high_watermark));
             }
             let effects = self.runtime.take_effects();
             if effects.is_empty() {
@@ -133,7 +133,7 @@ impl World {
                         let end = self.append(&append);
                         self.with(|r, ctx, image| r.appended(ctx, image, append, end));
                     }
-                    Effect::Own(Answer { who, text, cause }) => {
+                    Effect::Own(Response { who, text, cause }) => {
                         let since = cause.filter(|cause| cause.0 != self.lines);
                         let since = since.map_or(String::new(), |cause| format!(" (line {})", cause.0));
                         writeln!(self.said, "{} ms, {who}: {text}{since}", self.now_ms).unwrap();

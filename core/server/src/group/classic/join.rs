@@ -1,8 +1,10 @@
 //! JoinGroup: adds a member to the group or to its next generation
 //! (`GroupMetadataManager.classicGroupJoinToClassicGroup`).
 
-use super::{ClassicGroup, State, Unreadable, member::Member, rebalance::refuse_join};
-use crate::group::{Caller, Env, Then, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::What};
+use super::{ClassicGroup, MalformedSubscription, State, member::Member, rebalance::join_error};
+use crate::group::{
+    Caller, Continuation, Env, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::GroupTimerKind,
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     join_group::{JoinGroupRequest, JoinGroupResponse},
@@ -20,11 +22,11 @@ impl ClassicGroup {
     pub(in crate::group) fn join(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest) {
         if !self.accepts(env, &request.member_id) {
             self.remove(&request.member_id);
-            env.answer(caller.reply, refuse_join(UNKNOWN_MEMBER_ID, ErrorCode::GroupMaxSizeReached));
+            env.respond(caller.reply, join_error(UNKNOWN_MEMBER_ID, ErrorCode::GroupMaxSizeReached));
         } else if self.is_in(State::Dead) {
-            env.answer(caller.reply, refuse_join(&request.member_id, ErrorCode::CoordinatorNotAvailable));
+            env.respond(caller.reply, join_error(&request.member_id, ErrorCode::CoordinatorNotAvailable));
         } else if !self.supports(&request.protocol_type, &request.protocols) {
-            env.answer(caller.reply, refuse_join(&request.member_id, ErrorCode::InconsistentGroupProtocol));
+            env.respond(caller.reply, join_error(&request.member_id, ErrorCode::InconsistentGroupProtocol));
         } else if request.member_id == UNKNOWN_MEMBER_ID {
             self.join_new(env, caller, request);
         } else {
@@ -56,10 +58,10 @@ impl ClassicGroup {
         } else if request.group_instance_id.is_none() && caller.reply.version >= KNOWN_MEMBER_ID_SINCE {
             self.pending_join.insert(member_id.clone());
             let after_ms = u64::try_from(request.session_timeout_ms).unwrap_or(0);
-            self.set_timer(env, What::Session { member: member_id.clone() }, after_ms);
+            self.set_timer(env, GroupTimerKind::Session { member: member_id.clone() }, after_ms);
             let group = &self.id;
             env.ctx.out.trace(|| EventKind::MemberIdGiven { group: group.clone(), member: member_id.clone() });
-            env.answer(caller.reply, refuse_join(&member_id, ErrorCode::MemberIdRequired));
+            env.respond(caller.reply, join_error(&member_id, ErrorCode::MemberIdRequired));
         } else {
             self.add_and_rebalance(env, caller, request, member_id);
         }
@@ -70,13 +72,13 @@ impl ClassicGroup {
         let instance_id = request.group_instance_id.as_deref();
         // Kafka treats a pending member with an instance id as an internal error.
         if self.pending_join.contains(member_id) && instance_id.is_some() {
-            return env.answer(caller.reply, refuse_join(UNKNOWN_MEMBER_ID, ErrorCode::UnknownServerError));
+            return env.respond(caller.reply, join_error(UNKNOWN_MEMBER_ID, ErrorCode::UnknownServerError));
         }
         if self.pending_join.contains(member_id) {
             return self.add_and_rebalance(env, caller, request, member_id.to_owned());
         }
         if let Err(error) = self.validate_member(member_id, instance_id) {
-            return env.answer(caller.reply, refuse_join(member_id, error));
+            return env.respond(caller.reply, join_error(member_id, error));
         }
         let unchanged = self.members[member_id].matches(&request.protocols);
         match self.state {
@@ -87,18 +89,18 @@ impl ClassicGroup {
             State::CompletingRebalance if unchanged => {
                 let members = if self.is_leader(member_id) { self.join_members() } else { Vec::new() };
                 let response = JoinGroupResponse { members, ..self.join_response(member_id) };
-                env.answer(caller.reply, response);
+                env.respond(caller.reply, response);
             }
             // The leader rejoins when topic metadata changes, which requires a new assignment.
             State::Stable if self.is_leader(member_id) => {
                 self.update_and_rebalance(env, caller, request, "the group leader rejoined");
             }
-            State::Stable if unchanged => env.answer(caller.reply, self.join_response(member_id)),
+            State::Stable if unchanged => env.respond(caller.reply, self.join_response(member_id)),
             State::Stable | State::CompletingRebalance => {
                 self.update_and_rebalance(env, caller, request, "a member's metadata changed");
             }
             State::Empty | State::Dead => {
-                env.answer(caller.reply, refuse_join(member_id, ErrorCode::UnknownMemberId));
+                env.respond(caller.reply, join_error(member_id, ErrorCode::UnknownMemberId));
             }
         }
     }
@@ -131,25 +133,25 @@ impl ClassicGroup {
             self.new_member_added = true;
         }
         self.add(member, &request.protocol_type);
-        self.set_timer(env, What::Session { member: member_id.clone() }, NEW_MEMBER_JOIN_TIMEOUT_MS);
+        self.set_timer(env, GroupTimerKind::Session { member: member_id.clone() }, NEW_MEMBER_JOIN_TIMEOUT_MS);
         let begun = self.rebalance_or_complete(env, "a member joined");
-        self.tell_if_in_vain(env, &member_id, begun);
+        self.fail_join_on_error(env, &member_id, begun);
     }
 
     fn update_and_rebalance(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, why: &str) {
         self.update_member(env, caller, request, &request.member_id);
         let begun = self.rebalance_or_complete(env, why);
-        self.tell_if_in_vain(env, &request.member_id, begun);
+        self.fail_join_on_error(env, &request.member_id, begun);
     }
 
     /// Fails the member's JoinGroup if it completed the join phase but the new generation could not start.
-    fn tell_if_in_vain(&mut self, env: &mut Env, member_id: &str, begun: Result<(), Unreadable>) {
+    fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
         {
             self.members.get_mut(member_id).expect("the member has just joined").joined_in_vain = true;
             let error_code = ErrorCode::UnknownServerError.code();
-            env.answer(reply, JoinGroupResponse { error_code, ..Default::default() });
+            env.respond(reply, JoinGroupResponse { error_code, ..Default::default() });
         }
     }
 
@@ -162,7 +164,7 @@ impl ClassicGroup {
         // A new JoinGroup means that the client abandoned any earlier one, to which Kafka never responds.
         member.joined_in_vain = false;
         if let Some(earlier) = member.awaiting_join.replace(caller.reply) {
-            env.answer(earlier, refuse_join(member_id, ErrorCode::RebalanceInProgress));
+            env.respond(earlier, join_error(member_id, ErrorCode::RebalanceInProgress));
         }
     }
 
@@ -186,7 +188,7 @@ impl ClassicGroup {
                 // No rebalance is needed, but the new member id must be persisted before the response is sent.
                 let (key, value) = self.to_record(&self.assignments());
                 debug_assert!(version >= 5, "instance ids came with version 5");
-                env.append(vec![GroupRecord::Group(key, Some(value))], Then::StaticRejoin(Box::new(rejoin)));
+                env.append(vec![GroupRecord::Group(key, Some(value))], Continuation::StaticRejoin(Box::new(rejoin)));
                 Ok(())
             }
             State::Stable => self.rebalance_or_complete(env, "a static member rejoined with a different protocol"),
@@ -194,19 +196,19 @@ impl ClassicGroup {
             State::PreparingRebalance => self.maybe_complete_join(env),
             State::Empty | State::Dead => unreachable!("a group with a static member is neither empty nor dead"),
         };
-        self.tell_if_in_vain(env, new, begun);
+        self.fail_join_on_error(env, new, begun);
     }
 
     /// Moves a static member to its new id, and fences any requests still pending under the old one.
     fn replace_static(&mut self, env: &mut Env, instance_id: &str, old: &str, new: &str) -> StaticRejoin {
         let old_leader = self.leader.clone();
         if let Some(reply) = self.take_join(old) {
-            env.answer(reply, refuse_join(old, ErrorCode::FencedInstanceId));
+            env.respond(reply, join_error(old, ErrorCode::FencedInstanceId));
         }
         if let Some(reply) = self.take_sync(old) {
             let error_code = ErrorCode::FencedInstanceId.code();
             let response = lab_protocol::wire::sync_group::SyncGroupResponse { error_code, ..Default::default() };
-            env.answer(reply, response);
+            env.respond(reply, response);
         }
         let mut member = self.members.remove(old).expect("static members are members");
         let rejoin = StaticRejoin {
@@ -252,7 +254,7 @@ impl ClassicGroup {
                     // new assignment.
                     response.leader = old_leader;
                 }
-                env.answer(reply, response);
+                env.respond(reply, response);
             }
             Err(error) if self.members.contains_key(new) => {
                 let reply = self.take_join(new);
@@ -268,7 +270,7 @@ impl ClassicGroup {
                         leader: old_leader,
                         ..self.join_response(UNKNOWN_MEMBER_ID)
                     };
-                    env.answer(reply, response);
+                    env.respond(reply, response);
                 }
             }
             Err(_) => {}

@@ -279,7 +279,7 @@ impl ClassicGroup {
     }
 
     /// Parses the members' subscriptions, the only member metadata that brokers interpret (`computeSubscribedTopics`).
-    pub(super) fn compute_subscribed_topics(&self) -> Result<Option<BTreeSet<String>>, Unreadable> {
+    pub(super) fn compute_subscribed_topics(&self) -> Result<Option<BTreeSet<String>>, MalformedSubscription> {
         if !self.uses_consumer_protocol() {
             return Ok(None);
         }
@@ -374,26 +374,27 @@ impl ClassicGroup {
 /// A malformed subscription. Kafka throws on it while starting a generation and does not roll back: the generation is
 /// incremented, and the rebalance stays in progress until a member joins or leaves.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Unreadable;
+pub(super) struct MalformedSubscription;
 
 /// Parses the topics of an embedded `ConsumerProtocolSubscription`
 /// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). Returns `None` if it is truncated, which Kafka
 /// tolerates, and an error if a length field is invalid, which Kafka does not.
-fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, Unreadable> {
+fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, MalformedSubscription> {
     let mut reader = Reader::new(metadata);
     // Ignore the version: every version starts with the fields of version 0.
     let (Ok(_), Ok(count)) = (reader.i16(), reader.i32()) else { return Ok(None) };
-    let count = usize::try_from(count).ok().filter(|&count| count <= reader.remaining()).ok_or(Unreadable)?;
+    let count =
+        usize::try_from(count).ok().filter(|&count| count <= reader.remaining()).ok_or(MalformedSubscription)?;
     let mut topics = Vec::new();
     for _ in 0..count {
         let Ok(len) = reader.i16() else { return Ok(None) };
-        let len = usize::try_from(len).map_err(|_| Unreadable)?;
-        let name = reader.take(len).map_err(|_| Unreadable)?;
+        let len = usize::try_from(len).map_err(|_| MalformedSubscription)?;
+        let name = reader.take(len).map_err(|_| MalformedSubscription)?;
         topics.push(String::from_utf8_lossy(name).into_owned());
     }
     let Ok(user_data) = reader.i32() else { return Ok(None) };
     match usize::try_from(user_data) {
-        Ok(len) if len > reader.remaining() => Err(Unreadable),
+        Ok(len) if len > reader.remaining() => Err(MalformedSubscription),
         _ => Ok(Some(topics)),
     }
 }

@@ -5,21 +5,21 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{ClassicGroup, InitialDelay, State, Unreadable, member::Member};
+use super::{ClassicGroup, InitialDelay, MalformedSubscription, State, member::Member};
 use crate::group::{
-    Env, Then, UNKNOWN_MEMBER_ID,
+    Continuation, Env, UNKNOWN_MEMBER_ID,
     record::GroupRecord,
-    timer::{GroupTimer, What},
+    timer::{GroupTimer, GroupTimerKind},
 };
 use lab_protocol::wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse};
 use lab_runtime::trace::EventKind;
 
 impl ClassicGroup {
-    fn timer(&self, what: What) -> GroupTimer {
+    fn timer(&self, what: GroupTimerKind) -> GroupTimer {
         GroupTimer { group: self.id.clone(), what }
     }
 
-    pub(super) fn set_timer(&self, env: &mut Env, what: What, after_ms: u64) {
+    pub(super) fn set_timer(&self, env: &mut Env, what: GroupTimerKind, after_ms: u64) {
         env.set_timer(self.timer(what), after_ms);
     }
 
@@ -27,29 +27,33 @@ impl ClassicGroup {
     pub(in crate::group) fn refresh_session(&self, env: &mut Env, member_id: &str) {
         if let Some(member) = self.members.get(member_id) {
             let after_ms = u64::try_from(member.session_timeout_ms).unwrap_or(0);
-            self.set_timer(env, What::Session { member: member_id.to_owned() }, after_ms);
+            self.set_timer(env, GroupTimerKind::Session { member: member_id.to_owned() }, after_ms);
         }
     }
 
     pub(super) fn cancel_session(&self, env: &mut Env, member_id: &str) {
-        env.cancel_timer(&self.timer(What::Session { member: member_id.to_owned() }));
+        env.cancel_timer(&self.timer(GroupTimerKind::Session { member: member_id.to_owned() }));
     }
 
     /// Starts a rebalance, or tries to complete the join phase of the one in progress.
-    pub(super) fn rebalance_or_complete(&mut self, env: &mut Env, why: &str) -> Result<(), Unreadable> {
+    pub(super) fn rebalance_or_complete(&mut self, env: &mut Env, why: &str) -> Result<(), MalformedSubscription> {
         match self.state {
             State::Stable | State::CompletingRebalance | State::Empty => self.prepare_rebalance(env, why),
             State::PreparingRebalance | State::Dead => self.maybe_complete_join(env),
         }
     }
 
-    pub(in crate::group) fn prepare_rebalance(&mut self, env: &mut Env, why: &str) -> Result<(), Unreadable> {
+    pub(in crate::group) fn prepare_rebalance(
+        &mut self,
+        env: &mut Env,
+        why: &str,
+    ) -> Result<(), MalformedSubscription> {
         // Members waiting for this generation's assignment will not get one.
         if self.is_in(State::CompletingRebalance) {
             self.fail_assignment(env, ErrorCode::RebalanceInProgress);
         }
         self.pending_sync.clear();
-        env.cancel_timer(&self.timer(What::Sync));
+        env.cancel_timer(&self.timer(GroupTimerKind::Sync));
         let is_first = self.is_in(State::Empty);
         self.transition(State::PreparingRebalance, env.ctx.now.wall_ms);
         let (group, generation, members) = (&self.id, self.generation, self.members.len());
@@ -67,19 +71,19 @@ impl ClassicGroup {
         } else if self.all_joined() {
             return self.complete_join(env);
         } else {
-            self.set_timer(env, What::Join, self.rebalance_timeout_ms());
+            self.set_timer(env, GroupTimerKind::Join, self.rebalance_timeout_ms());
         }
         Ok(())
     }
 
     fn wait_for_more(&mut self, env: &mut Env, delay: InitialDelay) {
         self.initial_delay = Some(delay);
-        self.set_timer(env, What::Join, delay.delay_ms);
+        self.set_timer(env, GroupTimerKind::Join, delay.delay_ms);
     }
 
     /// Ends the join phase on timeout, or extends a new group's initial delay if a member joined during it
     /// (`tryCompleteInitialRebalanceElseSchedule`).
-    pub(in crate::group) fn join_timed_out(&mut self, env: &mut Env) -> Result<(), Unreadable> {
+    pub(in crate::group) fn join_timed_out(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         if let Some(InitialDelay { delay_ms, remaining_ms }) = self.initial_delay
             && self.new_member_added
             && remaining_ms != 0
@@ -93,7 +97,7 @@ impl ClassicGroup {
         self.complete_join(env)
     }
 
-    pub(super) fn maybe_complete_join(&mut self, env: &mut Env) -> Result<(), Unreadable> {
+    pub(super) fn maybe_complete_join(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         if self.is_in(State::PreparingRebalance) && self.previous_state != State::Empty && self.all_joined() {
             return self.complete_join(env);
         }
@@ -102,8 +106,8 @@ impl ClassicGroup {
 
     /// Ends the join phase and starts the next generation with the members that joined (`completeClassicGroupJoin`). If
     /// it cannot start, they keep waiting.
-    pub(super) fn complete_join(&mut self, env: &mut Env) -> Result<(), Unreadable> {
-        env.cancel_timer(&self.timer(What::Join));
+    pub(super) fn complete_join(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
+        env.cancel_timer(&self.timer(GroupTimerKind::Join));
         self.initial_delay = None;
         let absent = self.members.values().filter(|m| !m.is_awaiting_join() && !m.is_static());
         let absent: Vec<String> = absent.map(|m| m.id.clone()).collect();
@@ -117,13 +121,13 @@ impl ClassicGroup {
         }
         if !self.elect_joined_leader() && !self.members.is_empty() {
             // Only static members remain, and none has rejoined yet.
-            self.set_timer(env, What::Join, self.rebalance_timeout_ms());
+            self.set_timer(env, GroupTimerKind::Join, self.rebalance_timeout_ms());
             return Ok(());
         }
         self.next_generation(env)?;
         if self.is_in(State::Empty) {
             let (key, value) = self.to_record(&BTreeMap::new());
-            env.append(vec![GroupRecord::Group(key, Some(value))], Then::Nothing);
+            env.append(vec![GroupRecord::Group(key, Some(value))], Continuation::Nothing);
             return Ok(());
         }
         let cause = env.ctx.out.cause();
@@ -134,7 +138,7 @@ impl ClassicGroup {
             let members = if is_leader { self.join_members() } else { Vec::new() };
             if let Some(reply) = self.take_join(&member_id) {
                 let response = JoinGroupResponse { members, ..self.join_response(&member_id) };
-                env.answer(reply, response);
+                env.respond(reply, response);
             }
             self.refresh_session(env, &member_id);
             if let Some(member) = self.members.get_mut(&member_id) {
@@ -143,11 +147,11 @@ impl ClassicGroup {
             self.pending_sync.insert(member_id);
         }
         env.ctx.out.because(cause);
-        self.set_timer(env, What::Sync, self.rebalance_timeout_ms());
+        self.set_timer(env, GroupTimerKind::Sync, self.rebalance_timeout_ms());
         Ok(())
     }
 
-    fn next_generation(&mut self, env: &mut Env) -> Result<(), Unreadable> {
+    fn next_generation(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         // Kafka's generation counter also wraps around.
         self.generation = self.generation.wrapping_add(1);
         let wall_ms = env.ctx.now.wall_ms;
@@ -186,7 +190,7 @@ impl ClassicGroup {
     }
 
     /// Removes the members that did not send SyncGroup in time, and starts a rebalance (`expirePendingSync`).
-    pub(in crate::group) fn sync_timed_out(&mut self, env: &mut Env) -> Result<(), Unreadable> {
+    pub(in crate::group) fn sync_timed_out(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         let in_phase = matches!(self.state, State::CompletingRebalance | State::Stable);
         if !in_phase || self.pending_sync.is_empty() {
             return Ok(());
@@ -227,7 +231,7 @@ impl ClassicGroup {
                 } else {
                     SyncGroupResponse { error_code: error.code(), ..Default::default() }
                 };
-                env.answer(reply, response);
+                env.respond(reply, response);
                 self.refresh_session(env, &member_id);
             }
         }
@@ -247,19 +251,23 @@ impl ClassicGroup {
     pub(super) fn expel(&mut self, env: &mut Env, member_id: &str, why: &str) {
         self.cancel_session(env, member_id);
         if let Some(reply) = self.take_join(member_id) {
-            env.answer(reply, refuse_join(UNKNOWN_MEMBER_ID, ErrorCode::UnknownMemberId));
+            env.respond(reply, join_error(UNKNOWN_MEMBER_ID, ErrorCode::UnknownMemberId));
         }
         // Kafka drops such a member's pending SyncGroup. Here every request gets a response.
         if let Some(reply) = self.take_sync(member_id) {
             let error_code = ErrorCode::UnknownMemberId.code();
-            env.answer(reply, SyncGroupResponse { error_code, ..Default::default() });
+            env.respond(reply, SyncGroupResponse { error_code, ..Default::default() });
         }
         self.remove(member_id);
         self.trace_left(env, member_id, why);
     }
 
     /// Handles the expiry of a member's session (`expireClassicGroupMemberHeartbeat`).
-    pub(in crate::group) fn session_timed_out(&mut self, env: &mut Env, member_id: &str) -> Result<(), Unreadable> {
+    pub(in crate::group) fn session_timed_out(
+        &mut self,
+        env: &mut Env,
+        member_id: &str,
+    ) -> Result<(), MalformedSubscription> {
         if self.pending_join.contains(member_id) {
             self.remove(member_id);
             if self.is_in(State::PreparingRebalance) && self.all_joined() {
@@ -295,15 +303,15 @@ impl ClassicGroup {
         let ids: Vec<String> = self.members.keys().cloned().collect();
         for member_id in ids {
             if let Some(reply) = self.take_join(&member_id) {
-                env.answer(reply, refuse_join(&member_id, error));
+                env.respond(reply, join_error(&member_id, error));
             }
             if let Some(reply) = self.take_sync(&member_id) {
-                env.answer(reply, SyncGroupResponse { error_code: error.code(), ..Default::default() });
+                env.respond(reply, SyncGroupResponse { error_code: error.code(), ..Default::default() });
             }
         }
     }
 }
 
-pub(in crate::group) fn refuse_join(member_id: &str, error: ErrorCode) -> JoinGroupResponse {
+pub(in crate::group) fn join_error(member_id: &str, error: ErrorCode) -> JoinGroupResponse {
     JoinGroupResponse { error_code: error.code(), member_id: member_id.to_owned(), ..Default::default() }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::{ClassicGroup, State};
-use crate::group::{Env, Then, record::GroupRecord};
+use crate::group::{Continuation, Env, record::GroupRecord};
 use lab_common::bug;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -26,7 +26,7 @@ impl ClassicGroup {
                     reply.cause = env.ctx.out.cause();
                     let member = self.members.get_mut(&member_id).expect("the member was validated");
                     if let Some(earlier) = member.awaiting_sync.replace(reply) {
-                        refuse(env, earlier, ErrorCode::RebalanceInProgress);
+                        reject_sync(env, earlier, ErrorCode::RebalanceInProgress);
                     }
                     if self.is_leader(&member_id) {
                         self.store_assignment(env, request);
@@ -36,12 +36,12 @@ impl ClassicGroup {
                 State::Stable => {
                     self.pending_sync.remove(&request.member_id);
                     let response = self.sync_response(&request.member_id);
-                    return env.answer(reply, response);
+                    return env.respond(reply, response);
                 }
                 State::Empty | State::Dead => ErrorCode::UnknownMemberId,
             },
         };
-        refuse(env, reply, error);
+        reject_sync(env, reply, error);
     }
 
     fn check_sync(&self, request: &SyncGroupRequest) -> Result<(), ErrorCode> {
@@ -76,7 +76,10 @@ impl ClassicGroup {
             generation,
             leader: request.member_id.clone(),
         });
-        env.append(vec![GroupRecord::Group(key, Some(value))], Then::Assignment { group, generation, assignments });
+        env.append(
+            vec![GroupRecord::Group(key, Some(value))],
+            Continuation::Assignment { group, generation, assignments },
+        );
     }
 
     /// Handles the result of writing the assignment. Ignored if the group has since changed state or generation.
@@ -101,6 +104,6 @@ impl ClassicGroup {
     }
 }
 
-pub(super) fn refuse(env: &mut Env, reply: Reply, error: ErrorCode) {
-    env.answer(reply, SyncGroupResponse { error_code: error.code(), ..Default::default() });
+pub(super) fn reject_sync(env: &mut Env, reply: Reply, error: ErrorCode) {
+    env.respond(reply, SyncGroupResponse { error_code: error.code(), ..Default::default() });
 }

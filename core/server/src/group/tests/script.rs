@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::{
-    super::{Caller, GroupCoordinator, MarkerPart, Then, delete_groups::group_tombstone},
+    super::{Caller, Continuation, GroupCoordinator, MarkerPart, delete_groups::group_tombstone},
     World, name,
 };
 use crate::metadata::image::MetadataImage;
@@ -34,14 +34,14 @@ use lab_protocol::wire::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Time};
-use lab_testkit::Words;
+use lab_testkit::CommandArgs;
 
 const GROUP: &str = "g";
 
 /// A parsed script line, with the member identity that its client uses.
 struct Line<'a> {
     who: &'a str,
-    words: Words<'a>,
+    words: CommandArgs<'a>,
     group_id: String,
     member_id: String,
     generation: i32,
@@ -76,7 +76,7 @@ impl Line<'_> {
 
 impl World {
     pub(super) fn run(&mut self, command: &str) {
-        let (verb, words) = Words::of(command);
+        let (verb, words) = CommandArgs::of(command);
         let line = self.line(words);
         match verb {
             "set" => self.set(&line),
@@ -100,7 +100,7 @@ impl World {
             // Writes a group tombstone without tombstones for its offsets.
             "tombstone" => self.with(|c, ctx, image| {
                 let records = vec![group_tombstone(&line.group_id)];
-                c.runtime.serve(ctx, image, 0, |_, env| env.append(records, Then::Nothing)).unwrap();
+                c.runtime.serve(ctx, image, 0, |_, env| env.append(records, Continuation::Nothing)).unwrap();
             }),
             "describe" => self.describe(&line),
             "list" => self.list(&line),
@@ -112,22 +112,22 @@ impl World {
             // The coordinator moves away and back, and reloads its state from the log. Records above the high watermark
             // are lost.
             "failover" => {
-                self.lose_the_rest();
+                self.resign_and_truncate();
                 self.load();
             }
             // Like `failover`, but stops before loading the log; `load` completes it.
             "elect" => {
-                self.lose_the_rest();
+                self.resign_and_truncate();
                 self.with(|c, ctx, _| c.runtime.elected(ctx.now.mono, 0, 1, 0));
             }
             "load" => self.load(),
             other => panic!("no command {other}"),
         }
-        self.settle();
+        self.drain();
     }
 
     /// Parses a line. By default, a client uses the member id and generation that it last received.
-    fn line<'a>(&self, words: Words<'a>) -> Line<'a> {
+    fn line<'a>(&self, words: CommandArgs<'a>) -> Line<'a> {
         let who = words.0.first().copied().unwrap_or_default();
         let known = self.members.get(who);
         let group_id = match words.text("group") {
@@ -339,7 +339,7 @@ impl World {
             g.protocol_data,
             members.join(",")
         );
-        self.say(&reply, &text);
+        self.print_line(&reply, &text);
     }
 
     fn list(&mut self, line: &Line<'_>) {
@@ -348,7 +348,7 @@ impl World {
         let response = self.coordinator.list(&request);
         let groups = response.groups.iter().map(|g| format!("{} {} {}", g.group_id, g.group_state, g.group_type));
         let text = format!("{} {}", name(response.error_code), groups.collect::<Vec<_>>().join(", "));
-        self.say(&line.reply(ApiKey::ListGroups, 5), &text);
+        self.print_line(&line.reply(ApiKey::ListGroups, 5), &text);
     }
 
     /// Advances time by a duration such as `3s` or `50ms`, firing the coordinator's timers.
@@ -362,7 +362,7 @@ impl World {
             self.now_ms = self.now_ms.max(at.as_ms());
             let before = self.printed.len();
             self.with(|c, ctx, image| c.tick(ctx, image));
-            self.settle();
+            self.drain();
             if self.printed.len() > before {
                 self.printed.insert_str(before, &format!("at {} ms\n", self.now_ms));
             }

@@ -14,7 +14,7 @@ use lab_protocol::wire::{
 use lab_runtime::seam::Time;
 
 /// A request's version and, for a vote (not a pre-vote), its epoch and candidate.
-struct Asked(i16, Option<(i32, NodeId)>);
+struct PendingRequest(i16, Option<(i32, NodeId)>);
 
 fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
     let request: VoteRequest = frame::decode_body(head.api_version, body).unwrap();
@@ -36,7 +36,7 @@ pub(super) struct Checker {
     highest: i64,
     /// The durable end offset of each voter.
     durable: BTreeMap<NodeId, i64>,
-    open: BTreeMap<(NodeId, ConnId), BTreeMap<i32, Asked>>,
+    open: BTreeMap<(NodeId, ConnId), BTreeMap<i32, PendingRequest>>,
     steps: u64,
 }
 
@@ -60,9 +60,13 @@ impl Checker {
         self.durable.remove(&id);
     }
 
-    pub(super) fn asked(&mut self, id: NodeId, conn: ConnId, head: &RequestHead, body: &Bytes) {
+    pub(super) fn on_request(&mut self, id: NodeId, conn: ConnId, head: &RequestHead, body: &Bytes) {
         let vote = (head.api_key == ApiKey::Vote).then(|| vote_of(head, body)).flatten();
-        let fresh = self.open.entry((id, conn)).or_default().insert(head.correlation_id, Asked(head.api_version, vote));
+        let fresh = self
+            .open
+            .entry((id, conn))
+            .or_default()
+            .insert(head.correlation_id, PendingRequest(head.api_version, vote));
         assert!(fresh.is_none(), "correlation id {} came twice to {id}", head.correlation_id);
     }
 
@@ -80,7 +84,7 @@ impl Checker {
         let correlation_id = frame::peek_correlation_id(bytes).unwrap();
         let asked = self.open.get_mut(&(id, conn)).and_then(|open| open.remove(&correlation_id));
         let asked = asked.unwrap_or_else(|| panic!("{id} answered {correlation_id} twice, or what nobody asked"));
-        if let Asked(version, Some((epoch, candidate))) = asked {
+        if let PendingRequest(version, Some((epoch, candidate))) = asked {
             let (_, response) = frame::parse_response::<VoteRequest>(version, bytes).unwrap();
             if response.topics.iter().any(|topic| topic.partitions[0].vote_granted) {
                 self.voted(id, epoch, candidate);
@@ -88,12 +92,12 @@ impl Checker {
         }
     }
 
-    pub(super) fn forget(&mut self, id: NodeId, conn: ConnId) {
+    pub(super) fn on_close(&mut self, id: NodeId, conn: ConnId) {
         self.open.remove(&(id, conn));
     }
 
     /// The number of requests without a response.
-    pub(super) fn unanswered(&self) -> usize {
+    pub(super) fn pending_requests(&self) -> usize {
         self.open.values().map(BTreeMap::len).sum()
     }
 

@@ -75,8 +75,8 @@ fn converge(world: &mut World, seed: u64) {
     assert!(world.run_while(30_000, everywhere), "seed {seed}: offset {last} is not everywhere");
     world.checker.check_logs(&world.nodes);
     // Every delayed request must eventually get a response. "At most once" is checked continuously.
-    let waiting = |world: &World| world.checker.unanswered() <= world.nodes.len();
-    assert!(world.run_while(2000, waiting), "seed {seed}: {} requests wait", world.checker.unanswered());
+    let waiting = |world: &World| world.checker.pending_requests() <= world.nodes.len();
+    assert!(world.run_while(2000, waiting), "seed {seed}: {} requests wait", world.checker.pending_requests());
     let sane: Vec<NodeId> = world.ids();
     assert!(sane.iter().all(|id| world.is_up(*id)));
     assert!(world.checker.highest() > last);

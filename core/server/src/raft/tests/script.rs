@@ -25,8 +25,8 @@ use lab_storage::disk::MemDisk;
 
 #[test]
 fn stories() {
-    lab_testkit::play("raft", || {
-        let mut story = Story { world: World::new(&[101], &[], 0), told: 0, quiet: false };
+    lab_testkit::run_scripts("raft", || {
+        let mut story = Script { world: World::new(&[101], &[], 0), told: 0, quiet: false };
         move |command| {
             let mut said = String::new();
             story.perform(command, &mut said);
@@ -35,13 +35,13 @@ fn stories() {
     });
 }
 
-struct Story {
+struct Script {
     world: World,
     told: usize,
     quiet: bool,
 }
 
-impl Story {
+impl Script {
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     fn perform(&mut self, line: &str, out: &mut String) {
         let words: Vec<&str> = line.split_whitespace().collect();

@@ -42,7 +42,7 @@ struct End {
     conn: ConnId,
 }
 
-enum Happening {
+enum ScheduledEvent {
     Wake {
         node: NodeId,
     },
@@ -79,7 +79,7 @@ enum Happening {
 pub(super) struct World {
     pub(super) now: Time,
     pub(super) nodes: BTreeMap<NodeId, Node>,
-    queue: BTreeMap<(Time, u64), Happening>,
+    queue: BTreeMap<(Time, u64), ScheduledEvent>,
     sequence: u64,
     /// The peer of each connection end.
     links: BTreeMap<End, End>,
@@ -89,7 +89,7 @@ pub(super) struct World {
     next_conn: u64,
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
     /// The events that cut links hold until they heal.
-    stalled: Vec<Happening>,
+    stalled: Vec<ScheduledEvent>,
     pub(super) rng: fastrand::Rng,
     pub(super) latency_us: (u64, u64),
     pub(super) sync_us: (u64, u64),
@@ -273,20 +273,20 @@ impl World {
         assert!(at >= self.now, "time goes forward");
         self.now = at;
         match happening {
-            Happening::Wake { node } => {
+            ScheduledEvent::Wake { node } => {
                 let due = |raft: &Raft| raft.deadline().is_some_and(|deadline| deadline <= at);
                 if self.nodes[&node].raft.as_ref().is_some_and(due) {
-                    self.give(node, Input::Wake);
+                    self.handle_input(node, Input::Wake);
                 }
             }
-            Happening::Synced { node, life, token, target } => {
+            ScheduledEvent::Synced { node, life, token, target } => {
                 let there = self.nodes.get_mut(&node).unwrap();
                 if there.life == life && there.raft.is_some() {
                     let result = there.disk.sync(&target);
-                    self.give(node, Input::Synced { token, result });
+                    self.handle_input(node, Input::Synced { token, result });
                 }
             }
-            Happening::Connect { from, life, to } => {
+            ScheduledEvent::Connect { from, life, to } => {
                 if !self.is_up(from.node) || self.nodes[&from.node].life != life {
                     return;
                 }
@@ -294,24 +294,24 @@ impl World {
                     return; // No reply; the caller times out.
                 }
                 if !self.is_up(to) {
-                    self.later(to, Happening::Closed { from: to, to: from });
+                    self.later(to, ScheduledEvent::Closed { from: to, to: from });
                     return;
                 }
                 self.next_conn += 1;
                 let accepted = End { node: to, conn: ConnId(self.next_conn) };
                 self.links.insert(from, accepted);
                 self.links.insert(accepted, from);
-                self.give(to, opened(accepted.conn, Some(Listener::Controller)));
-                self.later(to, Happening::Opened { to: from });
+                self.handle_input(to, opened(accepted.conn, Some(Listener::Controller)));
+                self.later(to, ScheduledEvent::Opened { to: from });
             }
-            Happening::Opened { to } => {
+            ScheduledEvent::Opened { to } => {
                 if self.links.contains_key(&to) && self.is_up(to.node) {
-                    self.give(to.node, opened(to.conn, None));
+                    self.handle_input(to.node, opened(to.conn, None));
                 }
             }
-            Happening::Frame { from, to, bytes } => {
+            ScheduledEvent::Frame { from, to, bytes } => {
                 if self.is_cut(from.node, to.node) {
-                    self.stalled.push(Happening::Frame { from, to, bytes });
+                    self.stalled.push(ScheduledEvent::Frame { from, to, bytes });
                 } else if self.links.contains_key(&to) && self.is_up(to.node) {
                     match self.muted.get_mut(&to) {
                         Some(waiting) => waiting.push_back(bytes),
@@ -319,18 +319,18 @@ impl World {
                     }
                 }
             }
-            Happening::Ambush { node, life } => {
+            ScheduledEvent::Ambush { node, life } => {
                 if self.is_up(node) && self.nodes[&node].life == life {
                     self.crash(node, true);
                     self.start(node);
                 }
             }
-            Happening::Closed { from, to } => {
+            ScheduledEvent::Closed { from, to } => {
                 if self.is_cut(from, to.node) {
-                    self.stalled.push(Happening::Closed { from, to });
+                    self.stalled.push(ScheduledEvent::Closed { from, to });
                 } else if self.is_up(to.node) {
                     self.muted.remove(&to);
-                    self.give(to.node, Input::Closed { conn: to.conn });
+                    self.handle_input(to.node, Input::Closed { conn: to.conn });
                 }
             }
         }
@@ -338,16 +338,16 @@ impl World {
 
     fn deliver(&mut self, to: End, bytes: Bytes) {
         if to.conn.is_outbound() {
-            self.give(to.node, Input::Frame { conn: to.conn, bytes, cause: None });
+            self.handle_input(to.node, Input::Frame { conn: to.conn, bytes, cause: None });
         } else {
             let (head, body) = frame::parse_request(&bytes).expect("nodes send whole requests");
-            self.checker.asked(to.node, to.conn, &head, &body);
+            self.checker.on_request(to.node, to.conn, &head, &body);
             let reply = Reply::new(to.conn, head, String::new(), None);
             self.with(to.node, |raft, ctx| raft.handle_request(ctx, &reply, &body));
         }
     }
 
-    fn give(&mut self, id: NodeId, input: Input) {
+    fn handle_input(&mut self, id: NodeId, input: Input) {
         self.with(id, |raft, ctx| raft.handle_input(ctx, &input));
     }
 
@@ -392,7 +392,7 @@ impl World {
         if let Some(deadline) = raft.deadline() {
             assert!(deadline > self.now || raft.has_more_to_deliver, "{id} wants to be woken in the past");
             self.sequence += 1;
-            self.queue.insert((deadline.max(self.now), self.sequence), Happening::Wake { node: id });
+            self.queue.insert((deadline.max(self.now), self.sequence), ScheduledEvent::Wake { node: id });
         }
         self.checker.check(&self.nodes, self.now);
         if self.nodes[&id].has_exited {
@@ -406,7 +406,7 @@ impl World {
                 let peer =
                     self.nodes.values().find(|node| host(node.config.node_id) == to.host).unwrap().config.node_id;
                 let from = End { node: id, conn };
-                self.later(peer, Happening::Connect { from, life, to: peer });
+                self.later(peer, ScheduledEvent::Connect { from, life, to: peer });
             }
             Output::Close { conn } => self.hang_up(End { node: id, conn }),
             Output::Send { conn, parts, .. } => {
@@ -415,13 +415,13 @@ impl World {
                 let bytes = self.gather(id, &parts);
                 self.checker.sent(id, conn, &bytes);
                 if self.is_cut(id, to.node) {
-                    self.stalled.push(Happening::Frame { from, to, bytes });
+                    self.stalled.push(ScheduledEvent::Frame { from, to, bytes });
                     return;
                 }
                 let at = self.after_latency().max(*self.arrivals.get(&to).unwrap_or(&Time::ZERO));
                 self.arrivals.insert(to, at);
                 self.sequence += 1;
-                self.queue.insert((at, self.sequence), Happening::Frame { from, to, bytes });
+                self.queue.insert((at, self.sequence), ScheduledEvent::Frame { from, to, bytes });
             }
             Output::Mute { conn } => {
                 self.muted.entry(End { node: id, conn }).or_default();
@@ -431,14 +431,14 @@ impl World {
                 if let (Some(waiting), Some(&from)) = (self.muted.remove(&end), self.links.get(&end)) {
                     for bytes in waiting {
                         self.sequence += 1;
-                        self.queue.insert((self.now, self.sequence), Happening::Frame { from, to: end, bytes });
+                        self.queue.insert((self.now, self.sequence), ScheduledEvent::Frame { from, to: end, bytes });
                     }
                 }
             }
             Output::Sync { token, target } => {
                 let at = Time(self.now.0 + self.rng.u64(self.sync_us.0..=self.sync_us.1));
                 self.sequence += 1;
-                self.queue.insert((at, self.sequence), Happening::Synced { node: id, life, token, target });
+                self.queue.insert((at, self.sequence), ScheduledEvent::Synced { node: id, life, token, target });
             }
             Output::Identified { .. } | Output::Listen => {}
             Output::Trace { kind, .. } => {
@@ -450,7 +450,7 @@ impl World {
                 if votes && self.ambushes && self.rng.u32(0..4) == 0 {
                     let at = Time(self.now.0 + self.rng.u64(0..=2 * self.sync_us.1));
                     self.sequence += 1;
-                    self.queue.insert((at, self.sequence), Happening::Ambush { node: id, life });
+                    self.queue.insert((at, self.sequence), ScheduledEvent::Ambush { node: id, life });
                 }
                 self.log.push((self.now, id, *kind));
             }
@@ -461,12 +461,12 @@ impl World {
     /// Closes both ends of a connection and notifies the peer.
     fn hang_up(&mut self, end: End) {
         self.muted.remove(&end);
-        self.checker.forget(end.node, end.conn);
+        self.checker.on_close(end.node, end.conn);
         if let Some(other) = self.links.remove(&end) {
             self.links.remove(&other);
-            self.checker.forget(other.node, other.conn);
+            self.checker.on_close(other.node, other.conn);
             self.muted.remove(&other);
-            let closed = Happening::Closed { from: end.node, to: other };
+            let closed = ScheduledEvent::Closed { from: end.node, to: other };
             if self.is_cut(end.node, other.node) { self.stalled.push(closed) } else { self.later(other.node, closed) }
         }
     }
@@ -494,9 +494,9 @@ impl World {
         Time(self.now.0 + self.rng.u64(self.latency_us.0..=self.latency_us.1))
     }
 
-    fn later(&mut self, _to: NodeId, happening: Happening) {
+    fn later(&mut self, _to: NodeId, happening: ScheduledEvent) {
         let mut at = self.after_latency();
-        if let Happening::Closed { to, .. } | Happening::Opened { to } = &happening {
+        if let ScheduledEvent::Closed { to, .. } | ScheduledEvent::Opened { to } = &happening {
             at = at.max(*self.arrivals.get(to).unwrap_or(&Time::ZERO));
         }
         self.sequence += 1;

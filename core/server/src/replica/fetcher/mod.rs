@@ -1,8 +1,8 @@
 //! Replica fetchers: one connection and one fetch session per leader broker, covering all partitions followed from it
 //! (Kafka: `ReplicaFetcherThread`, `AbstractFetcherThread`, `RemoteLeaderEndPoint`).
 
-mod answer;
 mod request;
+mod response;
 mod stall;
 
 use std::{
@@ -25,7 +25,7 @@ const RECONNECT_BACKOFF_MS: u64 = 50;
 #[derive(Clone, Debug)]
 pub struct Fetcher {
     leader: NodeId,
-    pub network: NetworkClient<Asked>,
+    pub network: NetworkClient<FetcherRequest>,
     /// The end of the backoff after an error (`replica.fetch.backoff.ms`).
     not_before: Time,
     session: Session,
@@ -43,23 +43,23 @@ struct Followed {
     /// The end of this partition's backoff after an error.
     delayed_until: Time,
     /// The current step of an offset reset, if the fetch offset is out of range on the leader.
-    lost: Option<Lost>,
+    lost: Option<OffsetResetStep>,
     /// The first of an unbroken series of failures that may be transient.
     failing_since: Option<Time>,
 }
 
 /// The steps of resetting an out-of-range fetch offset (`AbstractFetcherThread.fetchOffsetAndTruncate`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lost {
+pub(crate) enum OffsetResetStep {
     AsksLatest,
     AsksEarliest,
 }
 
 /// The request in flight; there is at most one.
 #[derive(Clone, Debug)]
-pub(crate) enum Asked {
+pub(crate) enum FetcherRequest {
     Fetch,
-    Offset { key: PartitionKey, leader_epoch: i32, step: Lost },
+    Offset { key: PartitionKey, leader_epoch: i32, step: OffsetResetStep },
 }
 
 /// The follower's side of the fetch session (KIP-227, `FetchSessionHandler`).
@@ -68,18 +68,18 @@ struct Session {
     id: i32,
     epoch: i32,
     /// The partition states last sent to the leader.
-    told: BTreeMap<PartitionKey, Told>,
+    told: BTreeMap<PartitionKey, SentState>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Told {
+struct SentState {
     leader_epoch: i32,
     fetch_offset: i64,
     last_fetched_epoch: i32,
     log_start_offset: i64,
 }
 
-impl Told {
+impl SentState {
     fn of(partition: &Partition) -> Self {
         Self {
             leader_epoch: partition.leader_epoch(),
@@ -138,7 +138,7 @@ impl Fetcher {
         }
     }
 
-    fn set_lost(&mut self, key: PartitionKey, lost: Option<Lost>) {
+    fn set_reset_step(&mut self, key: PartitionKey, lost: Option<OffsetResetStep>) {
         if let Some(followed) = self.followed.get_mut(&key) {
             followed.lost = lost;
             self.changed.insert(key);
@@ -174,7 +174,7 @@ impl Fetcher {
     }
 
     /// Backs off from the leader. Kafka does so after any error; here a lost connection is reopened sooner.
-    fn rest(&mut self, now: Time, backoff_ms: u64) {
+    fn back_off(&mut self, now: Time, backoff_ms: u64) {
         self.not_before = now.plus_ms(backoff_ms);
     }
 }
@@ -196,7 +196,7 @@ impl ReplicaManager {
     }
 
     /// Marks the partition's fetch parameters as possibly changed.
-    pub(super) fn ask_anew(&mut self, key: PartitionKey) {
+    pub(super) fn mark_fetch_changed(&mut self, key: PartitionKey) {
         for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
             fetcher.changed.insert(key);
         }
@@ -228,14 +228,14 @@ impl ReplicaManager {
         for event in fetcher.network.take_events() {
             match event {
                 NetworkEvent::Answer { tag, version, frame, .. } => {
-                    self.leader_answered(ctx, leader, tag, version, &frame);
+                    self.handle_leader_response(ctx, leader, tag, version, &frame);
                 }
                 NetworkEvent::Disconnected { refused, .. } => {
                     let Some(fetcher) = self.fetchers.get_mut(&leader) else { return };
                     // The leader's session ends with the connection.
                     fetcher.session = Session::default();
                     if refused {
-                        fetcher.rest(ctx.now.mono, self.config.replica_fetch_backoff_ms);
+                        fetcher.back_off(ctx.now.mono, self.config.replica_fetch_backoff_ms);
                     }
                 }
                 // The request is sent again on the next connection.
@@ -293,7 +293,7 @@ impl ReplicaManager {
             Some(endpoint) => {
                 fetcher.network.ready(ctx, leader, endpoint);
             }
-            None => fetcher.rest(now, self.config.replica_fetch_backoff_ms.max(1)),
+            None => fetcher.back_off(now, self.config.replica_fetch_backoff_ms.max(1)),
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Asked, Followed, Lost, Session, Told};
+use super::{FetcherRequest, Followed, OffsetResetStep, SentState, Session};
 use crate::replica::{PartitionKey, manager::ReplicaManager};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
@@ -27,7 +27,7 @@ impl ReplicaManager {
         match lost {
             Some((key, Followed { lost: Some(step), .. })) => {
                 let Some(partition) = self.partitions.get(&key) else { return };
-                let timestamp = if step == Lost::AsksLatest { LATEST } else { EARLIEST };
+                let timestamp = if step == OffsetResetStep::AsksLatest { LATEST } else { EARLIEST };
                 let (name, leader_epoch) = (&partition.name, partition.leader_epoch());
                 let asked = ListOffsetsPartition {
                     partition_index: name.partition,
@@ -36,13 +36,13 @@ impl ReplicaManager {
                 };
                 let topics = vec![ListOffsetsTopic { name: name.topic.clone(), partitions: vec![asked] }];
                 let request = ListOffsetsRequest { replica_id: self.local.0, topics, ..Default::default() };
-                let asked = Asked::Offset { key, leader_epoch, step };
+                let asked = FetcherRequest::Offset { key, leader_epoch, step };
                 fetcher.network.send(ctx, leader, assumed_version::<ListOffsetsRequest>(), &request, asked);
             }
             _ => {
                 let Some(request) = self.fetch_request(now, leader) else { return };
                 let fetcher = self.fetchers.get_mut(&leader).expect("it is being driven");
-                fetcher.network.send(ctx, leader, assumed_version::<FetchRequest>(), &request, Asked::Fetch);
+                fetcher.network.send(ctx, leader, assumed_version::<FetchRequest>(), &request, FetcherRequest::Fetch);
             }
         }
     }
@@ -71,7 +71,7 @@ impl ReplicaManager {
                 }
                 continue;
             };
-            let told = Told::of(partition);
+            let told = SentState::of(partition);
             if session.told.insert(key, told) == Some(told) {
                 continue;
             }

@@ -19,7 +19,13 @@ impl ReplicaManager {
     }
 
     /// Handles an error that the leader returned for a partition.
-    pub(super) fn leader_refused(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, error: ErrorCode) {
+    pub(super) fn handle_partition_error(
+        &mut self,
+        ctx: &mut Ctx,
+        leader: NodeId,
+        key: PartitionKey,
+        error: ErrorCode,
+    ) {
         // Leader and follower replay the metadata log independently, so one of them is briefly behind.
         let is_transient = matches!(
             error,

@@ -10,7 +10,7 @@ use std::{
     sync::Arc,
 };
 
-use super::Asker;
+use super::Requester;
 use crate::replica::{PartitionKey, fetch::PlannedPartition};
 use lab_common::bug;
 use lab_common::id::{NodeId, Uuid};
@@ -25,7 +25,7 @@ pub(super) struct Session {
     pub(super) next_epoch: i32,
     pub(super) by_id: bool,
     pub(super) last_used: Time,
-    asker: Asker,
+    asker: Requester,
     /// The partitions in response order. A partition that returned data moves to the end, for fairness.
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
@@ -44,7 +44,7 @@ struct Cached {
 }
 
 impl Session {
-    pub(super) fn new(by_id: bool, asker: Asker, now: Time) -> Self {
+    pub(super) fn new(by_id: bool, asker: Requester, now: Time) -> Self {
         Self {
             next_epoch: 1,
             by_id,
@@ -98,7 +98,7 @@ impl Session {
     }
 
     /// Removes a partition. Returns its key if it was idle.
-    pub(super) fn forget(&mut self, topic_id: Uuid, name: &Arc<str>, index: i32) -> Option<PartitionKey> {
+    pub(super) fn remove(&mut self, topic_id: Uuid, name: &Arc<str>, index: i32) -> Option<PartitionKey> {
         let order = self.index.remove(&(topic_id, Arc::clone(name), index))?;
         let key = self.order.remove(&order)?.planned.key.ok();
         let rested = key.filter(|key| self.resting.remove(key).is_some());
@@ -126,7 +126,7 @@ impl Session {
 
     /// Reactivates all partitions if the requester changed, since it may see different data. Returns those that were
     /// idle.
-    pub(super) fn wake_for(&mut self, asker: Asker) -> Vec<PartitionKey> {
+    pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();
         }
@@ -137,25 +137,25 @@ impl Session {
     }
 
     /// Marks a partition as idle because the fetcher is up to date. Returns whether it became idle.
-    pub(super) fn rest(&mut self, planned: &PlannedPartition, key: PartitionKey) -> bool {
+    pub(super) fn mark_idle(&mut self, planned: &PlannedPartition, key: PartitionKey) -> bool {
         let order = self.index.get(&self.key(planned)).copied();
         let order = order.filter(|order| self.awake.remove(order));
         order.is_some_and(|order| self.resting.insert(key, order).is_none())
     }
 
-    pub(super) fn resting(&self) -> impl Iterator<Item = PartitionKey> {
+    pub(super) fn idle_keys(&self) -> impl Iterator<Item = PartitionKey> {
         self.resting.keys().copied()
     }
 
     #[cfg(debug_assertions)]
-    pub(super) fn knows(&self, planned: &PlannedPartition, data: &PartitionData) -> bool {
+    pub(super) fn was_sent(&self, planned: &PlannedPartition, data: &PartitionData) -> bool {
         let cached = self.index.get(&self.key(planned)).and_then(|order| self.order.get(order));
         let told = cached.map(|cached| (cached.high_watermark, cached.log_start_offset));
         told == Some((data.high_watermark, data.log_start_offset))
     }
 
     #[cfg(debug_assertions)]
-    pub(super) fn resting_partitions(&self) -> impl Iterator<Item = &PlannedPartition> {
+    pub(super) fn idle_partitions(&self) -> impl Iterator<Item = &PlannedPartition> {
         self.resting.values().map(|order| &self.order[order].planned)
     }
 
@@ -165,7 +165,12 @@ impl Session {
 
     /// Records the state being sent and returns whether the response must include the partition
     /// (`FetchSession.CachedPartition.maybeUpdateResponseData`).
-    pub(super) fn told(&mut self, planned: &PlannedPartition, data: &PartitionData, bytes: usize) -> bool {
+    pub(super) fn maybe_update_response_data(
+        &mut self,
+        planned: &PlannedPartition,
+        data: &PartitionData,
+        bytes: usize,
+    ) -> bool {
         let key = self.key(planned);
         let Some(order) = self.index.get_mut(&key) else { return true };
         let Some(cached) = self.order.get_mut(order) else { return true };

@@ -43,7 +43,7 @@ pub fn has_shard(session_id: i32) -> bool {
 
 /// The session parameters of a fetch response.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct SessionAnswer {
+pub struct SessionContext {
     /// 0: no session.
     pub id: i32,
     /// Whether to omit unchanged partitions.
@@ -52,7 +52,7 @@ pub struct SessionAnswer {
 
 /// The sender and version of a fetch request, which together determine what it may read.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Asker {
+pub struct Requester {
     /// Set if the request comes from a follower.
     pub replica: Option<Replica>,
     pub version: i16,
@@ -65,13 +65,13 @@ pub struct Sessions {
     /// The idle partitions of each session, as (partition, session id).
     resting: BTreeSet<(PartitionKey, i32)>,
     /// Pending caught-up times for the followers of partitions that are no longer idle.
-    level: Vec<Level>,
+    level: Vec<CaughtUp>,
 }
 
 /// The time until which a follower was caught up. While a partition is idle, each fetch in the follower's session
 /// implies that it is caught up.
 #[derive(Clone, Copy, Debug)]
-pub struct Level {
+pub struct CaughtUp {
     pub key: PartitionKey,
     pub follower: NodeId,
     pub until: Time,
@@ -89,13 +89,13 @@ impl Sessions {
 
     /// Resolves a request's session and returns the partitions to read (Kafka: `FetchManager.newContext`). Idle
     /// partitions are skipped, because the response would omit them.
-    pub fn unfold(
+    pub fn new_context(
         &mut self,
         request: FetchRequest,
-        asker: Asker,
+        asker: Requester,
         image: &MetadataImage,
         now: Time,
-    ) -> Result<(SessionAnswer, Vec<PlannedPartition>), ErrorCode> {
+    ) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode> {
         let by_id = asker.version >= BY_ID_SINCE;
         let by_follower = asker.replica.is_some();
         let FetchRequest { session_id, session_epoch, topics, forgotten_topics_data: forgotten, .. } = request;
@@ -116,7 +116,7 @@ impl Sessions {
             self.close(session_id);
             asked.iter_mut().for_each(|p| resolve(p, by_id, image));
             let id = if session_epoch == INITIAL_EPOCH { self.create(&asked, asker, by_id, now) } else { 0 };
-            return Ok((SessionAnswer { id, incremental: false }, erroneous_last(asked, by_follower)));
+            return Ok((SessionContext { id, incremental: false }, erroneous_last(asked, by_follower)));
         }
         let session = self.sessions.get_mut(&session_id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
         if session.next_epoch != session_epoch {
@@ -129,7 +129,7 @@ impl Sessions {
         let mut woken: Vec<PartitionKey> = asked.into_iter().filter_map(|p| session.put(p)).collect();
         for topic in forgotten {
             let name: Arc<str> = topic.topic.into();
-            let forgotten = topic.partitions.iter().filter_map(|&index| session.forget(topic.topic_id, &name, index));
+            let forgotten = topic.partitions.iter().filter_map(|&index| session.remove(topic.topic_id, &name, index));
             woken.extend(forgotten);
         }
         woken.extend(session.wake_for(asker));
@@ -137,30 +137,30 @@ impl Sessions {
         session.next_epoch = session_epoch.checked_add(1).unwrap_or(1);
         let awake = session.awake(|planned| resolve(planned, by_id, image));
         let is_empty = session.is_empty();
-        woken.into_iter().for_each(|key| self.woke(key, session_id, follower, until));
+        woken.into_iter().for_each(|key| self.record_wake(key, session_id, follower, until));
         if is_empty {
             self.close(session_id);
-            return Ok((SessionAnswer::default(), awake));
+            return Ok((SessionContext::default(), awake));
         }
-        Ok((SessionAnswer { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
+        Ok((SessionContext { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
     }
 
     /// Returns whether the response must include this partition, and records its state as sent.
-    pub fn is_news(
+    pub fn must_respond(
         &mut self,
-        answer: &SessionAnswer,
+        answer: &SessionContext,
         planned: &PlannedPartition,
         data: &PartitionData,
         bytes: usize,
     ) -> bool {
         let Some(session) = self.sessions.get_mut(&answer.id) else { return true };
-        session.told(planned, data, bytes) || !answer.incremental
+        session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
     }
 
     /// Marks a partition as idle: the fetcher is up to date on it until [`Self::wake`] is called.
-    pub fn rest(&mut self, answer: &SessionAnswer, planned: &PlannedPartition) {
+    pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
-            && session.rest(planned, key)
+            && session.mark_idle(planned, key)
         {
             self.resting.insert((key, answer.id));
         }
@@ -173,25 +173,25 @@ impl Sessions {
             let session = self.sessions.get_mut(&id)?;
             let (follower, until) = (session.follower(), session.last_used);
             let planned = session.wake(key)?.clone();
-            self.woke(key, id, follower, until);
+            self.record_wake(key, id, follower, until);
             Some((id, planned))
         });
         woken.collect()
     }
 
-    fn woke(&mut self, key: PartitionKey, session: i32, follower: Option<NodeId>, until: Time) {
+    fn record_wake(&mut self, key: PartitionKey, session: i32, follower: Option<NodeId>, until: Time) {
         self.resting.remove(&(key, session));
-        self.level.extend(follower.map(|follower| Level { key, follower, until }));
+        self.level.extend(follower.map(|follower| CaughtUp { key, follower, until }));
     }
 
     /// Takes the caught-up times for the followers of partitions that are no longer idle.
-    pub fn take_level(&mut self) -> Vec<Level> {
+    pub fn take_caught_up(&mut self) -> Vec<CaughtUp> {
         std::mem::take(&mut self.level)
     }
 
     pub fn close(&mut self, id: i32) {
         if let Some(session) = self.sessions.remove(&id) {
-            session.resting().for_each(|key| self.woke(key, id, session.follower(), session.last_used));
+            session.idle_keys().for_each(|key| self.record_wake(key, id, session.follower(), session.last_used));
         }
     }
 
@@ -202,18 +202,18 @@ impl Sessions {
 
     /// The idle partitions of a session.
     #[cfg(debug_assertions)]
-    pub fn resting(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
-        self.sessions.get(&id).into_iter().flat_map(Session::resting_partitions)
+    pub fn idle_partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
+        self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
     /// Whether the session has already sent this partition state.
     #[cfg(debug_assertions)]
-    pub fn knows(&self, answer: &SessionAnswer, planned: &PlannedPartition, data: &PartitionData) -> bool {
-        self.sessions.get(&answer.id).is_some_and(|session| session.knows(planned, data))
+    pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
+        self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
     }
 
     /// Creates a session for these partitions and returns its id, or 0 if the cache is full.
-    fn create(&mut self, partitions: &[PlannedPartition], asker: Asker, by_id: bool, now: Time) -> i32 {
+    fn create(&mut self, partitions: &[PlannedPartition], asker: Requester, by_id: bool, now: Time) -> i32 {
         if self.sessions.len() >= SLOTS {
             let oldest = self.sessions.iter().min_by_key(|(_, s)| s.last_used).map(|(&id, s)| (id, s.last_used));
             match oldest {

@@ -48,7 +48,7 @@ impl Acked {
         for (handle, offset) in delivery.handles.iter().zip(base_offset..) {
             let before = order.before(*handle).is_none_or(|(_, before)| *before < offset);
             let after = order.since(handle + 1).next().is_none_or(|(_, after)| *after > offset);
-            let is_sure = delivery.producer_id >= 0 && producers.is_sure(producer, &delivery.partition, *handle);
+            let is_sure = delivery.producer_id >= 0 && producers.covers_record(producer, &delivery.partition, *handle);
             if is_sure && !(before && after) {
                 let detail = format!("{} of {producer}: record {handle} got offset {offset}", delivery.partition);
                 found.add("a producer's order is kept", detail);
@@ -71,18 +71,25 @@ impl Acked {
         for partition in changed.iter().filter(|p| leads(p, ledger)) {
             let epoch = partition.leader_epoch();
             if self.looked.insert((id, partition.key), epoch) != Some(epoch) {
-                self.log_has_all(id, partition, disk, found);
+                self.check_log(id, partition, disk, found);
             }
         }
     }
 
-    pub(super) fn all_there(&self, id: NodeId, broker: &Broker, disk: &MemDisk, ledger: &Ledger, found: &mut Findings) {
+    pub(super) fn check_leader_logs(
+        &self,
+        id: NodeId,
+        broker: &Broker,
+        disk: &MemDisk,
+        ledger: &Ledger,
+        found: &mut Findings,
+    ) {
         for partition in broker.replicas().partitions().filter(|p| leads(p, ledger)) {
-            self.log_has_all(id, partition, disk, found);
+            self.check_log(id, partition, disk, found);
         }
     }
 
-    fn log_has_all(&self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
+    fn check_log(&self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
         let Some(acked) = self.batches.get(&partition.name) else { return };
         // Compacted logs are covered by the compaction checker.
         if partition.log.cleaned_to().is_some() || partition.settings.log.compacted {

@@ -13,8 +13,8 @@ use super::{
     ledger::Ledger,
     log_matching::LogMatching,
     losses::Losses,
-    memories::Memories,
-    once::{Once, Restarts},
+    once::{Restarts, StoredOnce},
+    producer_state::ProducerStateHistory,
     producers::Producers,
     shared_map::SharedMap,
     transactions::{Transactions, Verdicts},
@@ -49,12 +49,12 @@ pub(super) struct Committed {
 #[derive(Clone, Debug, Default)]
 struct CommittedLog {
     /// Batch identities by base offset.
-    batches: SharedMap<i64, Identity>,
+    batches: SharedMap<i64, BatchIdentity>,
     end: i64,
     /// By producer id: the newest epoch, and the last sequence in it.
     sequences: BTreeMap<i64, (i16, i32)>,
-    memories: Memories,
-    once: Once,
+    memories: ProducerStateHistory,
+    once: StoredOnce,
     transactions: Transactions,
     outputs: Outputs,
     matching: LogMatching,
@@ -65,7 +65,7 @@ struct CommittedLog {
 
 /// The state of other checkers that this one consults.
 #[derive(Clone, Copy)]
-pub(super) struct Known<'a> {
+pub(super) struct CheckContext<'a> {
     pub(super) losses: &'a Losses,
     pub(super) producers: &'a Producers,
     pub(super) restarts: &'a Restarts,
@@ -73,7 +73,7 @@ pub(super) struct Known<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Identity {
+struct BatchIdentity {
     last_offset: i64,
     leader_epoch: i32,
     crc: u32,
@@ -84,7 +84,7 @@ struct Identity {
     timestamp: i64,
 }
 
-impl Identity {
+impl BatchIdentity {
     fn of(header: &BatchHeader) -> Self {
         Self {
             last_offset: header.last_offset(),
@@ -98,7 +98,7 @@ impl Identity {
     }
 
     /// Whether this can be the same batch as `known`. If `compacted`, the checksum and timestamp are ignored.
-    fn fits(&self, known: &Self, compacted: bool) -> bool {
+    fn matches(&self, known: &Self, compacted: bool) -> bool {
         let Self { crc, timestamp, .. } = if compacted { *known } else { *self };
         Self { crc, timestamp, ..*self } == *known
     }
@@ -115,12 +115,12 @@ impl Committed {
         id: NodeId,
         changed: &[&Partition],
         disk: &MemDisk,
-        known: Known,
+        known: CheckContext,
         found: &mut Findings,
     ) {
         for partition in changed.iter().filter(|p| p.offline.is_none()) {
             self.matching(id, partition, disk, found);
-            self.logs.get_mut(&partition.key).expect("the partition is registered").memories.look(id, partition);
+            self.logs.get_mut(&partition.key).expect("the partition is registered").memories.observe(id, partition);
             let (at, leads) = ((id, partition.key), partition.leadership().is_some());
             let led = if leads { !self.led.insert(at) } else { self.led.remove(&at) };
             if leads && !led {
@@ -142,13 +142,13 @@ impl Committed {
             log.is_compacted |= partition.settings.log.compacted;
             let end = log.end;
             log.compare(id, partition, disk, (from, high_watermark), known, found);
-            for verdict in log.transactions.take_ended().into_iter().filter(|_| known.losses.spare_transactions()) {
+            for verdict in log.transactions.take_ended().into_iter().filter(|_| known.losses.transactions_intact()) {
                 self.verdicts.compare(&partition.name, verdict, found);
             }
             let ended = log.outputs.take_ended().into_iter();
             self.outputs.extend(ended.map(|(output, counts)| (partition.name.clone(), output, counts)));
             if leads && log.end == high_watermark {
-                log.transactions.stable(partition, found);
+                log.transactions.check_last_stable_offset(partition, found);
             }
             if log.end > end && !leads && !led {
                 let detail =
@@ -164,7 +164,7 @@ impl Committed {
 
     /// Registers new partitions. Returns those whose topic was deleted and recreated; the invariants no longer apply to
     /// the old data.
-    pub(super) fn meet(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
+    pub(super) fn register_partitions(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
         let mut again = Vec::new();
         for partition in changed {
             if !self.logs.contains_key(&partition.key) {
@@ -190,11 +190,11 @@ impl Committed {
             compacted.for_each(|batch| batch.header.crc = 0);
             batches
         };
-        log.matching.look(&partition.name, id, start, end, read, found);
+        log.matching.check(&partition.name, id, start, end, read, found);
     }
 
     /// Checks that each log equals the committed history. Call only once writes have stopped.
-    pub(super) fn at_rest(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
+    pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|p| p.offline.is_none()) {
             let Some(log) = self.logs.get(&partition.key) else { continue };
             let (name, mut next) = (&partition.name, partition.log.log_start_offset());
@@ -203,8 +203,8 @@ impl Committed {
                 next = last.header.next_offset();
                 let wrong = batches
                     .iter()
-                    .map(|batch| (batch.header.base_offset, Identity::of(&batch.header)))
-                    .find(|(at, is)| !log.batches.get(*at).is_some_and(|known| is.fits(known, log.is_compacted)));
+                    .map(|batch| (batch.header.base_offset, BatchIdentity::of(&batch.header)))
+                    .find(|(at, is)| !log.batches.get(*at).is_some_and(|known| is.matches(known, log.is_compacted)));
                 if let Some((at, is)) = wrong {
                     let known = log.batches.get(at);
                     found.add("logs are equal at rest", format!("{name} on {id}: {is:?} at {at}, not {known:?}"));
@@ -244,7 +244,7 @@ impl Committed {
         }
         while let Some(&(at, batch)) = log.batches.before(from + 1)
             && batch.last_offset >= from
-            && log.transactions.is_left_out(at, read_committed)
+            && log.transactions.is_skipped(at, read_committed)
         {
             from = batch.last_offset + 1;
         }
@@ -252,7 +252,7 @@ impl Committed {
     }
 
     /// Whether the batch at this base offset belongs to an open or aborted transaction.
-    pub(super) fn is_void(&self, key: PartitionKey, batch: i64) -> bool {
+    pub(super) fn is_uncommitted(&self, key: PartitionKey, batch: i64) -> bool {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
     }
 
@@ -266,7 +266,7 @@ impl Committed {
     pub(super) fn read(&self, record: &FetchedRecord, found: &mut Findings) {
         let Some(key) = self.names.get(&record.partition) else { return };
         let batch = self.logs[key].batches.before(record.offset + 1);
-        let is_uncommitted = |(at, batch): &(i64, Identity)| {
+        let is_uncommitted = |(at, batch): &(i64, BatchIdentity)| {
             batch.leader_epoch == record.leader_epoch && !self.logs[key].transactions.may_be_read(*at)
         };
         if batch.is_some_and(is_uncommitted) {
@@ -288,17 +288,17 @@ impl Committed {
         let batch = |key: &PartitionKey| self.logs[key].batches.get(base_offset);
         let is = key.and_then(batch);
         let numbers = (delivery.producer_id, delivery.producer_epoch, delivery.base_sequence);
-        let fits = |is: &Identity| (is.producer_id, is.producer_epoch, is.base_sequence) == numbers;
+        let fits = |is: &BatchIdentity| (is.producer_id, is.producer_epoch, is.base_sequence) == numbers;
         if is.is_some_and(fits) {
             // Ordering is not guaranteed for a producer whose state the leader lost.
-            return key.is_some_and(|key| !self.logs[key].memories.failed_at(base_offset));
+            return key.is_some_and(|key| !self.logs[key].memories.state_lost_at(base_offset));
         }
         // The response was in flight when the topic was deleted and recreated.
         if self.former.get(partition).into_iter().flatten().filter_map(batch).any(fits) {
             return false;
         }
         // The response was in flight when its records were lost.
-        if key.is_none_or(|key| !losses.touch(*key, base_offset)) {
+        if key.is_none_or(|key| !losses.may_have_lost(*key, base_offset)) {
             let detail = format!("{partition}: {numbers:?} at offset {base_offset}, where {is:?} was committed");
             found.add("acknowledged implies committed", detail);
         }
@@ -316,7 +316,7 @@ impl Committed {
             }
             for header in batches.iter().map(|batch| &batch.header) {
                 let known = log.batches.get(header.base_offset);
-                if !known.is_some_and(|known| Identity::of(header).fits(known, log.is_compacted)) {
+                if !known.is_some_and(|known| BatchIdentity::of(header).matches(known, log.is_compacted)) {
                     break 'log;
                 }
                 at = header.next_offset();
@@ -365,7 +365,7 @@ impl CommittedLog {
         partition: &Partition,
         disk: &MemDisk,
         (from, to): (i64, i64),
-        known: Known,
+        known: CheckContext,
         found: &mut Findings,
     ) {
         let name = &partition.name;
@@ -374,7 +374,7 @@ impl CommittedLog {
             let batches = match partition.log.read_batches(disk, next, 1 << 20) {
                 Ok(batches) if !batches.is_empty() => batches,
                 // Compaction removed the records in favour of newer values, which an unclean election then lost.
-                Ok(_) if self.is_compacted && known.losses.touch(partition.key, i64::MAX) => return,
+                Ok(_) if self.is_compacted && known.losses.may_have_lost(partition.key, i64::MAX) => return,
                 Ok(_) => {
                     let detail = format!("{name} on {id}: nothing at {next}, high watermark {to}");
                     found.add("committed records stay", detail);
@@ -390,19 +390,26 @@ impl CommittedLog {
                 }
                 next = header.next_offset();
                 if !known.losses.covers(partition.key, header.partition_leader_epoch, header.base_offset) {
-                    self.one(id, partition, &batch, known, found);
+                    self.check_batch(id, partition, &batch, known, found);
                 }
             }
         }
     }
 
-    fn one(&mut self, id: NodeId, partition: &Partition, batch: &Batch, known: Known, found: &mut Findings) {
+    fn check_batch(
+        &mut self,
+        id: NodeId,
+        partition: &Partition,
+        batch: &Batch,
+        known: CheckContext,
+        found: &mut Findings,
+    ) {
         let (name, header) = (&partition.name, &batch.header);
-        let identity = Identity::of(header);
+        let identity = BatchIdentity::of(header);
         let at = header.base_offset;
         if at < self.end {
             match self.batches.get(at) {
-                Some(known) if identity.fits(known, self.is_compacted) => {}
+                Some(known) if identity.matches(known, self.is_compacted) => {}
                 known => {
                     let detail = format!("{name} on {id} has {identity:?} at {at}, where {known:?} was committed");
                     found.add("committed records never change", detail);
@@ -425,10 +432,10 @@ impl CommittedLog {
             let is_forgotten = self.sequences.contains_key(&header.producer_id)
                 && self.memories.begin(leader).is_some_and(|begin| !wrote_since(begin));
             if is_forgotten {
-                self.memories.fail(at);
+                self.memories.mark_state_lost(at);
                 self.sequences.remove(&header.producer_id);
             }
-            self.sequence(id, partition, header, found);
+            self.check_sequence(id, partition, header, found);
             // Markers and batches that coordinators write for a producer have no sequence number, and may be
             // duplicated.
             if header.base_sequence >= 0 {
@@ -452,7 +459,7 @@ impl CommittedLog {
     fn adopt(&mut self, batch: &Batch) {
         let header = &batch.header;
         self.transactions.committed(batch);
-        let identity = Identity::of(header);
+        let identity = BatchIdentity::of(header);
         self.batches.insert(header.base_offset, identity);
         self.end = header.next_offset();
         if header.has_producer_id() {
@@ -471,7 +478,7 @@ impl CommittedLog {
 
     /// Checks a batch's sequence number (`ProducerAppendInfo.checkSequence`). A new epoch starts at 0. An unknown
     /// producer may start anywhere, since its earlier batches may have been rejected.
-    fn sequence(&mut self, id: NodeId, partition: &Partition, header: &BatchHeader, found: &mut Findings) {
+    fn check_sequence(&mut self, id: NodeId, partition: &Partition, header: &BatchHeader, found: &mut Findings) {
         if header.base_sequence < 0 {
             return self.without_sequence(header);
         }

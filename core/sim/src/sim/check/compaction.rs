@@ -77,10 +77,10 @@ impl Compaction {
                 }
                 history.end = to;
             }
-            history.meet_producers(partition);
+            history.track_producers(partition);
             let cleaned_to = partition.log.cleaned_to();
             if self.cleaned.insert((id, partition.key), cleaned_to) != Some(cleaned_to) && cleaned_to.is_some() {
-                found.came_by("a log that was compacted");
+                found.cover("a log that was compacted");
                 history.compare(id, partition, disk, now, committed, found);
                 history.compare_producers(id, partition, disk, committed, found);
             }
@@ -100,7 +100,7 @@ impl Compaction {
 }
 
 impl History {
-    fn meet_producers(&mut self, partition: &Partition) {
+    fn track_producers(&mut self, partition: &Partition) {
         for (id, entry) in partition.log.producers().iter() {
             let is_transactional = entry.coordinator_epoch >= 0 || entry.current_txn_first_offset.is_some();
             if let Some(last) = entry.batches.back().filter(|_| !is_transactional) {
@@ -152,7 +152,8 @@ impl History {
             }
         }
         let mut newest = BTreeMap::new();
-        let decided = self.records.since(0).filter(|(_, record)| !committed.is_void(partition.key, record.batch));
+        let decided =
+            self.records.since(0).filter(|(_, record)| !committed.is_uncommitted(partition.key, record.batch));
         decided.for_each(|(offset, record)| _ = newest.insert(&record.key, (*offset, record)));
         let retention_ms = partition.settings.log.delete_retention_ms as i64;
         for (key, (offset, record)) in newest {
@@ -165,7 +166,7 @@ impl History {
             } else if now.wall_ms < record.timestamp.saturating_add(retention_ms) {
                 found.add("a tombstone can be read for delete.retention.ms", detail());
             } else {
-                found.came_by("a tombstone that went when its time was over");
+                found.cover("a tombstone that went when its time was over");
             }
         }
     }

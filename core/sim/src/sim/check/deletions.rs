@@ -63,7 +63,7 @@ impl Deletions {
         for (group, partition) in request.deleted(frame) {
             let Some(&position) = request.groups.get(&group) else { continue };
             if position.had_open_transaction {
-                found.came_by("a deletion of offsets in an open transaction");
+                found.cover("a deletion of offsets in an open transaction");
             }
             self.done.insert((group, partition), position);
         }
@@ -82,7 +82,7 @@ impl Deletions {
             }
             // A deposed coordinator may have missed the deletion, and an unclean election may have lost it.
             let known = self.done.iter().filter(|(_, at)| at.leader_epoch <= context.leader_epoch);
-            for ((group, deleted), position) in known.filter(|_| losses.spare_groups()) {
+            for ((group, deleted), position) in known.filter(|_| losses.groups_intact()) {
                 for (partition, offset) in offsets.of(group, true) {
                     if offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition) {
                         let detail = format!("broker {id} has offset {} of {group} in {partition}", offset.offset);

@@ -73,7 +73,7 @@ impl ExactlyOnce {
         let first = self.first.entry(of.clone()).or_insert(offset);
         *first = offset.min(*first);
         if !counts {
-            found.came_by("an application whose transaction was aborted");
+            found.cover("an application whose transaction was aborted");
             return;
         }
         let before = self.done.entry(of.clone()).or_default().insert(offset, (partition.clone(), at));
@@ -97,7 +97,7 @@ impl ExactlyOnce {
     }
 
     /// Checks, in a quiescent cluster, that a group's committed offsets cover exactly the records that have a result.
-    pub(super) fn at_rest(
+    pub(super) fn check_quiescent(
         &self,
         broker: &Broker,
         committed: &Committed,

@@ -50,7 +50,7 @@ impl Groups {
     /// offsets.
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
-        let generations_grow = losses.spare_groups() && !self.deleted.contains(group);
+        let generations_grow = losses.groups_intact() && !self.deleted.contains(group);
         let newest = match self.newest.get_mut(group) {
             Some(newest) => newest,
             None => self.newest.entry(group.to_owned()).or_insert(generation),
@@ -160,7 +160,7 @@ impl Groups {
     }
 
     /// Checks, in a quiescent cluster, that the coordinator's state equals a replay of its log.
-    pub(super) fn at_rest(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
+    pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for (partition, context) in broker.groups().contexts().filter(|(_, c)| c.is_active()) {
             let name = TopicPartition::new(OFFSETS_TOPIC, partition);
             let Some(replica) = broker.replicas().partitions().find(|p| p.name == name) else { continue };
@@ -174,7 +174,7 @@ impl Groups {
 }
 
 /// Returns a group's generation, protocol, leader and member assignments.
-fn known(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
+fn group_summary(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
     let members = group.members().map(|m| (m.id.as_str(), &m.assignment)).collect();
     (group.generation(), group.protocol(), group.leader(), members)
 }
@@ -191,8 +191,13 @@ fn difference(live: &Shard, replayed: &Shard) -> Option<String> {
         let (Some(a), Some(b)) = (a, b) else { return Some(format!("only one of them knows group {}", group.id)) };
         // A rebalance in progress is not in the log yet.
         let settled = matches!(a.state(), State::Stable | State::Empty);
-        if settled && known(a) != known(b) {
-            return Some(format!("group {} is {:?}, but its log replays to {:?}", a.id, known(a), known(b)));
+        if settled && group_summary(a) != group_summary(b) {
+            return Some(format!(
+                "group {} is {:?}, but its log replays to {:?}",
+                a.id,
+                group_summary(a),
+                group_summary(b)
+            ));
         }
     }
     None

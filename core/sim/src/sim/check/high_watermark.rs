@@ -18,11 +18,11 @@ use lab_server::{
 #[derive(Clone, Debug, Default)]
 pub(super) struct HighWatermark {
     /// The last observed state of each replica.
-    replicas: BTreeMap<(NodeId, PartitionKey), Seen>,
+    replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Seen {
+struct ReplicaState {
     /// The leader epoch, or `None` if the replica is not the leader.
     leads_in: Option<i32>,
     high_watermark: i64,
@@ -47,14 +47,14 @@ impl HighWatermark {
             let leads_in = p.leadership().map(|_| p.leader_epoch());
             let before = self.replicas.get(&(id, p.key)).copied();
             let has_copied = before.is_some_and(|b| b.has_copied || (b.log_end != log_end && leads_in.is_none()));
-            self.replicas.insert((id, p.key), Seen { leads_in, high_watermark, log_end, has_copied });
+            self.replicas.insert((id, p.key), ReplicaState { leads_in, high_watermark, log_end, has_copied });
             if !(p.log.log_start_offset()..=log_end).contains(&high_watermark) {
                 let start = p.log.log_start_offset();
                 let detail = format!("{} on {id}: {high_watermark} is not within {start}..={log_end}", p.name);
                 found.add("high watermark within the log", detail);
             }
             let Some(before) = before else { continue };
-            if log_end < before.high_watermark && !losses.touch(p.key, log_end) {
+            if log_end < before.high_watermark && !losses.may_have_lost(p.key, log_end) {
                 let detail =
                     format!("{} on {id}: the log ends at {log_end}, {} was committed", p.name, before.high_watermark);
                 found.add("nothing committed is cut off", detail);
@@ -66,14 +66,14 @@ impl HighWatermark {
                     found.add("a leader's high watermark never falls", detail);
                 }
                 if high_watermark > before.high_watermark {
-                    self.rose(id, p, broker.image().offset(), ledger, found);
+                    self.check_advance(id, p, broker.image().offset(), ledger, found);
                 }
             }
         }
     }
 
     /// Checks an advance of the leader's high watermark. `read` is the leader's offset in the metadata log.
-    fn rose(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
+    fn check_advance(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));
         if let Some(known) = known.filter(|known| known.isr.len() < min_isr.min(known.replicas.len())) {
@@ -97,7 +97,7 @@ impl HighWatermark {
     /// Checks that a replica joining the ISR has every committed record, since it may be elected immediately
     /// (`Partition.isFollowerInSync`).
     pub(super) fn joined(&self, joined: Joined, committed: i64, found: &mut Findings) {
-        found.came_by("a replica joins the ISR");
+        found.cover("a replica joins the ISR");
         let seen = self.replicas.get(&(joined.replica, joined.key));
         if let Some(seen) = seen.filter(|seen| seen.log_end < committed) {
             let (replica, end) = (joined.replica, seen.log_end);

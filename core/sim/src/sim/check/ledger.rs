@@ -21,7 +21,7 @@ const BROKER: i8 = 4;
 
 /// The state of a partition in one partition epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Decided {
+pub(super) struct PartitionState {
     pub(super) replicas: Vec<i32>,
     pub(super) isr: Vec<i32>,
     elr: Vec<i32>,
@@ -44,7 +44,7 @@ pub(super) struct Ledger {
     /// The offset up to which the log has been replayed.
     offset: i64,
     /// The states of each partition, by partition epoch.
-    partitions: BTreeMap<PartitionKey, BTreeMap<i32, Decided>>,
+    partitions: BTreeMap<PartitionKey, BTreeMap<i32, PartitionState>>,
     names: BTreeMap<Uuid, String>,
     /// Whether each broker is fenced, and whether it is in controlled shutdown.
     brokers: BTreeMap<i32, (bool, bool)>,
@@ -64,13 +64,13 @@ impl Ledger {
         self.unfenced = None;
         for record in batch.records().map_while(Result::ok).filter(|_| !batch.header.is_control()) {
             if let Some(Ok(record)) = record.value.as_ref().map(MetadataRecord::decode) {
-                self.one(record, batch.header.base_offset, &mut changes);
+                self.replay_record(record, batch.header.base_offset, &mut changes);
             }
         }
         self.offset = batch.header.next_offset();
         let mut joined = Vec::new();
         for (key, before, after) in changes {
-            self.elected(key, &before, &after, found);
+            self.check_election(key, &before, &after, found);
             let in_sync = |replica: &&i32| !before.isr.contains(replica);
             if after.leader_epoch == before.leader_epoch {
                 let replicas = after.isr.iter().filter(in_sync);
@@ -80,7 +80,12 @@ impl Ledger {
         joined
     }
 
-    fn one(&mut self, record: MetadataRecord, offset: i64, changes: &mut Vec<(PartitionKey, Decided, Decided)>) {
+    fn replay_record(
+        &mut self,
+        record: MetadataRecord,
+        offset: i64,
+        changes: &mut Vec<(PartitionKey, PartitionState, PartitionState)>,
+    ) {
         match record {
             MetadataRecord::RegisterBroker(r) => {
                 self.brokers.insert(r.broker_id, (r.fenced, r.in_controlled_shutdown));
@@ -104,7 +109,7 @@ impl Ledger {
             }
             MetadataRecord::Partition(r) => {
                 let key = PartitionKey { topic_id: r.topic_id, partition: r.partition_id };
-                self.partitions.insert(key, BTreeMap::from([(r.partition_epoch, made(r))]));
+                self.partitions.insert(key, BTreeMap::from([(r.partition_epoch, initial_state(r))]));
             }
             MetadataRecord::PartitionChange(r) => {
                 let key = PartitionKey { topic_id: r.topic_id, partition: r.partition_id };
@@ -121,7 +126,7 @@ impl Ledger {
                 for (_, known) in self.partitions.iter_mut().filter(|(key, _)| concerns(key)) {
                     let newest = known.last_key_value().expect("a partition has at least one state").1;
                     if !newest.elr.is_empty() || !newest.last_known_elr.is_empty() {
-                        let mut next = Decided { partition_epoch: newest.partition_epoch + 1, ..newest.clone() };
+                        let mut next = PartitionState { partition_epoch: newest.partition_epoch + 1, ..newest.clone() };
                         (next.elr, next.last_known_elr) = Default::default();
                         known.insert(next.partition_epoch, next);
                     }
@@ -141,18 +146,18 @@ impl Ledger {
 
     /// Checks that a clean election picks the first live replica in assignment order from the ISR, or from the ELR if
     /// the ISR has none (`PartitionChangeBuilder.electAnyLeader`; KIP-966).
-    fn elected(&self, key: PartitionKey, before: &Decided, after: &Decided, found: &mut Findings) {
+    fn check_election(&self, key: PartitionKey, before: &PartitionState, after: &PartitionState, found: &mut Findings) {
         let is_unclean = after.recovery == RECOVERING && before.recovery != RECOVERING;
         if after.leader < 0 || after.leader == before.leader || is_unclean {
             return;
         }
-        found.came_by("a clean election");
+        found.cover("a clean election");
         if after.replicas.first() != Some(&after.leader) {
-            found.came_by("a clean election of another than the preferred leader");
+            found.cover("a clean election of another than the preferred leader");
         }
         let from_isr = before.isr.contains(&after.leader) || after.isr != [after.leader];
         if !from_isr {
-            found.came_by("an election from the ELR");
+            found.cover("an election from the ELR");
         }
         let may = |r: &&i32| (after.isr.contains(r) || (!from_isr && after.elr.contains(r))) && self.is_active(**r);
         let first = after.replicas.iter().find(may);
@@ -172,7 +177,7 @@ impl Ledger {
     }
 
     /// The partition as of a partition epoch.
-    pub(super) fn at(&self, key: PartitionKey, partition_epoch: i32) -> Option<&Decided> {
+    pub(super) fn at(&self, key: PartitionKey, partition_epoch: i32) -> Option<&PartitionState> {
         self.partitions.get(&key)?.get(&partition_epoch)
     }
 
@@ -181,7 +186,7 @@ impl Ledger {
         Some(NodeId(decided.leader))
     }
 
-    pub(super) fn newest(&self, key: PartitionKey) -> Option<&Decided> {
+    pub(super) fn newest(&self, key: PartitionKey) -> Option<&PartitionState> {
         self.partitions.get(&key)?.last_key_value().map(|(_, decided)| decided)
     }
 
@@ -204,7 +209,7 @@ impl Ledger {
             for (&partition, p) in &topic.partitions {
                 let key = PartitionKey { topic_id: topic.id, partition };
                 let numbers = |list: &[NodeId]| list.iter().map(|id| id.0).collect();
-                let there = Decided {
+                let there = PartitionState {
                     replicas: numbers(&p.replicas),
                     isr: numbers(&p.isr),
                     elr: numbers(&p.elr),
@@ -224,8 +229,8 @@ impl Ledger {
     }
 }
 
-fn made(r: PartitionRecord) -> Decided {
-    Decided {
+fn initial_state(r: PartitionRecord) -> PartitionState {
+    PartitionState {
         replicas: r.replicas,
         isr: r.isr,
         elr: r.eligible_leader_replicas.unwrap_or_default(),
@@ -237,7 +242,7 @@ fn made(r: PartitionRecord) -> Decided {
     }
 }
 
-impl Decided {
+impl PartitionState {
     /// Kafka: `PartitionRegistration.merge`.
     fn after(&self, r: PartitionChangeRecord) -> Self {
         let leads_anew = r.leader != NO_LEADER_CHANGE;

@@ -20,7 +20,7 @@ pub(super) struct LogMatching {
 impl LogMatching {
     /// Checks the new batches in a replica's log. `read` returns the batches from an offset onwards, or none if they
     /// cannot be read.
-    pub(super) fn look(
+    pub(super) fn check(
         &mut self,
         what: &dyn Display,
         id: NodeId,
@@ -38,7 +38,7 @@ impl LogMatching {
             let Some(last) = batches.last() else { break };
             for h in batches.iter().map(|batch| &batch.header) {
                 let (at, is) = ((h.base_offset, h.partition_leader_epoch), (h.last_offset(), h.crc));
-                let known = self.known.first_said(at, is);
+                let known = self.known.get_or_insert(at, is);
                 if known != is {
                     let detail =
                         format!("{what} on {id}: {is:?} at offset {} in epoch {}, elsewhere {known:?}", at.0, at.1);

@@ -74,17 +74,17 @@ impl Losses {
     }
 
     /// Whether no group coordinator records have been lost so far.
-    pub(super) fn spare_groups(&self) -> bool {
+    pub(super) fn groups_intact(&self) -> bool {
         !self.of_groups
     }
 
     /// Whether no transaction coordinator records have been lost so far.
-    pub(super) fn spare_transactions(&self) -> bool {
+    pub(super) fn transactions_intact(&self) -> bool {
         !self.of_transactions
     }
 
     /// Whether the leader of `epoch` is the first since an unclean election, so that its log defines the history.
-    pub(super) fn begins_with(&self, key: PartitionKey, epoch: i32) -> bool {
+    pub(super) fn is_first_after_unclean(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }
 
@@ -101,7 +101,7 @@ impl Losses {
     }
 
     /// Whether a record at `offset` may ever have been lost.
-    pub(super) fn touch(&self, key: PartitionKey, offset: i64) -> bool {
+    pub(super) fn may_have_lost(&self, key: PartitionKey, offset: i64) -> bool {
         self.pending.contains_key(&key) || self.covers(key, -1, offset)
     }
 }

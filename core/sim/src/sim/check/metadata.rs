@@ -34,7 +34,7 @@ impl MetadataCheck {
         let mut committed = Vec::new();
         let (start, end) = (raft.log_start_offset(), raft.log_end_offset());
         let read = |from| raft.batches(disk, from, 1 << 20);
-        self.matching.look(&"the metadata log", id, start, end, read, found);
+        self.matching.check(&"the metadata log", id, start, end, read, found);
         let compared = self.compared.entry(id).or_insert(start);
         let high_watermark = raft.high_watermark().unwrap_or(0).min(end);
         if *compared > end {
@@ -51,7 +51,7 @@ impl MetadataCheck {
                 if h.base_offset == self.end {
                     committed.push(batch.clone());
                 }
-                let known = self.committed.first_said(h.base_offset, is);
+                let known = self.committed.get_or_insert(h.base_offset, is);
                 if known != is {
                     let detail = format!("{id} has {is:?} at {}, where {known:?} was committed", h.base_offset);
                     found.add("committed metadata never changes", detail);

@@ -18,8 +18,8 @@ mod exactly_once;
 mod high_watermark;
 mod log_matching;
 mod losses;
-mod memories;
 mod once;
+mod producer_state;
 mod producers;
 mod reads;
 mod retention;
@@ -31,7 +31,7 @@ mod groups;
 mod sessions;
 
 // Server responses.
-mod answers;
+mod responses;
 
 // The map in which checkers store their history.
 mod shared_map;
@@ -40,7 +40,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use self::{answers::Server, committed::Known};
+use self::{committed::CheckContext, responses::Server};
 use crate::program::Process;
 use lab_client::client::{Consumer, Delivery, FetchedRecord, Producer};
 use lab_common::{
@@ -85,10 +85,10 @@ pub struct Checks {
     restarts: once::Restarts,
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
-    answers: answers::Answers,
+    answers: responses::Responses,
     /// Each node's fingerprint at its last check, to skip the many inputs that change nothing.
     looked: BTreeMap<NodeId, u64>,
-    looked_at_partitions: BTreeMap<NodeId, Vec<Looks>>,
+    looked_at_partitions: BTreeMap<NodeId, Vec<PartitionFingerprint>>,
     looked_at_quorum: BTreeMap<NodeId, u64>,
 }
 
@@ -120,7 +120,7 @@ pub struct Findings {
 
 impl Findings {
     /// Records a coverage point: a situation that must sometimes occur for an invariant to be exercised.
-    fn came_by(&mut self, what: &'static str) {
+    fn cover(&mut self, what: &'static str) {
         self.came_by.push(what);
     }
 
@@ -131,7 +131,7 @@ impl Findings {
 
 /// The part of a partition's state that the invariants depend on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Looks {
+struct PartitionFingerprint {
     key: PartitionKey,
     leader_epoch: i32,
     leads: bool,
@@ -143,7 +143,7 @@ struct Looks {
     retention: (i64, i64),
 }
 
-impl Looks {
+impl PartitionFingerprint {
     fn of(partition: &Partition) -> Self {
         Self {
             key: partition.key,
@@ -220,20 +220,20 @@ impl Checks {
         if changed.is_empty() {
             return;
         }
-        for partition in self.committed.meet(&changed) {
+        for partition in self.committed.register_partitions(&changed) {
             self.acked.lose(&partition, 0);
-            self.reads.made_again(&partition, now.wall_ms);
+            self.reads.topic_recreated(&partition, now.wall_ms);
             // Group offsets for the deleted topic are eventually removed too.
             self.groups.sought(&partition);
             self.exactly_once.deleted(&partition.topic);
         }
-        self.lose(id, &changed, disk, found);
+        self.accept_unclean_losses(id, &changed, disk, found);
         self.leadership.broker(id, &changed, found);
         for partition in &changed {
             self.reads.deleted(&partition.name, partition.log.log_start_offset());
         }
         let (losses, producers) = (&self.losses, &self.producers);
-        let known = Known { losses, producers, restarts: &self.restarts, ledger: &self.ledger };
+        let known = CheckContext { losses, producers, restarts: &self.restarts, ledger: &self.ledger };
         self.committed.check(id, &changed, disk, known, found);
         for (partition, output, counts) in self.committed.take_outputs() {
             // After a loss, records are legitimately processed again.
@@ -256,7 +256,7 @@ impl Checks {
         let (mut changed, mut count) = (Vec::new(), 0);
         // Both sequences are sorted by key.
         for (at, partition) in broker.replicas().partitions().enumerate() {
-            let looks = Looks::of(partition);
+            let looks = PartitionFingerprint::of(partition);
             count += 1;
             if before.get(at) == Some(&looks) {
                 continue;
@@ -277,10 +277,10 @@ impl Checks {
     }
 
     /// Accepts the log of the first leader after an unclean election as the committed history.
-    fn lose(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
+    fn accept_unclean_losses(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
-            if !self.losses.begins_with(p.key, leader_epoch) {
+            if !self.losses.is_first_after_unclean(p.key, leader_epoch) {
                 continue;
             }
             let lost = self.committed.lose(p, disk);
@@ -317,7 +317,7 @@ impl Checks {
     /// Checks a producer after it handled an input, along with its delivery reports.
     pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
         told.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
-        if let Some(verdict) = producer.last_verdict().filter(|_| self.losses.spare_transactions()) {
+        if let Some(verdict) = producer.last_verdict().filter(|_| self.losses.transactions_intact()) {
             self.committed.verdicts.compare(&id, verdict, found);
         }
     }
@@ -325,7 +325,7 @@ impl Checks {
     /// Checks a delivery report. Only acks=all carries a guarantee.
     fn check_delivery(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
         if delivery.result.is_err() {
-            self.producers.gave_up(id, delivery, producer.records(), now.wall_ms);
+            self.producers.batch_failed(id, delivery, producer.records(), now.wall_ms);
         }
         self.delivered(id, delivery, producer.acks_all(), found);
     }
@@ -365,7 +365,7 @@ impl Checks {
     }
 
     /// Records a manual leader election, which may be unclean regardless of the topic's configuration.
-    pub fn election_asked_for(&mut self) {
+    pub fn election_requested(&mut self) {
         self.losses.asked_for = true;
     }
 
@@ -407,13 +407,13 @@ impl Checks {
         if key.is_some_and(|key| self.losses.covers(key, record.leader_epoch, record.offset)) {
             return self.reads.sought(&record.partition);
         }
-        if self.reads.is_of_former(id, record) {
+        if self.reads.is_from_deleted_topic(id, record) {
             return;
         }
         let generation = consumer.ownership().map_or(-1, |(_, generation, ..)| generation);
         let (committed, read_committed) = (&self.committed, consumer.reads_committed());
         let next_to_read = |from| committed.next_to_read(&record.partition, from, read_committed);
-        self.reads.goes_on(id, generation, record, next_to_read, found);
+        self.reads.check_no_gap(id, generation, record, next_to_read, found);
         if read_committed {
             self.committed.read(record, found);
         }
@@ -421,8 +421,8 @@ impl Checks {
     }
 
     /// Records a request that arrived on a server's inbound connection.
-    pub fn asked(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
-        self.answers.asked((id, process), conn, frame, now, &mut self.sessions);
+    pub fn on_request(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
+        self.answers.on_request((id, process), conn, frame, now, &mut self.sessions);
         if let Process::Broker(broker) = process {
             self.retention.request(frame);
             self.deletions.request(id, broker, conn, frame);
@@ -430,7 +430,7 @@ impl Checks {
     }
 
     /// Checks a server's response.
-    pub fn answered(
+    pub fn on_response(
         &mut self,
         (id, process, disk): (NodeId, &Process, &MemDisk),
         conn: ConnId,
@@ -438,7 +438,7 @@ impl Checks {
         found: &mut Findings,
     ) {
         let server = Server { id, process, disk };
-        self.answers.answered(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
+        self.answers.on_response(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
         self.deletions.response(id, conn, frame, found);
     }
 
@@ -448,18 +448,18 @@ impl Checks {
     }
 
     /// Checks that the logs this broker leads contain every acknowledged batch.
-    pub fn at_rest(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
-        self.acked.all_there(id, broker, disk, &self.ledger, found);
+    pub fn check_acknowledged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
+        self.acked.check_leader_logs(id, broker, disk, &self.ledger, found);
     }
 
     /// Checks that this broker's logs equal the committed history. Call once producers have stopped and all replicas
     /// have caught up.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
-        self.committed.at_rest(id, broker, disk, found);
-        self.retention.at_rest(id, broker, found);
-        self.groups.at_rest(id, broker, disk, found);
+        self.committed.check_quiescent(id, broker, disk, found);
+        self.retention.check_quiescent(id, broker, found);
+        self.groups.check_quiescent(id, broker, disk, found);
         if self.losses.is_empty() {
-            self.exactly_once.at_rest(broker, &self.committed, &self.groups, &self.reads, found);
+            self.exactly_once.check_quiescent(broker, &self.committed, &self.groups, &self.reads, found);
         }
     }
 

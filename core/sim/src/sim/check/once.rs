@@ -13,14 +13,14 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, committed::Known, memories::Memories, shared_map::SharedMap};
+use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory, shared_map::SharedMap};
 use lab_common::id::NodeId;
 use lab_protocol::wire::batch::{Batch, HEADER_LEN};
 use lab_server::replica::partition::Partition;
 
 /// A partition's batches, indexed by content.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Once {
+pub(super) struct StoredOnce {
     /// The offset and producer epoch, by timestamp, producer id and content checksum.
     stored: SharedMap<(i64, i64, u32), (i64, i16)>,
 }
@@ -28,14 +28,14 @@ pub(super) struct Once {
 /// The time at which each server's process last exited (Unix milliseconds).
 pub(super) type Restarts = BTreeMap<NodeId, i64>;
 
-impl Once {
+impl StoredOnce {
     pub(super) fn committed(
         &mut self,
         partition: &Partition,
         batch: &Batch,
-        memories: &Memories,
+        memories: &ProducerStateHistory,
         is_forgotten: bool,
-        known: Known,
+        known: CheckContext,
         found: &mut Findings,
     ) {
         let h = &batch.header;
@@ -47,11 +47,11 @@ impl Once {
         if h.is_transactional() && before.1 != now.1 {
             return;
         }
-        found.came_by("a batch stored again after its producer gave one up");
+        found.cover("a batch stored again after its producer gave one up");
         let leader = known.ledger.leader_in(partition.key, h.partition_leader_epoch);
         let restarted = leader.and_then(|leader| known.restarts.get(&leader)).is_some_and(|&at| at > h.base_timestamp);
         let forgot = is_forgotten || restarted || (before.0 < memories.reloaded_at(leader) && before.1 != now.1);
-        if !forgot && known.producers.are_sure(h.producer_id, &partition.name, h.base_timestamp) {
+        if !forgot && known.producers.covers_timestamp(h.producer_id, &partition.name, h.base_timestamp) {
             let (name, id) = (&partition.name, h.producer_id);
             let detail = format!("{name}: the same batch of producer {id} at (offset, epoch) {before:?} and {now:?}");
             found.add("a record is stored once", detail);

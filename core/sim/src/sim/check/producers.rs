@@ -16,7 +16,7 @@ pub(super) struct Producers {
 
 impl Producers {
     /// Records that a batch failed after being sent, when the producer had accepted `records` records.
-    pub(super) fn gave_up(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
+    pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);
             self.records.insert((producer, delivery.partition.clone()), records);
@@ -29,12 +29,12 @@ impl Producers {
     }
 
     /// Whether the guarantees cover this producer's records created at `made_ms`.
-    pub(super) fn are_sure(&self, producer_id: i64, partition: &TopicPartition, made_ms: i64) -> bool {
+    pub(super) fn covers_timestamp(&self, producer_id: i64, partition: &TopicPartition, made_ms: i64) -> bool {
         self.unsure.get(&(producer_id, partition.clone())).is_none_or(|&since| made_ms > since)
     }
 
     /// Whether the guarantees cover the record with this handle.
-    pub(super) fn is_sure(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
+    pub(super) fn covers_record(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
         self.records.get(&(producer, partition.clone())).is_none_or(|&records| handle >= records)
     }
 }

@@ -71,7 +71,7 @@ impl Quorum {
         let own = own.map_or((-1, -1), |last| (last.partition_leader_epoch, last.next_offset()));
         let theirs = (asked.last_offset_epoch, asked.last_offset);
         if own.1 > theirs.1 {
-            found.came_by("a vote for a shorter log of a later epoch");
+            found.cover("a vote for a shorter log of a later epoch");
         }
         if theirs < own {
             let detail =

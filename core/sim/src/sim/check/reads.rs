@@ -26,7 +26,7 @@ pub(super) struct Reads {
 impl Reads {
     /// Whether the record may belong to a deleted topic of the same name. If so, the consumer's tracked position is
     /// cleared.
-    pub(super) fn is_of_former(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
+    pub(super) fn is_from_deleted_topic(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
         let is_older = self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made);
         if is_older {
             self.came_to.remove(&(id, record.partition.clone()));
@@ -44,7 +44,7 @@ impl Reads {
             self.records.insert(record.partition.clone(), SharedMap::default());
         }
         let records = self.records.get_mut(&record.partition).expect("inserted above");
-        if records.first_said(record.offset, hash) != hash {
+        if records.get_or_insert(record.offset, hash) != hash {
             let detail = format!("{} offset {} returned a different record earlier", record.partition, record.offset);
             found.add("reads are consistent", detail);
         }
@@ -53,7 +53,7 @@ impl Reads {
 
     /// Checks that a consumer skipped no record. In a new `generation` it restarts from the group's committed offset.
     /// `next_to_read` skips markers and possibly aborted transactions.
-    pub(super) fn goes_on(
+    pub(super) fn check_no_gap(
         &mut self,
         id: NodeId,
         generation: i32,
@@ -65,7 +65,7 @@ impl Reads {
         let before = self.came_to.insert(at, (generation, record.offset));
         let next = before.filter(|before| before.0 == generation).map(|before| before.1 + 1);
         if next.is_some_and(|next| record.offset > next && record.offset > next_to_read(next)) {
-            found.came_by("a consumer that goes on behind deleted records");
+            found.cover("a consumer that goes on behind deleted records");
         }
         let deleted = self.first_kept(&record.partition);
         let is_left_out =
@@ -88,7 +88,7 @@ impl Reads {
     }
 
     /// Records that a topic was recreated. Records already fetched from the old topic may still be delivered.
-    pub(super) fn made_again(&mut self, partition: &TopicPartition, now_ms: i64) {
+    pub(super) fn topic_recreated(&mut self, partition: &TopicPartition, now_ms: i64) {
         self.lose(partition, 0);
         self.deleted.remove(partition);
         self.made.insert(partition.clone(), now_ms);

@@ -25,7 +25,7 @@ const GRACE_MS: u64 = 5000;
 pub(super) struct Retention {
     /// The highest log start offset of any replica. Followers may adopt it without a reason of their own.
     starts: BTreeMap<PartitionKey, i64>,
-    replicas: BTreeMap<(NodeId, PartitionKey), Seen>,
+    replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
     /// Topics named in a DeleteRecords request.
     trimmed: BTreeSet<String>,
     /// When each broker last handled an input.
@@ -34,7 +34,7 @@ pub(super) struct Retention {
 
 /// A replica as of its last change.
 #[derive(Clone, Copy, Debug)]
-struct Seen {
+struct ReplicaState {
     at_ms: i64,
     first_segment: i64,
     retention_ms: i64,
@@ -63,7 +63,7 @@ impl Retention {
         for partition in changed {
             let (key, log, config) = (partition.key, &partition.log, &partition.settings.log);
             let start = log.log_start_offset();
-            let seen = Seen {
+            let seen = ReplicaState {
                 at_ms: now.wall_ms,
                 first_segment: log.segment_base_offsets().next().unwrap_or(start),
                 retention_ms: config.retention_ms,
@@ -79,11 +79,11 @@ impl Retention {
             // No deleted segment can be older than the oldest record that it ever held.
             let Some(oldest) = committed.oldest_timestamp(key, before.first_segment..start) else { continue };
             if oldest < 0 {
-                found.came_by("retention of records without timestamps");
+                found.cover("retention of records without timestamps");
             }
             let age_ms = now.wall_ms.saturating_sub(oldest);
             // The settings may have changed in the same step.
-            let allows = |it: Seen| it.retention_bytes >= 0 || (0..age_ms).contains(&it.retention_ms);
+            let allows = |it: ReplicaState| it.retention_bytes >= 0 || (0..age_ms).contains(&it.retention_ms);
             if !allows(before) && !allows(seen) {
                 let detail = format!("{} on {id} starts at {start}, past records aged {age_ms} ms", partition.name);
                 found.add("the log start passes only what has expired", detail);
@@ -92,7 +92,7 @@ impl Retention {
     }
 
     /// Checks a broker of a quiescent cluster.
-    pub(super) fn at_rest(&self, id: NodeId, broker: &Broker, found: &mut Findings) {
+    pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
             let (Some(seen), Some(now_ms)) = (self.replicas.get(&(id, partition.key)), self.clocks.get(&id)) else {
                 continue;

@@ -22,11 +22,11 @@ pub(super) struct Sessions {
     /// The member ids, or static instance ids, that sent LeaveGroup.
     left: BTreeSet<Name>,
     /// The last observed state of each group, by coordinator.
-    seen: BTreeMap<(NodeId, String), Seen>,
+    seen: BTreeMap<(NodeId, String), GroupSnapshot>,
 }
 
 #[derive(Clone, Debug)]
-struct Seen {
+struct GroupSnapshot {
     leader_epoch: i32,
     state: State,
     since: Time,
@@ -45,11 +45,11 @@ struct Member {
 }
 
 impl Sessions {
-    pub(super) fn heard(&mut self, id: NodeId, request: HeartbeatRequest, at: Time) {
+    pub(super) fn record_heartbeat(&mut self, id: NodeId, request: HeartbeatRequest, at: Time) {
         self.heard.insert((id, (request.group_id, request.member_id)), at);
     }
 
-    pub(super) fn left(&mut self, request: &LeaveGroupRequest) {
+    pub(super) fn record_leave(&mut self, request: &LeaveGroupRequest) {
         let group = &request.group_id;
         self.left.insert((group.clone(), request.member_id.clone()));
         for member in &request.members {
@@ -68,7 +68,7 @@ impl Sessions {
                     continue;
                 }
                 if let Some(before) = before {
-                    self.gone(id, before, group, now, found);
+                    self.check_removed_members(id, before, group, now, found);
                 }
                 let since = before.filter(|seen| seen.state == state).map_or(now, |seen| seen.since);
                 let generation = group.generation();
@@ -79,7 +79,7 @@ impl Sessions {
                     session_timeout_ms: u64::try_from(m.session_timeout_ms).unwrap_or(0),
                     rebalance_timeout_ms: u64::try_from(m.rebalance_timeout_ms).unwrap_or(0),
                 });
-                let seen = Seen {
+                let seen = GroupSnapshot {
                     leader_epoch: context.leader_epoch,
                     state,
                     since,
@@ -92,7 +92,14 @@ impl Sessions {
         }
     }
 
-    fn gone(&self, id: NodeId, before: &Seen, group: &ClassicGroup, now: Time, found: &mut Findings) {
+    fn check_removed_members(
+        &self,
+        id: NodeId,
+        before: &GroupSnapshot,
+        group: &ClassicGroup,
+        now: Time,
+        found: &mut Findings,
+    ) {
         // A member that does not send JoinGroup or SyncGroup within the rebalance timeout is legitimately removed.
         let patience_ms = before.members.iter().map(|m| m.rebalance_timeout_ms).max().unwrap_or(0);
         if before.state != State::Stable && now.ms_since(before.since) >= patience_ms {

@@ -47,7 +47,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     }
 
     /// Returns the existing value for `key`, or inserts and returns `value`.
-    pub(super) fn first_said(&mut self, key: K, value: V) -> V {
+    pub(super) fn get_or_insert(&mut self, key: K, value: V) -> V {
         self.get(key).cloned().unwrap_or_else(|| {
             self.insert(key, value.clone());
             value

@@ -97,7 +97,7 @@ impl Transactions {
     }
 
     /// Whether a consumer may skip this batch.
-    pub(super) fn is_left_out(&self, batch: i64, read_committed: bool) -> bool {
+    pub(super) fn is_skipped(&self, batch: i64, read_committed: bool) -> bool {
         self.markers.contains(&batch) || (read_committed && self.uncommitted.contains(&batch))
     }
 
@@ -106,7 +106,7 @@ impl Transactions {
     }
 
     /// Checks the last stable offset of a leader whose high watermark covers the whole committed log.
-    pub(super) fn stable(&self, partition: &Partition, found: &mut Findings) {
+    pub(super) fn check_last_stable_offset(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
         // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart
         // may drop one whose records are all deleted.

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{ConnFacts, Said, TopicNames, batches, count, plural, quietly, said, topic_name};
+use super::{ConnFacts, Summary, TopicNames, background_summary, batches, count, plural, summary, topic_name};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     alter_partition::AlterPartitionRequest,
@@ -22,7 +22,13 @@ use lab_protocol::wire::{
 };
 use lab_runtime::view::{Payload, RecordPreview};
 
-pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version: i16, frame: &Bytes) -> Option<Said> {
+pub(super) fn request(
+    conn: &ConnFacts,
+    names: &TopicNames,
+    key: ApiKey,
+    version: i16,
+    frame: &Bytes,
+) -> Option<Summary> {
     let body = Body { version, bytes: frame::parse_request(frame).ok()?.1 };
     Some(match key {
         ApiKey::Produce => produce(names, &body.read()?),
@@ -31,11 +37,11 @@ pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version
         ApiKey::Metadata => {
             let request: MetadataRequest = body.read()?;
             let topics: Vec<_> = request.topics.iter().flatten().filter_map(|t| t.name.clone()).collect();
-            said(if topics.is_empty() { "Metadata".into() } else { format!("Metadata for {}", topics.join(", ")) })
+            summary(if topics.is_empty() { "Metadata".into() } else { format!("Metadata for {}", topics.join(", ")) })
         }
         ApiKey::InitProducerId => {
             let request: InitProducerIdRequest = body.read()?;
-            said(match request.producer_id {
+            summary(match request.producer_id {
                 -1 => "InitProducerId".into(),
                 id => format!("InitProducerId, current ID {id} epoch {}", request.producer_epoch),
             })
@@ -43,40 +49,40 @@ pub(super) fn request(conn: &ConnFacts, names: &TopicNames, key: ApiKey, version
         ApiKey::CreateTopics => {
             let request: CreateTopicsRequest = body.read()?;
             let topics: Vec<_> = request.topics.iter().map(|t| t.name.as_str()).collect();
-            said(format!("CreateTopics {}", topics.join(", ")))
+            summary(format!("CreateTopics {}", topics.join(", ")))
         }
         ApiKey::Vote => {
             let request: VoteRequest = body.read()?;
             let vote = request.topics.first()?.partitions.first()?;
             let kind = if vote.pre_vote { "Pre-vote" } else { "Vote" };
             let end = format!("log ends at {} of epoch {}", vote.last_offset, vote.last_offset_epoch);
-            said(format!("{kind} for {} in epoch {}? {end}", vote.replica_id, vote.replica_epoch))
+            summary(format!("{kind} for {} in epoch {}? {end}", vote.replica_id, vote.replica_epoch))
         }
         ApiKey::BeginQuorumEpoch => {
             let request: BeginQuorumEpochRequest = body.read()?;
             let epoch = request.topics.first()?.partitions.first()?;
-            said(format!("BeginQuorumEpoch {}: leader {}", epoch.leader_epoch, epoch.leader_id))
+            summary(format!("BeginQuorumEpoch {}: leader {}", epoch.leader_epoch, epoch.leader_id))
         }
         ApiKey::EndQuorumEpoch => {
             let request: EndQuorumEpochRequest = body.read()?;
             let epoch = request.topics.first()?.partitions.first()?;
-            said(format!("EndQuorumEpoch {}: {} resigns", epoch.leader_epoch, epoch.leader_id))
+            summary(format!("EndQuorumEpoch {}: {} resigns", epoch.leader_epoch, epoch.leader_id))
         }
         ApiKey::BrokerRegistration => {
             let request: BrokerRegistrationRequest = body.read()?;
-            said(format!("BrokerRegistration for broker {}", request.broker_id))
+            summary(format!("BrokerRegistration for broker {}", request.broker_id))
         }
         ApiKey::BrokerHeartbeat => {
             let request: BrokerHeartbeatRequest = body.read()?;
             let label = format!("BrokerHeartbeat from broker {}", request.broker_id);
             match (request.want_shut_down, request.want_fence) {
-                (true, _) => said(format!("{label}: requests controlled shutdown")),
-                (_, true) => quietly(format!("{label}, fenced")),
-                _ => quietly(label),
+                (true, _) => summary(format!("{label}: requests controlled shutdown")),
+                (_, true) => background_summary(format!("{label}, fenced")),
+                _ => background_summary(label),
             }
         }
         ApiKey::AlterPartition => alter_partition(names, &body.read()?),
-        ApiKey::ApiVersions => quietly("ApiVersions".into()),
+        ApiKey::ApiVersions => background_summary("ApiVersions".into()),
         _ => return None,
     })
 }
@@ -92,7 +98,7 @@ impl Body {
     }
 }
 
-fn produce(names: &TopicNames, request: &ProduceRequest) -> Said {
+fn produce(names: &TopicNames, request: &ProduceRequest) -> Summary {
     let mut parts = Vec::new();
     let (mut records, mut payloads) = (0, Vec::new());
     for topic in &request.topic_data {
@@ -113,10 +119,10 @@ fn produce(names: &TopicNames, request: &ProduceRequest) -> Said {
         }
     }
     let acks = if request.acks == -1 { "all".into() } else { request.acks.to_string() };
-    Said { label: format!("Produce {} (acks={acks})", parts.join("; ")), records, payloads, background: false }
+    Summary { label: format!("Produce {} (acks={acks})", parts.join("; ")), records, payloads, background: false }
 }
 
-fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Said {
+fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Summary {
     let mut parts = Vec::new();
     for topic in &request.topics {
         let name = topic_name(names, &topic.topic, topic.topic_id);
@@ -126,10 +132,10 @@ fn fetch(conn: &ConnFacts, names: &TopicNames, request: &FetchRequest) -> Said {
     }
     let label =
         if parts.is_empty() { "Fetch, session unchanged".into() } else { format!("Fetch {}", parts.join(", ")) };
-    Said { background: conn.idle || parts.is_empty(), ..said(label) }
+    Summary { background: conn.idle || parts.is_empty(), ..summary(label) }
 }
 
-fn list_offsets(request: &ListOffsetsRequest) -> Said {
+fn list_offsets(request: &ListOffsetsRequest) -> Summary {
     let mut parts = Vec::new();
     for topic in &request.topics {
         for partition in &topic.partitions {
@@ -141,10 +147,10 @@ fn list_offsets(request: &ListOffsetsRequest) -> Said {
             parts.push(format!("{what} of {}-{}", topic.name, partition.partition_index));
         }
     }
-    said(format!("ListOffsets: {}", parts.join(", ")))
+    summary(format!("ListOffsets: {}", parts.join(", ")))
 }
 
-fn alter_partition(names: &TopicNames, request: &AlterPartitionRequest) -> Said {
+fn alter_partition(names: &TopicNames, request: &AlterPartitionRequest) -> Summary {
     let mut parts = Vec::new();
     for topic in &request.topics {
         let name = topic_name(names, "", topic.topic_id);
@@ -153,5 +159,5 @@ fn alter_partition(names: &TopicNames, request: &AlterPartitionRequest) -> Said 
             parts.push(format!("{name}-{} ISR {isr:?}", p.partition_index));
         }
     }
-    said(format!("AlterPartition {}", parts.join(", ")))
+    summary(format!("AlterPartition {}", parts.join(", ")))
 }

@@ -2,7 +2,9 @@
 
 use bytes::Bytes;
 
-use super::{ConnFacts, Counted, Said, TopicNames, count, count_metadata, error, quietly, said, topic_name};
+use super::{
+    ConnFacts, Counted, Summary, TopicNames, background_summary, count, count_metadata, error, summary, topic_name,
+};
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::wire::{
     alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
@@ -27,7 +29,7 @@ pub(super) fn response(
     key: ApiKey,
     version: i16,
     frame: &Bytes,
-) -> Option<Said> {
+) -> Option<Summary> {
     Some(match key {
         ApiKey::Produce => produce(names, &parse::<ProduceRequest>(version, frame)?),
         ApiKey::Fetch => fetch(conn, names, &parse::<FetchRequest>(version, frame)?),
@@ -35,7 +37,7 @@ pub(super) fn response(
         ApiKey::Metadata => metadata(names, &parse::<MetadataRequest>(version, frame)?),
         ApiKey::InitProducerId => {
             let response = parse::<InitProducerIdRequest>(version, frame)?;
-            said(match response.error_code {
+            summary(match response.error_code {
                 0 => format!("answers InitProducerId: {} epoch {}", response.producer_id, response.producer_epoch),
                 code => format!("answers InitProducerId: {}", error(code)),
             })
@@ -43,17 +45,17 @@ pub(super) fn response(
         ApiKey::CreateTopics => {
             let response = parse::<CreateTopicsRequest>(version, frame)?;
             let topics = response.topics.iter().map(|t| format!("{} {}", t.name, error(t.error_code)));
-            said(format!("answers CreateTopics: {}", topics.collect::<Vec<_>>().join(", ")))
+            summary(format!("answers CreateTopics: {}", topics.collect::<Vec<_>>().join(", ")))
         }
         ApiKey::Vote => {
             let response = parse::<VoteRequest>(version, frame)?;
             let vote = response.topics.first()?.partitions.first()?;
             let verdict = if vote.vote_granted { "granted" } else { "rejected" };
-            said(format!("answers Vote: {verdict} in epoch {}", vote.leader_epoch))
+            summary(format!("answers Vote: {verdict} in epoch {}", vote.leader_epoch))
         }
         ApiKey::BrokerRegistration => {
             let response = parse::<BrokerRegistrationRequest>(version, frame)?;
-            said(match response.error_code {
+            summary(match response.error_code {
                 0 => format!("answers BrokerRegistration: broker epoch {}", response.broker_epoch),
                 code => format!("answers BrokerRegistration: {}", error(code)),
             })
@@ -61,14 +63,14 @@ pub(super) fn response(
         ApiKey::BrokerHeartbeat => {
             let response = parse::<BrokerHeartbeatRequest>(version, frame)?;
             match (response.error_code, response.should_shut_down) {
-                (0, true) => said("answers BrokerHeartbeat: shut down now".into()),
-                (0, false) if response.is_fenced => quietly("answers BrokerHeartbeat: fenced".into()),
-                (0, false) => quietly("answers BrokerHeartbeat".into()),
-                (code, _) => said(format!("answers BrokerHeartbeat: {}", error(code))),
+                (0, true) => summary("answers BrokerHeartbeat: shut down now".into()),
+                (0, false) if response.is_fenced => background_summary("answers BrokerHeartbeat: fenced".into()),
+                (0, false) => background_summary("answers BrokerHeartbeat".into()),
+                (code, _) => summary(format!("answers BrokerHeartbeat: {}", error(code))),
             }
         }
         ApiKey::AlterPartition => alter_partition(names, &parse::<AlterPartitionRequest>(version, frame)?),
-        ApiKey::ApiVersions => quietly("answers ApiVersions".into()),
+        ApiKey::ApiVersions => background_summary("answers ApiVersions".into()),
         _ => return None,
     })
 }
@@ -77,7 +79,7 @@ fn parse<R: Request>(version: i16, frame: &Bytes) -> Option<R::Response> {
     parse_response::<R>(version, frame).ok().map(|(_, response)| response)
 }
 
-fn produce(names: &TopicNames, response: &ProduceResponse) -> Said {
+fn produce(names: &TopicNames, response: &ProduceResponse) -> Summary {
     let (mut parts, mut payloads) = (Vec::new(), Vec::new());
     for topic in &response.responses {
         let name = topic_name(names, &topic.name, topic.topic_id);
@@ -88,10 +90,10 @@ fn produce(names: &TopicNames, response: &ProduceResponse) -> Said {
             payloads.push(Payload { name, base_offset: p.base_offset, error: p.error_code, ..Payload::default() });
         }
     }
-    Said { payloads, ..said(format!("answers Produce: {}", parts.join("; "))) }
+    Summary { payloads, ..summary(format!("answers Produce: {}", parts.join("; "))) }
 }
 
-fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse) -> Said {
+fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse) -> Summary {
     let mut parts = Vec::new();
     let (mut records, mut payloads) = (0, Vec::new());
     let mut news = response.error_code != 0;
@@ -132,7 +134,7 @@ fn fetch(conn: &mut ConnFacts, names: &mut TopicNames, response: &FetchResponse)
     } else {
         format!("answers Fetch: {}", parts.join("; "))
     };
-    Said { label, records, payloads, background: !news }
+    Summary { label, records, payloads, background: !news }
 }
 
 fn partition_part(name: &str, p: &PartitionData, counted: &Counted, passes: bool) -> (Option<String>, bool) {
@@ -154,7 +156,7 @@ fn partition_part(name: &str, p: &PartitionData, counted: &Counted, passes: bool
     }
 }
 
-fn list_offsets(response: &ListOffsetsResponse) -> Said {
+fn list_offsets(response: &ListOffsetsResponse) -> Summary {
     let mut parts = Vec::new();
     for topic in &response.topics {
         for p in &topic.partitions {
@@ -162,11 +164,11 @@ fn list_offsets(response: &ListOffsetsResponse) -> Said {
             parts.push(format!("{}-{} {what}", topic.name, p.partition_index));
         }
     }
-    said(format!("answers ListOffsets: {}", parts.join(", ")))
+    summary(format!("answers ListOffsets: {}", parts.join(", ")))
 }
 
 /// Summarizes a Metadata response and records its topic names.
-fn metadata(names: &mut TopicNames, response: &MetadataResponse) -> Said {
+fn metadata(names: &mut TopicNames, response: &MetadataResponse) -> Summary {
     let mut parts = Vec::new();
     for topic in &response.topics {
         let name = topic.name.clone().unwrap_or_default();
@@ -178,10 +180,10 @@ fn metadata(names: &mut TopicNames, response: &MetadataResponse) -> Said {
         }
         parts.extend(topic.partitions.iter().map(|p| format!("{name}-{} leader {}", p.partition_index, p.leader_id)));
     }
-    said(format!("answers Metadata: {}", parts.join(", ")))
+    summary(format!("answers Metadata: {}", parts.join(", ")))
 }
 
-fn alter_partition(names: &TopicNames, response: &AlterPartitionResponse) -> Said {
+fn alter_partition(names: &TopicNames, response: &AlterPartitionResponse) -> Summary {
     let mut parts = Vec::new();
     for topic in &response.topics {
         let name = topic_name(names, "", topic.topic_id);
@@ -196,5 +198,5 @@ fn alter_partition(names: &TopicNames, response: &AlterPartitionResponse) -> Sai
     if response.error_code != 0 {
         parts.push(error(response.error_code));
     }
-    said(format!("answers AlterPartition: {}", parts.join(", ")))
+    summary(format!("answers AlterPartition: {}", parts.join(", ")))
 }

@@ -4,8 +4,8 @@
 //! Each setting may also keep Kafka's default, since some bugs need other settings to be absent.
 
 /// Generates the scenario text for a seed.
-pub(super) fn draw(seed: u64) -> String {
-    let mut draw = Draw { rng: fastrand::Rng::with_seed(seed ^ 0xA_11), text: "crowd,quiet".into() };
+pub(super) fn generate(seed: u64) -> String {
+    let mut draw = Generator { rng: fastrand::Rng::with_seed(seed ^ 0xA_11), text: "crowd,quiet".into() };
     draw.cluster();
     draw.topics();
     let transactions = draw.rng.u8(..100) < 40;
@@ -22,12 +22,12 @@ pub(super) fn draw(seed: u64) -> String {
     draw.text
 }
 
-struct Draw {
+struct Generator {
     rng: fastrand::Rng,
     text: String,
 }
 
-impl Draw {
+impl Generator {
     /// Sets `key` to a random one of `values` with probability `percent`; otherwise it keeps its default.
     fn option(&mut self, percent: u8, key: &str, values: &[&str]) {
         let value = values[lab_common::random::index(&mut self.rng, values.len())];
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn every_seed_draws_a_scenario() {
         for seed in 0..1000 {
-            let text = draw(seed);
+            let text = generate(seed);
             let scenario = Scenario::parse(&text).unwrap_or_else(|why| panic!("{text}: {why}"));
             assert_eq!(scenario.name, text);
             assert_eq!(scenario.consumers().filter(|c| c.name == "B").count(), 1);

@@ -9,7 +9,7 @@ use lab_common::random::index;
 const WATCHED_MS: u64 = 20_000;
 
 /// Generates a draft from random form choices.
-pub(super) fn draw(seed: u64) -> Draft {
+pub(super) fn generate(seed: u64) -> Draft {
     let mut rng = fastrand::Rng::with_seed(seed ^ 0xB_17);
     let all: Vec<&str> = starts().map(|(_, text)| text).collect();
     let mut draft = Draft::new(all[index(&mut rng, all.len())]);
@@ -43,7 +43,7 @@ pub(super) fn draw(seed: u64) -> Draft {
 }
 
 pub(super) fn run(seed: u64) -> Outcome {
-    let text = draw(seed).text().to_owned();
+    let text = generate(seed).text().to_owned();
     let nothing = Outcome {
         seed,
         scenario: text.replace('\n', ","),

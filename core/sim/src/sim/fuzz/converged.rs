@@ -10,7 +10,7 @@ use lab_runtime::{
 
 /// Events in a run from which Kafka does not recover by itself, and which relax the liveness check.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Scars {
+pub(super) struct Exemptions {
     /// An unclean election lost records. If it lost a transaction's marker, the transaction hangs until it is aborted
     /// manually (KIP-664). If it lost the tail of a coordinator's log, the coordinator resends an old marker, which is
     /// rejected, and the producer waits forever (`sim/marker-of-a-lost-past.txt`).
@@ -26,7 +26,7 @@ pub(super) struct Scars {
     has_cleared_elr: bool,
 }
 
-impl Scars {
+impl Exemptions {
     pub(super) fn of(world: &World) -> Self {
         let was_done = |is_it: fn(&AdminCommand) -> bool| {
             world.actions().iter().any(|(_, action)| matches!(action, Action::Admin { command } if is_it(command)))
@@ -58,7 +58,7 @@ impl Scars {
 }
 
 /// Describes the first way in which the cluster has not converged, if any.
-pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
+pub(super) fn first_problem(view: &ClusterView, scars: Exemptions) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
         return Some("no controller is active, or there is no partition".into());
@@ -103,7 +103,7 @@ pub(super) fn wrong(view: &ClusterView, scars: Scars) -> Option<String> {
             return Some(format!("{} still waits for {} records", producer.name, producer.waiting));
         }
     }
-    if let Some(what) = rebalancing(view).or_else(|| ungrouped(view, scars)) {
+    if let Some(what) = rebalancing(view).or_else(|| assignment_problem(view, scars)) {
         return Some(what);
     }
     let may_wait = |p: &PositionView| scars.has_deleted && p.high_watermark < 0;
@@ -129,7 +129,7 @@ pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
 }
 
 /// Describes a partition that is not assigned to exactly one member of a live group, if any.
-fn ungrouped(view: &ClusterView, scars: Scars) -> Option<String> {
+fn assignment_problem(view: &ClusterView, scars: Exemptions) -> Option<String> {
     let members = |group: &str| {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(group) && c.process == ProcessState::Alive;
         view.consumers().filter(mine).collect::<Vec<_>>()

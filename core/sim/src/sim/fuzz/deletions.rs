@@ -8,7 +8,7 @@ use lab_runtime::view::Action;
 use lab_server::group::{Shard, classic::State};
 
 /// The longest wait for an open transaction, and then for the sessions of its group to expire.
-const PATIENCE_MS: u64 = 12_000;
+const MAX_WAIT_MS: u64 = 12_000;
 /// Time for the tool to find the coordinator and send its request.
 const TOOL_MS: u64 = 1500;
 
@@ -33,7 +33,7 @@ impl Fuzz {
         let deletion = DELETIONS[random::index(&mut rng, DELETIONS.len())];
         let line = format!("kafka-consumer-groups --bootstrap-server localhost:9092 --group {group} {deletion}");
         self.act(Action::Type { line });
-        self.pass(self.world.now().plus_ms(TOOL_MS))?;
+        self.advance_to(self.world.now().plus_ms(TOOL_MS))?;
         for member in &members {
             self.act(Action::Resume { node: member.id });
         }
@@ -42,7 +42,7 @@ impl Fuzz {
 
     /// Advances in steps of `step_ms` until a group coordinator's shard meets the condition. Returns whether one did in time.
     fn run_until_shard(&mut self, step_ms: u64, condition: impl Fn(&Shard) -> bool) -> Option<bool> {
-        for _ in 0..PATIENCE_MS / step_ms {
+        for _ in 0..MAX_WAIT_MS / step_ms {
             let is_met = self.world.nodes.iter().any(|node| match &node.process {
                 Some(Process::Broker(broker)) => broker.groups().contexts().any(|(_, it)| condition(&it.shard)),
                 _ => false,
@@ -50,7 +50,7 @@ impl Fuzz {
             if is_met {
                 return Some(true);
             }
-            self.pass(self.world.now().plus_ms(step_ms))?;
+            self.advance_to(self.world.now().plus_ms(step_ms))?;
         }
         Some(false)
     }

@@ -48,8 +48,8 @@ const BURST_MS: u64 = 600;
 impl Fuzz {
     /// Injects at least three faults, from a random subset of kinds, while every producer is running. Returns `None` if
     /// the run's time limit was reached.
-    pub(super) fn hurt(&mut self) -> Option<()> {
-        self.pass(FAULTS_FROM)?;
+    pub(super) fn inject_faults(&mut self) -> Option<()> {
+        self.advance_to(FAULTS_FROM)?;
         // Records dominate the cost of a run, and faults affect only those in flight, so most generated worlds are busy
         // only around faults.
         let is_calm = self.any && self.rng.u8(..10) > 0;
@@ -73,18 +73,18 @@ impl Fuzz {
             undo.sort_by_key(|(at, _)| *at);
             while undo.first().is_some_and(|(at, _)| *at <= next) {
                 let (at, action) = undo.remove(0);
-                self.pass(at)?;
+                self.advance_to(at)?;
                 self.act(action);
             }
-            self.pass(next)?;
+            self.advance_to(next)?;
             if self.any {
                 self.load_all(if is_calm { 5..30 } else { 1..25 });
-                self.pass(self.world.now().plus_ms(BURST_MS))?;
+                self.advance_to(self.world.now().plus_ms(BURST_MS))?;
                 self.wait_for_traffic()?;
             }
-            undo.extend(self.strike(&kinds));
+            undo.extend(self.inject_random_fault(&kinds));
             if is_calm {
-                self.pass(self.world.now().plus_ms(BURST_MS))?;
+                self.advance_to(self.world.now().plus_ms(BURST_MS))?;
                 self.load_all(0..3);
             }
         }
@@ -101,18 +101,22 @@ impl Fuzz {
     /// Advances a random number of events, so that the fault interrupts work in progress. At most instants nothing is
     /// in flight.
     fn wait_for_traffic(&mut self) -> Option<()> {
-        (0..self.rng.u8(..100)).try_for_each(|_| self.pass(self.world.next_at().unwrap_or(self.world.now())))
+        (0..self.rng.u8(..100)).try_for_each(|_| self.advance_to(self.world.next_at().unwrap_or(self.world.now())))
     }
 
     /// Injects one fault of these kinds, and returns the actions that undo it with their due times.
-    fn strike(&mut self, kinds: &[Fault]) -> Vec<(Time, Action)> {
+    fn inject_random_fault(&mut self, kinds: &[Fault]) -> Vec<(Time, Action)> {
         // Group members also join, leave, crash and pause.
         let has_members = !self.world.scenario().spare.is_empty() || self.has_applications();
         if has_members && self.rng.u8(..3) == 0 {
-            return self.member().map(|action| (self.world.now().plus_ms(60_000), action)).into_iter().collect();
+            return self
+                .inject_member_fault()
+                .map(|action| (self.world.now().plus_ms(60_000), action))
+                .into_iter()
+                .collect();
         }
         let kind = kinds[random::index(&mut self.rng, kinds.len())];
-        let undoing = self.one(kind);
+        let undoing = self.inject_fault(kind);
         if undoing.is_empty() {
             return Vec::new();
         }
@@ -122,7 +126,7 @@ impl Fuzz {
     }
 
     /// Injects one fault and returns the actions that undo it, or none if it could not be injected.
-    fn one(&mut self, kind: Fault) -> Vec<Action> {
+    fn inject_fault(&mut self, kind: Fault) -> Vec<Action> {
         let servers = self.servers();
         let node = servers[random::index(&mut self.rng, servers.len())];
         let (a, b) = self.two_ends();
@@ -144,7 +148,7 @@ impl Fuzz {
                 self.repeat(node);
                 return Vec::new();
             }
-            Fault::Errand => return self.errand(),
+            Fault::Errand => return self.admin_operation(),
             Fault::Producer => {
                 let producers = self.producers();
                 let node = producers[random::index(&mut self.rng, producers.len())];
@@ -183,7 +187,7 @@ impl Fuzz {
     }
 
     /// Injects a fault into a group member and returns the action that undoes it.
-    fn member(&mut self) -> Option<Action> {
+    fn inject_member_fault(&mut self) -> Option<Action> {
         let scenario = self.world.scenario();
         let applications = scenario.applications().map(|application| application.consumer.id);
         let members: Vec<NodeId> = scenario.consumers().map(|c| c.id).chain(applications).collect();

@@ -11,7 +11,7 @@ pub struct Shrink {
     /// The invariant's name: the violation message up to the colon.
     promise: String,
     seed: u64,
-    best: Found,
+    best: FailingRun,
     /// The number of actions to drop at once, starting at index `at`.
     width: usize,
     at: usize,
@@ -22,7 +22,7 @@ pub struct Shrink {
 }
 
 #[derive(Clone, Debug)]
-struct Found {
+struct FailingRun {
     scenario: String,
     /// The actions applied before healing.
     actions: Vec<(Time, Action)>,
@@ -35,7 +35,7 @@ struct Found {
 impl Shrink {
     /// Returns `None` if the run has no violation, or it does not reproduce.
     pub fn new(outcome: &Outcome) -> Option<Self> {
-        let promise = promise(outcome.violations.first()?).to_owned();
+        let promise = invariant_name(outcome.violations.first()?).to_owned();
         let scenario = Scenario::parse(&outcome.scenario).ok()?.name;
         let best = attempt(&scenario, outcome.seed, &outcome.actions, &promise)?;
         let width = (best.actions.len() / 2).max(1);
@@ -101,12 +101,12 @@ impl Shrink {
     }
 }
 
-pub(super) fn promise(violation: &str) -> &str {
+pub(super) fn invariant_name(violation: &str) -> &str {
     violation.split(':').next().unwrap_or_default()
 }
 
 /// Runs these actions, heals the world, and returns the run if it violates the invariant.
-fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str) -> Option<Found> {
+fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str) -> Option<FailingRun> {
     // With endless traffic no world becomes quiescent, whatever else is dropped.
     let scenario = Scenario::parse(scenario).ok().filter(|s| s.traffic.is_empty() && s.loads.is_empty())?;
     let mut fuzz = Fuzz::of(World::new(scenario, seed));
@@ -123,12 +123,12 @@ fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str)
             done.push((*at, action.clone()));
         }
     }
-    let converged = if breaks(&fuzz.world) { Ok(()) } else { fuzz.come_to_rest(breaks) };
+    let converged = if breaks(&fuzz.world) { Ok(()) } else { fuzz.heal_and_converge(breaks) };
     let at = fuzz.world.broken_at(promise);
-    let unwell = converged.is_err_and(|why| self::promise(&why) == promise);
+    let unwell = converged.is_err_and(|why| invariant_name(&why) == promise);
     let at = at.or_else(|| unwell.then(|| fuzz.world.now()))?;
     let before = Time(at.0.saturating_sub(1_000_000));
     let actions = fuzz.world.actions().iter().filter(|(when, _)| *when <= at).cloned().collect();
     let session = Session { actions, cursor: before, ..Session::new(&fuzz.world.scenario().name, seed) };
-    Some(Found { scenario: fuzz.world.scenario().name.clone(), actions: done, at, session })
+    Some(FailingRun { scenario: fuzz.world.scenario().name.clone(), actions: done, at, session })
 }

@@ -45,7 +45,7 @@ impl Draft {
         match Scenario::read(&text) {
             Ok(scenario) => {
                 self.lines = scenario.lines();
-                self.wrong = scenario.without_topic().or_else(|| scenario.forbidden(&text));
+                self.wrong = scenario.missing_topic_error().or_else(|| scenario.conflicting_settings(&text));
             }
             Err(mistake) => {
                 self.wrong = Some(mistake.to_string());
@@ -158,7 +158,7 @@ impl Draft {
 impl Scenario {
     /// Returns an error if a client uses an undeclared topic. Lessons may start that way, but in the builder it is an
     /// oversight.
-    fn without_topic(&self) -> Option<String> {
+    fn missing_topic_error(&self) -> Option<String> {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =
             self.consumers().find_map(|c| Some((format!("consumer {} reads", c.name), c.topics.iter().find(is_new)?)));

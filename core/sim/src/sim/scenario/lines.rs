@@ -3,7 +3,7 @@
 
 use std::{fmt::Write as _, sync::OnceLock};
 
-use super::{Accident, Load, Scenario, TopicSpec, Traffic};
+use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic};
 use crate::sim::print_action;
 use lab_client::client::{ClientConfig, client_settings};
 use lab_common::id::{NodeId, NodeKind};
@@ -50,12 +50,13 @@ impl Choice {
 
     /// A one-sentence description of the setting.
     pub fn words(&self) -> &'static str {
-        own_words(self.key).map_or_else(|| kafkas(self.key).map_or("", |key| key.documentation), |(_, words)| words)
+        lab_setting(self.key)
+            .map_or_else(|| kafka_config_key(self.key).map_or("", |key| key.documentation), |(_, words)| words)
     }
 
     /// The allowed values, if there are only a few.
     pub fn values(&self) -> Vec<&'static str> {
-        match (own_words(self.key), kafkas(self.key)) {
+        match (lab_setting(self.key), kafka_config_key(self.key)) {
             (Some((values, _)), _) => values.split(',').filter(|value| !value.is_empty()).collect(),
             (None, Some(ConfigKey { kind: Kind::Boolean, .. })) => vec!["true", "false"],
             (None, Some(ConfigKey { limit: Limit::OneOf { words, .. }, .. })) => words.split(',').collect(),
@@ -65,19 +66,19 @@ impl Choice {
 }
 
 /// Looks up a Kafka config key. Topic keys come first: they take the same values as the broker's, in finer units.
-fn kafkas(key: &str) -> Option<&'static ConfigKey> {
+fn kafka_config_key(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
 
 /// The spelling that `words.txt` has for a value written in any case, such as `true` for `True`.
 pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
     let known =
-        own_words(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));
+        lab_setting(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));
     known.unwrap_or(value)
 }
 
 /// Returns the allowed values and description of a setting that is not in Kafka's config table.
-fn own_words(key: &str) -> Option<(&'static str, &'static str)> {
+fn lab_setting(key: &str) -> Option<(&'static str, &'static str)> {
     type Row = (&'static str, &'static str, &'static str);
     static ROWS: OnceLock<Vec<Row>> = OnceLock::new();
     let rows = ROWS.get_or_init(|| {
@@ -142,8 +143,8 @@ impl Scenario {
         }
         lines.extend(self.traffic.iter().map(|traffic| line("traffic", &traffic.topic, self.of_traffic(traffic))));
         lines.extend(self.loads.iter().map(|load| line("load", &load.topic, self.of_load(load))));
-        let at = |accident: &Accident| vec![Choice::new("at", accident.at.as_ms(), self.opens_at.as_ms())];
-        lines.extend(self.accidents.iter().map(|accident| line("accident", &said(accident), at(accident))));
+        let at = |accident: &ScheduledFault| vec![Choice::new("at", accident.at.as_ms(), self.opens_at.as_ms())];
+        lines.extend(self.accidents.iter().map(|accident| line("accident", &format_actions(accident), at(accident))));
         lines
     }
 
@@ -253,7 +254,7 @@ fn of_node<'a>(config: &'a NodeConfig, default: &'a NodeConfig) -> impl Iterator
 }
 
 /// Formats a scheduled fault's actions as [`crate::sim::read_action`] parses them.
-fn said(accident: &Accident) -> String {
+fn format_actions(accident: &ScheduledFault) -> String {
     let action = |action: &Action| {
         let text = print_action(action);
         // The space-separated form cannot express an empty argument.

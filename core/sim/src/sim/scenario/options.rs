@@ -40,7 +40,7 @@ const USAGE: &str = "write quiet, static (members), linger=MILLISECONDS, topics=
                      broker, traffic, load or accident";
 
 impl Scenario {
-    pub(super) fn take(&mut self, statement: &str) -> Result<(), String> {
+    pub(super) fn apply_statement(&mut self, statement: &str) -> Result<(), String> {
         let words = text::words(statement);
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
         match words[..] {
@@ -59,7 +59,7 @@ impl Scenario {
             }
             ["traffic", topic, ref settings @ ..] => self.add_traffic(topic, settings),
             ["load", topic, ref settings @ ..] => self.add_load(topic, settings),
-            ["accident", actions, ref settings @ ..] => self.add_accident(actions, settings),
+            ["accident", actions, ref settings @ ..] => self.add_scheduled_fault(actions, settings),
             [kind @ ("topic" | "producer" | "consumer" | "application" | "broker"), name, ref settings @ ..] => {
                 self.add_part(kind, name, settings)
             }

@@ -2,7 +2,7 @@
 //!
 //! `producer P1 acks=0` is equivalent to `producer P1` followed by `P1.acks=0`.
 
-use super::{Accident, Load, Scenario, TopicSpec, Traffic, lines::canonical, options::node_setting};
+use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic, lines::canonical, options::node_setting};
 use crate::sim::{
     action::read_action,
     limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
@@ -192,7 +192,7 @@ impl Scenario {
             }
         }
         if traffic.producers.is_empty() {
-            return Err(NOBODY.into());
+            return Err(NO_PRODUCER.into());
         }
         self.traffic.push(traffic);
         Ok(())
@@ -202,7 +202,7 @@ impl Scenario {
     pub(super) fn add_load(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
         let mut load = Load {
             from: TRAFFIC_FROM,
-            producer: self.producers().next().ok_or(NOBODY)?.id,
+            producer: self.producers().next().ok_or(NO_PRODUCER)?.id,
             topic: topic.into(),
             records_per_second: 1000,
             size_bytes: 100,
@@ -229,7 +229,7 @@ impl Scenario {
 
     /// Adds a scheduled fault. `accident "kill 1 | cut 1 2; cut 1 3" at=9000` runs one of the two alternatives, written
     /// in console syntax.
-    pub(super) fn add_accident(&mut self, actions: &str, settings: &[&str]) -> Result<(), String> {
+    pub(super) fn add_scheduled_fault(&mut self, actions: &str, settings: &[&str]) -> Result<(), String> {
         let mut at = self.opens_at;
         for setting in settings {
             match pair(setting)? {
@@ -239,7 +239,7 @@ impl Scenario {
         }
         let each = |all: &str| all.split(';').map(read_action).collect::<Result<Vec<_>, _>>();
         let one_of = actions.split('|').map(each).collect::<Result<_, _>>()?;
-        self.accidents.push(Accident { at, one_of });
+        self.accidents.push(ScheduledFault { at, one_of });
         Ok(())
     }
 
@@ -259,7 +259,7 @@ pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -
     client.get(key).parse().ok().filter(|_| is_duration).map_or(Ok(()), |ms| check_duration(key, ms))
 }
 
-const NOBODY: &str = "there is no producer; write a line such as producer P1 above";
+const NO_PRODUCER: &str = "there is no producer; write a line such as producer P1 above";
 
 /// Returns a producer's node id; P1 is 1001. Links, lessons and seeds refer to clients by id, so the mapping must be
 /// stable.

@@ -55,7 +55,7 @@ fn a_whole_scenario_is_text() {
     assert_eq!(scenario.spare, [NodeId(1104)]);
     assert_eq!((&scenario.traffic[0].producers[..], scenario.traffic[0].keys.len()), (&[NodeId(1007)][..], 3));
     assert_eq!((scenario.loads[0].producer, scenario.opens_at), (NodeId(1001), Time::from_ms(7000)));
-    let [Accident { at, one_of }] = &scenario.accidents[..] else { panic!("one accident") };
+    let [ScheduledFault { at, one_of }] = &scenario.accidents[..] else { panic!("one accident") };
     assert_eq!((*at, one_of.iter().map(Vec::len).collect::<Vec<_>>()), (Time::from_ms(6000), vec![1, 2]));
     let changed: Vec<String> = scenario.presets().into_iter().map(|p| format!("{}={}", p.key, p.value)).collect();
     let changed = changed.join(" ");
@@ -101,7 +101,7 @@ fn a_mistake_names_line_and_cure() {
 /// Round-trips the library's scenarios and the fuzzer's generated ones through their text form.
 #[test]
 fn what_is_written_down_is_the_scenario() {
-    let drawn = (0..300).map(crate::sim::fuzz::drawn);
+    let drawn = (0..300).map(crate::sim::fuzz::generated_scenario);
     let named = scenarios().map(|(name, _)| name.to_owned());
     for text in named.chain(drawn).chain(["groups,static,commit=after,enable.auto.commit=true".into()]) {
         let mut scenario = Scenario::parse(&text).unwrap();

@@ -7,7 +7,7 @@ use crate::sim::limits::excerpt;
 /// An error in a scenario's text, with its line number.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("line {line}: {why}")]
-pub struct Mistake {
+pub struct ScenarioError {
     /// The 1-based line number.
     pub line: usize,
     pub why: String,
@@ -20,8 +20,8 @@ pub(super) struct Statement {
 }
 
 impl Statement {
-    pub fn wrong(&self, why: String) -> Mistake {
-        Mistake { line: self.line, why: excerpt(&why, 1000) }
+    pub fn error(&self, why: String) -> ScenarioError {
+        ScenarioError { line: self.line, why: excerpt(&why, 1000) }
     }
 
     /// Returns the key by which a later statement overrides this one, as `rf=1` overrides `rf=3`. `None` if it is never

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::{parse_node, parse_partition};
-use crate::sim::{Answer, World};
+use crate::sim::{ExternalResponse, World};
 use lab_common::id::NodeId;
 use lab_protocol::wire::{
     api::Request, delete_records::DeleteRecordsRequest, error::ErrorCode, frame, metadata::MetadataRequest,
@@ -12,17 +12,24 @@ use lab_protocol::wire::{
 use lab_runtime::{command::admin, view::ProcessState};
 
 /// Sends a request to the first live broker and returns the response.
-fn ask<R: Request>(world: &mut World, version: i16, request: &R) -> Result<R::Response, String> {
+fn send_request<R: Request>(world: &mut World, version: i16, request: &R) -> Result<R::Response, String> {
     let view = world.view();
     let alive = view.nodes.iter().find(|n| n.broker.is_some() && n.process == ProcessState::Alive);
     let broker = alive.ok_or("no broker is alive")?.id;
-    ask_node(world, broker, version, request)
+    send_request_to(world, broker, version, request)
 }
 
-fn ask_node<R: Request>(world: &mut World, broker: NodeId, version: i16, request: &R) -> Result<R::Response, String> {
+fn send_request_to<R: Request>(
+    world: &mut World,
+    broker: NodeId,
+    version: i16,
+    request: &R,
+) -> Result<R::Response, String> {
     let frame = Records::Parts(frame::request_parts(version, 1, "script", request)).bytes();
-    match world.ask(broker, frame, 30_000) {
-        Answer::Frame(bytes) => frame::parse_response::<R>(version, &bytes).map(|(_, r)| r).map_err(|e| e.to_string()),
+    match world.request(broker, frame, 30_000) {
+        ExternalResponse::Frame(bytes) => {
+            frame::parse_response::<R>(version, &bytes).map(|(_, r)| r).map_err(|e| e.to_string())
+        }
         other => Err(format!("no answer: {other:?}")),
     }
 }
@@ -35,14 +42,15 @@ pub(super) fn config(world: &mut World, words: &[String], out: &mut String) -> R
     };
     let settings = settings.iter().map(setting).collect::<Result<Vec<_>, String>>()?;
     let request = admin::configure_topic(topic.clone(), settings);
-    let code = ask(world, 1, &request)?.responses.first().map_or(0, |r| r.error_code);
+    let code = send_request(world, 1, &request)?.responses.first().map_or(0, |r| r.error_code);
     writeln!(out, "config {topic}: {}", ErrorCode::from_code(code).name()).expect("text grows");
     Ok(())
 }
 
 pub(super) fn delete(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let topic = words.first().ok_or("delete needs a topic")?;
-    let code = ask(world, 6, &admin::delete_topic(topic.clone()))?.responses.first().map_or(0, |r| r.error_code);
+    let code =
+        send_request(world, 6, &admin::delete_topic(topic.clone()))?.responses.first().map_or(0, |r| r.error_code);
     writeln!(out, "delete {topic}: {}", ErrorCode::from_code(code).name()).expect("text grows");
     Ok(())
 }
@@ -56,7 +64,7 @@ pub(super) fn reassign(world: &mut World, words: &[String], out: &mut String) ->
         Ok((parse_partition(name)?, replicas.map(ids).transpose()?))
     };
     let moves = words.iter().map(moved).collect::<Result<Vec<_>, String>>()?;
-    for topic in ask(world, 1, &admin::reassign(moves))?.responses {
+    for topic in send_request(world, 1, &admin::reassign(moves))?.responses {
         for p in topic.partitions {
             let error = ErrorCode::from_code(p.error_code).name();
             writeln!(out, "reassign {}-{}: {error}", topic.name, p.partition_index).expect("text grows");
@@ -68,7 +76,7 @@ pub(super) fn reassign(world: &mut World, words: &[String], out: &mut String) ->
 /// Elects the preferred leaders of the named partitions.
 pub(super) fn elect(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let partitions = words.iter().map(|word| parse_partition(word)).collect::<Result<Vec<_>, _>>()?;
-    for topic in ask(world, 2, &admin::elect(partitions))?.replica_election_results {
+    for topic in send_request(world, 2, &admin::elect(partitions))?.replica_election_results {
         for p in topic.partition_result {
             let error = ErrorCode::from_code(p.error_code).name();
             writeln!(out, "elect {}-{}: {error}", topic.topic, p.partition_id).expect("text grows");
@@ -79,7 +87,7 @@ pub(super) fn elect(world: &mut World, words: &[String], out: &mut String) -> Re
 
 pub(super) fn metadata(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let node = parse_node(words.first().ok_or("metadata needs a node")?)?;
-    let response = match ask_node(world, node, 12, &MetadataRequest { topics: None, ..Default::default() }) {
+    let response = match send_request_to(world, node, 12, &MetadataRequest { topics: None, ..Default::default() }) {
         Ok(response) => response,
         Err(why) => {
             writeln!(out, "{why}").expect("text grows");
@@ -106,7 +114,7 @@ pub(super) fn delete_records(world: &mut World, words: &[String], out: &mut Stri
     let partition = parse_partition(name)?;
     let offset = offset.parse().map_err(|_| "an offset is a number")?;
     let request = DeleteRecordsRequest { timeout_ms: 5000, ..admin::delete_records(partition, offset) };
-    let response = ask_node(world, node, 2, &request)?;
+    let response = send_request_to(world, node, 2, &request)?;
     let part = response
         .topics
         .first()

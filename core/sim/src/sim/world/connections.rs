@@ -2,7 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 
-use super::{Answer, World, queue::What};
+use super::{ExternalResponse, World, queue::ScheduledTask};
 use crate::sim::{
     facts::{self, Sent},
     network::{ConnKey, InFlight, Item, NodeIndex, SYN_RETRY_MS, TCP_TIMEOUT_MS},
@@ -27,12 +27,12 @@ impl World {
     }
 
     pub(super) fn send(&mut self, ix: NodeIndex, conn: ConnId, parts: Vec<Part>, cause: Option<EventId>) {
-        let bytes = self.whole_frame(ix, parts);
+        let bytes = self.assemble_frame(ix, parts);
         if let Some(bytes) = bytes.as_ref().filter(|_| !conn.is_outbound()) {
-            self.check_answer(ix, conn, bytes);
+            self.check_response(ix, conn, bytes);
         }
         let Some(&key) = self.nodes[ix].conns.get(&conn) else {
-            self.tell_outside(conn, bytes.map_or(Answer::Closed, Answer::Frame));
+            self.complete_external_request(conn, bytes.map_or(ExternalResponse::Closed, ExternalResponse::Frame));
             return;
         };
         let Some(bytes) = bytes else {
@@ -58,7 +58,7 @@ impl World {
                 EventKind::Sent(Box::new(FrameFacts { background: facts.background || of_tool, ..facts }))
             }),
             Err(broken) => {
-                self.break_promise(ix, cause, "every request is answered once", broken);
+                self.record_violation(ix, cause, "every request is answered once", broken);
                 self.record_event(ix, cause, || EventKind::Sent(Box::new(facts::unknown(&info, bytes.len()))))
             }
         };
@@ -70,7 +70,7 @@ impl World {
 
     /// Concatenates the parts of a frame. Returns `None` if a file changed after it was sliced, which would tear the
     /// frame.
-    fn whole_frame(&self, ix: NodeIndex, mut parts: Vec<Part>) -> Option<Bytes> {
+    fn assemble_frame(&self, ix: NodeIndex, mut parts: Vec<Part>) -> Option<Bytes> {
         if let [Part::Bytes(bytes)] = &mut parts[..] {
             return Some(std::mem::take(bytes));
         }
@@ -127,7 +127,7 @@ impl World {
         if let Some(front) = flow.queue.front() {
             flow.scheduled = true;
             let at = front.arrives_at.max(now);
-            self.plan(at, What::Arrive { conn: key, side });
+            self.enqueue(at, ScheduledTask::Arrive { conn: key, side });
         }
     }
 
@@ -147,7 +147,7 @@ impl World {
         if cut {
             if flow.held_since.is_none() {
                 flow.held_since = Some(now);
-                self.plan(now.plus_ms(TCP_TIMEOUT_MS), What::HeldTooLong { conn: key, side, since: now });
+                self.enqueue(now.plus_ms(TCP_TIMEOUT_MS), ScheduledTask::HeldTooLong { conn: key, side, since: now });
             }
             return;
         }
@@ -175,7 +175,7 @@ impl World {
             Item::Frame { bytes, sent } => {
                 self.frames_delivered += 1;
                 if side == 0 {
-                    self.nodes[to].hears(&bytes);
+                    self.nodes[to].record_request(&bytes);
                 }
                 self.dispatch(to, Input::Frame { conn, bytes, cause: Some(sent) }, Some(sent));
             }
@@ -193,7 +193,7 @@ impl World {
 
     /// Handles an arriving SYN. The kernel accepts it even for a paused process, and rejects it if the process is down
     /// or not yet listening.
-    pub(super) fn connect_arrives(&mut self, key: ConnKey) {
+    pub(super) fn handle_syn(&mut self, key: ConnKey) {
         let Some((from, to)) = self.net.conns.get(&key).map(|c| c.path(0)) else { return };
         let cut = self.net.link(from, to).cut || self.net.link(to, from).cut;
         let conn = self.net.conns.get_mut(&key).expect("looked up above");
@@ -206,11 +206,11 @@ impl World {
                 let id = conn.ends[0].id;
                 self.net.conns.remove(&key);
                 self.nodes[from].conns.remove(&id);
-                self.answer(from, Input::Closed { conn: id });
+                self.dispatch_or_queue(from, Input::Closed { conn: id });
                 return;
             };
             conn.syn_tries += 1;
-            self.plan(self.now.plus_ms(delay), What::Connect { conn: key });
+            self.enqueue(self.now.plus_ms(delay), ScheduledTask::Connect { conn: key });
             return;
         }
         if !self.nodes[to].listening {
@@ -237,7 +237,7 @@ impl World {
     /// Closes one end, which receives nothing further. The peer sees the close after all earlier frames have arrived.
     pub(in crate::sim) fn close(&mut self, ix: NodeIndex, conn: ConnId, cause: Option<EventId>) {
         let Some(key) = self.nodes[ix].conns.remove(&conn) else {
-            self.tell_outside(conn, Answer::Closed);
+            self.complete_external_request(conn, ExternalResponse::Closed);
             return;
         };
         let Some(side) = self.net.conns[&key].ends.iter().position(|e| e.node == ix && e.id == conn) else { return };

@@ -10,15 +10,15 @@ mod queue;
 mod processes;
 
 mod connections;
+mod external;
 mod outputs;
-mod outside;
 
 mod traffic;
 
 mod guard;
-mod promises;
+mod invariants;
 
-mod fold;
+mod hash;
 
 #[cfg(test)]
 mod tests;
@@ -31,9 +31,9 @@ use std::{
 
 use bytes::Bytes;
 
-use self::queue::{Entry, What};
+use self::queue::{Entry, ScheduledTask};
+pub use external::ExternalResponse;
 pub use guard::Halt;
-pub use outside::Answer;
 
 use super::{
     History, Scenario, Session,
@@ -65,7 +65,7 @@ const KEPT_FRAMES: usize = 28_000;
 /// chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
 /// The minimum number of events retained, regardless of log size.
-const FEWEST_EVENTS: usize = 20_000;
+const MIN_KEPT_EVENTS: usize = 20_000;
 
 /// One simulated cluster. `Clone` forks it; the forks share their older data.
 #[derive(Clone)]
@@ -100,7 +100,7 @@ pub struct World {
     frames_delivered: u64,
     /// The number of external requests so far. `outside` holds the pending one.
     asked: u64,
-    outside: Option<outside::Outside>,
+    outside: Option<external::ExternalRequest>,
     pub(in crate::sim) topic_names: TopicNames,
     /// The invariant checkers, or `None` if checking is off.
     pub(in crate::sim) checks: Option<Box<Checks>>,
@@ -118,12 +118,12 @@ pub struct World {
 
 /// A world's retained history: its most recent events and frames.
 #[derive(Clone)]
-pub(in crate::sim) struct Memory {
+pub(in crate::sim) struct RetainedHistory {
     pub events: History<Event>,
     frames: History<(EventId, Bytes)>,
 }
 
-impl Memory {
+impl RetainedHistory {
     /// See [`World::frame`].
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
@@ -139,28 +139,28 @@ fn frame(events: &History<Event>, frames: &History<(EventId, Bytes)>, event: Eve
 }
 
 impl World {
-    pub(in crate::sim) fn memory(&self) -> Memory {
-        Memory { events: self.events.clone(), frames: self.frames.clone() }
+    pub(in crate::sim) fn retained_history(&self) -> RetainedHistory {
+        RetainedHistory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
     /// Drops old events to offset the memory of growing logs. Log bytes cannot be discarded, whereas replay restores
     /// events.
-    pub(in crate::sim) fn make_room(&mut self) {
+    pub(in crate::sim) fn trim_history(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
         let taken = self.nodes.iter().map(|node| node.disk.used()).sum::<u64>() / DISK_BYTES_PER_EVENT;
-        let events = (KEPT_EVENTS as u64).saturating_sub(taken).max(FEWEST_EVENTS as u64) as usize;
+        let events = (KEPT_EVENTS as u64).saturating_sub(taken).max(MIN_KEPT_EVENTS as u64) as usize;
         self.events.keep(events);
         self.frames.keep(events * KEPT_FRAMES / KEPT_EVENTS);
     }
 
     /// Returns a copy of this world without its retained events and frames.
-    pub(in crate::sim) fn without_memory(&self) -> Self {
+    pub(in crate::sim) fn without_history(&self) -> Self {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
 
     /// Restores retained events and frames from a later state of the same run, up to this world's position.
-    pub(in crate::sim) fn recall(&mut self, later: &Memory) {
+    pub(in crate::sim) fn restore_history(&mut self, later: &RetainedHistory) {
         if later.events.first() < self.events.first() {
             self.events = later.events.until(self.events.len());
         }
@@ -249,9 +249,9 @@ impl World {
             let admin = world.index(ADMIN).expect("a scenario with topics has an admin");
             world.dispatch(admin, Input::Command(create), None);
         }
-        scenario.traffic.iter().enumerate().for_each(|(i, t)| world.plan(t.from, What::Traffic(i)));
-        scenario.loads.iter().enumerate().for_each(|(i, l)| world.plan(l.from, What::Load(i)));
-        scenario.accidents.iter().enumerate().for_each(|(i, a)| world.plan(a.at, What::Accident(i)));
+        scenario.traffic.iter().enumerate().for_each(|(i, t)| world.enqueue(t.from, ScheduledTask::Traffic(i)));
+        scenario.loads.iter().enumerate().for_each(|(i, l)| world.enqueue(l.from, ScheduledTask::Load(i)));
+        scenario.accidents.iter().enumerate().for_each(|(i, a)| world.enqueue(a.at, ScheduledTask::Accident(i)));
         world
     }
 

@@ -1,6 +1,6 @@
 //! Performs the outputs of state machines, in order.
 
-use super::{World, queue::What};
+use super::{World, queue::ScheduledTask};
 use crate::sim::network::{Item, NodeIndex};
 use lab_runtime::{
     seam::{Listener, Output, Time},
@@ -17,11 +17,11 @@ impl World {
         }
         self.outputs = outputs;
         self.check(ix);
-        self.arm(ix);
+        self.schedule_wake(ix);
     }
 
     fn perform(&mut self, ix: NodeIndex, output: Output) {
-        self.fold_output(&output);
+        self.hash_output(&output);
         match output {
             Output::Listen => self.nodes[ix].listening = true,
             Output::Open { conn, to } => {
@@ -30,7 +30,7 @@ impl World {
                         let key = self.net.connect(ix, conn, target, self.nodes[target].role.listener());
                         self.nodes[ix].conns.insert(conn, key);
                         let at = self.now_plus_latency(ix, target, 0);
-                        self.plan(at, What::Connect { conn: key });
+                        self.enqueue(at, ScheduledTask::Connect { conn: key });
                     }
                     // Unknown host: name resolution fails, which the client sees as a closed connection.
                     None => {
@@ -49,17 +49,17 @@ impl World {
                 let was_open = matches!(target, SyncTarget::File(file) if node.disk.len(file).is_ok());
                 let (incarnation, at) =
                     (node.incarnation, Time(self.now.0 + self.scenario.fsync_us + node.sync_extra_us));
-                self.plan(at, What::Synced { node: ix, incarnation, token, target, was_open });
+                self.enqueue(at, ScheduledTask::Synced { node: ix, incarnation, token, target, was_open });
             }
             Output::Job { token, job } => {
                 let result = Box::new(job.run());
                 let incarnation = self.nodes[ix].incarnation;
                 let at = Time(self.now.0 + self.scenario.job_us);
-                self.plan(at, What::JobDone { node: ix, incarnation, token, result });
+                self.enqueue(at, ScheduledTask::JobDone { node: ix, incarnation, token, result });
             }
             // Simulated links already know their nodes.
             Output::Identified { .. } => {}
-            Output::Exit => self.exited(ix),
+            Output::Exit => self.handle_exit(ix),
             Output::Trace { id, cause, kind, note: _ } => {
                 let node = self.nodes[ix].id;
                 self.record(Event { id, at: self.now, node, cause, kind: *kind });

@@ -1,6 +1,6 @@
 //! The process lifecycle: start, input dispatch, timers, pause and exit.
 
-use super::{World, queue::What};
+use super::{World, queue::ScheduledTask};
 use crate::{
     program::Program,
     recording::{Header, Recorder},
@@ -66,9 +66,9 @@ impl World {
     /// Delivers one input to a running process and performs its outputs.
     pub(in crate::sim) fn dispatch(&mut self, ix: NodeIndex, input: Input, cause: Option<EventId>) {
         let now = self.clock();
-        self.fold_input(ix, &input);
+        self.hash_input(ix, &input);
         match &input {
-            Input::Frame { conn, bytes, .. } => self.check_question(ix, *conn, bytes),
+            Input::Frame { conn, bytes, .. } => self.check_request(ix, *conn, bytes),
             Input::Closed { conn } => {
                 let id = self.nodes[ix].id;
                 self.checks.iter_mut().for_each(|checks| checks.closed(id, *conn));
@@ -91,7 +91,7 @@ impl World {
     }
 
     /// Like [`Self::dispatch`], but queues the input if the process is paused.
-    pub(in crate::sim) fn answer(&mut self, ix: NodeIndex, input: Input) {
+    pub(in crate::sim) fn dispatch_or_queue(&mut self, ix: NodeIndex, input: Input) {
         let node = &mut self.nodes[ix];
         if node.state == ProcessState::Paused {
             node.parked.push_back(input);
@@ -109,14 +109,14 @@ impl World {
         node.wake_at = None;
         let Some(deadline) = node.process.as_ref().filter(|_| node.runs()).and_then(Machine::deadline) else { return };
         if deadline > self.now {
-            self.arm(ix);
+            self.schedule_wake(ix);
             return;
         }
         self.dispatch(ix, Input::Wake, None);
     }
 
     /// Schedules a wake-up at the process's deadline, unless an earlier one is scheduled.
-    pub(super) fn arm(&mut self, ix: NodeIndex) {
+    pub(super) fn schedule_wake(&mut self, ix: NodeIndex) {
         let now = self.now;
         let node = &mut self.nodes[ix];
         let Some(deadline) = node.process.as_ref().and_then(Machine::deadline) else { return };
@@ -136,7 +136,7 @@ impl World {
         if node.wake_at.is_none_or(|planned| at < planned) && at < Time::MAX {
             node.wake_at = Some(at);
             let incarnation = node.incarnation;
-            self.plan(at, What::Wake { node: ix, incarnation });
+            self.enqueue(at, ScheduledTask::Wake { node: ix, incarnation });
         }
     }
 
@@ -146,13 +146,13 @@ impl World {
             self.dispatch(ix, input, None);
         }
         self.nodes[ix].wake_at = None;
-        self.arm(ix);
+        self.schedule_wake(ix);
         for key in self.net.of_node(ix) {
             (0..2).for_each(|side| self.schedule(key, side));
         }
     }
 
-    pub(super) fn exited(&mut self, ix: NodeIndex) {
+    pub(super) fn handle_exit(&mut self, ix: NodeIndex) {
         if let Some(recorder) = &mut self.nodes[ix].recorder {
             recorder.end();
         }
@@ -167,7 +167,7 @@ impl World {
 
     /// Terminates a process: saves its last view, and closes its files and connections.
     pub(in crate::sim) fn end_process(&mut self, ix: NodeIndex, cause: EventId) {
-        self.remember_view(ix);
+        self.save_last_view(ix);
         self.loads.retain(|(producer, _), _| *producer != ix);
         let now = self.clock();
         let node = &mut self.nodes[ix];

@@ -19,11 +19,11 @@ pub(super) struct Entry {
     at: Time,
     /// Breaks ties in scheduling order.
     number: u64,
-    what: What,
+    what: ScheduledTask,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum What {
+pub(super) enum ScheduledTask {
     Wake {
         node: NodeIndex,
         incarnation: u32,
@@ -96,10 +96,10 @@ impl World {
         debug_assert!(at >= self.now, "an entry was scheduled in the past");
         self.now = self.now.max(at);
         match what {
-            What::Wake { node, incarnation } => self.wake(node, incarnation),
-            What::Arrive { conn, side } => self.arrive(conn, side),
-            What::Connect { conn } => self.connect_arrives(conn),
-            What::Synced { node, incarnation, token, target, was_open } => {
+            ScheduledTask::Wake { node, incarnation } => self.wake(node, incarnation),
+            ScheduledTask::Arrive { conn, side } => self.arrive(conn, side),
+            ScheduledTask::Connect { conn } => self.handle_syn(conn),
+            ScheduledTask::Synced { node, incarnation, token, target, was_open } => {
                 if self.nodes[node].incarnation == incarnation && self.nodes[node].process.is_some() {
                     let result = match self.nodes[node].disk.sync(&target) {
                         // The driver holds the file from the time of the request, so closing it meanwhile is not an
@@ -107,28 +107,28 @@ impl World {
                         Err(DiskError::NotFound(_)) if was_open => Ok(()),
                         result => result,
                     };
-                    self.answer(node, Input::Synced { token, result });
+                    self.dispatch_or_queue(node, Input::Synced { token, result });
                 }
             }
-            What::JobDone { node, incarnation, token, result } => {
+            ScheduledTask::JobDone { node, incarnation, token, result } => {
                 if self.nodes[node].incarnation == incarnation && self.nodes[node].process.is_some() {
-                    self.answer(node, Input::JobDone { token, result: *result });
+                    self.dispatch_or_queue(node, Input::JobDone { token, result: *result });
                 }
             }
-            What::HeldTooLong { conn, side, since } => {
+            ScheduledTask::HeldTooLong { conn, side, since } => {
                 let held = self.net.conns.get(&conn).is_some_and(|c| c.flows[side].held_since == Some(since));
                 if held {
                     self.break_conn(conn, None);
                 }
             }
-            What::HangUp { node, incarnation, conn } => {
+            ScheduledTask::HangUp { node, incarnation, conn } => {
                 if self.nodes[node].incarnation == incarnation {
-                    self.answer(node, Input::Closed { conn });
+                    self.dispatch_or_queue(node, Input::Closed { conn });
                 }
             }
-            What::Traffic(i) => self.traffic(i),
-            What::Accident(i) => self.accident(i),
-            What::Load(i) => {
+            ScheduledTask::Traffic(i) => self.traffic(i),
+            ScheduledTask::Accident(i) => self.inject_fault(i),
+            ScheduledTask::Load(i) => {
                 let load = &self.scenario.loads[i];
                 let command = Command::Load {
                     topic: load.topic.clone(),
@@ -138,7 +138,7 @@ impl World {
                 };
                 if let Some(node) = self.index(load.producer) {
                     self.loads.insert((node, load.topic.clone()), (load.records_per_second, load.size_bytes));
-                    self.answer(node, Input::Command(command));
+                    self.dispatch_or_queue(node, Input::Command(command));
                 }
             }
         }
@@ -179,7 +179,7 @@ impl World {
         None
     }
 
-    pub(super) fn plan(&mut self, at: Time, what: What) {
+    pub(super) fn enqueue(&mut self, at: Time, what: ScheduledTask) {
         self.next_entry += 1;
         self.queue.push(Reverse(Entry { at, number: self.next_entry, what }));
     }

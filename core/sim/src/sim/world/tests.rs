@@ -3,7 +3,7 @@
 use super::*;
 use crate::goal::{Evidence, Expr, Scope};
 use crate::program::Process;
-use crate::program::toy::Toy;
+use crate::program::test_machine::Toy;
 use lab_common::id::NodeKind;
 use lab_runtime::command::AdminCommand;
 use lab_runtime::view::ProcessState;
@@ -191,7 +191,7 @@ fn long_logs_take_their_room_from_old_events() {
     let kept_with = |bytes: usize| {
         let mut world = World::new(Scenario::cluster("empty", 1, 1), 1);
         world.nodes[0].disk.replace("long", &vec![0; bytes], false).unwrap();
-        world.make_room();
+        world.trim_history();
         (0..90_000).for_each(|_| _ = world.record_event(0, None, || EventKind::Started));
         world.events.iter().count() / 10_000
     };

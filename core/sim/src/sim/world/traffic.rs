@@ -1,6 +1,6 @@
 //! A scenario's scheduled activity: producer traffic and injected faults.
 
-use super::{World, queue::What};
+use super::{World, queue::ScheduledTask};
 use lab_common::hash::child_seed;
 use lab_runtime::{command::Command, seam::Input};
 
@@ -17,12 +17,12 @@ impl World {
         if let Some(node) = self.index(producer) {
             let topic = traffic.topic.clone();
             let value = traffic.value(count as usize).unwrap_or_else(|| format!("order {}", count + 1));
-            self.answer(node, Input::Command(Command::Produce { topic, partition: None, key, value }));
+            self.dispatch_or_queue(node, Input::Command(Command::Produce { topic, partition: None, key, value }));
         }
-        self.plan(self.now.plus_ms(traffic.every_ms), What::Traffic(i));
+        self.enqueue(self.now.plus_ms(traffic.every_ms), ScheduledTask::Traffic(i));
     }
 
-    pub(super) fn accident(&mut self, i: usize) {
+    pub(super) fn inject_fault(&mut self, i: usize) {
         let scenario = self.scenario.clone();
         let one_of = &scenario.accidents[i].one_of;
         // A separate generator, so that faults do not disturb the world's other random choices.

@@ -27,7 +27,7 @@ pub struct MemDisk {
     journal: Vec<NameChange>,
     /// Unsynced truncations, ordered with the journal: a file created after a truncation survives only if the
     /// truncation does.
-    cuts: Vec<Cut>,
+    cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
     next_handle: u32,
@@ -45,7 +45,7 @@ type NameChange = (String, Option<u64>);
 
 /// A truncation of synced data.
 #[derive(Clone, Debug)]
-struct Cut {
+struct Truncation {
     file: u64,
     len: usize,
     /// Number of journal entries that precede it.
@@ -54,7 +54,7 @@ struct Cut {
 
 /// Maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it would after a few
 /// seconds on a real disk. The limit bounds memory, because each entry keeps its file alive in every keyframe.
-const JOURNAL: usize = 128;
+const JOURNAL_CAPACITY: usize = 128;
 
 #[derive(Clone, Debug, Default)]
 struct MemFile {
@@ -199,7 +199,7 @@ impl MemDisk {
         let count = count.min(self.journal.len());
         for cut in std::mem::take(&mut self.cuts) {
             if cut.after >= count {
-                self.cuts.push(Cut { after: cut.after - count, ..cut });
+                self.cuts.push(Truncation { after: cut.after - count, ..cut });
             } else if let Some(file) = self.files.get_mut(&cut.file) {
                 file.synced.truncate(cut.len);
             }
@@ -216,7 +216,7 @@ impl MemDisk {
         }
         for file in released {
             self.files.get_mut(&file).expect("counted").durable -= 1;
-            self.forget_if_unnamed(file);
+            self.drop_if_unreferenced(file);
         }
     }
 
@@ -244,10 +244,10 @@ impl MemDisk {
         if held.present == 0 {
             self.used -= held.content.len() as u64;
         }
-        self.forget_if_unnamed(file);
+        self.drop_if_unreferenced(file);
     }
 
-    fn forget_if_unnamed(&mut self, file: u64) {
+    fn drop_if_unreferenced(&mut self, file: u64) {
         let held = &self.files[&file];
         if held.present == 0 && held.durable == 0 {
             self.files.remove(&file);
@@ -259,8 +259,8 @@ impl MemDisk {
             self.files.get_mut(&file).expect("names point at files").durable += 1;
         }
         self.journal.push(change);
-        if self.journal.len() >= JOURNAL {
-            self.sync_names(JOURNAL / 2);
+        if self.journal.len() >= JOURNAL_CAPACITY {
+            self.sync_names(JOURNAL_CAPACITY / 2);
         }
     }
 
@@ -333,7 +333,7 @@ impl Disk for MemDisk {
         let file = self.handle(file)?;
         self.check_broken_file(file)?;
         if (len as usize) < self.files[&file].safe {
-            self.cuts.push(Cut { file, len: len as usize, after: self.journal.len() });
+            self.cuts.push(Truncation { file, len: len as usize, after: self.journal.len() });
         }
         self.generations += 1;
         let generation = self.generations;

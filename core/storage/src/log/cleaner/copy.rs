@@ -8,7 +8,7 @@ use super::{
     read,
     swap::{CLEANED, Source},
     transactions::CleanedTransactions,
-    work::Judged,
+    work::ClassifiedBatch,
 };
 use crate::{
     disk::{Disk, DiskResult, SyncTarget},
@@ -19,7 +19,7 @@ use lab_protocol::wire::batch::{Batch, BatchHeader, batches};
 
 /// A cleaned segment that is being written.
 #[derive(Clone, Debug)]
-pub(super) struct Copying {
+pub(super) struct SegmentCopy {
     sources: Vec<Source>,
     /// Index of the source being read; `position` is that of its next batch.
     at: usize,
@@ -29,7 +29,7 @@ pub(super) struct Copying {
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
-impl Copying {
+impl SegmentCopy {
     pub fn begin(log: &Log, disk: &mut dyn Disk, sources: Vec<Source>) -> DiskResult<Self> {
         let base_offset = sources[0].base_offset;
         // Remove files left by an earlier attempt.
@@ -51,20 +51,20 @@ impl Copying {
         disk: &mut dyn Disk,
         transactions: &mut CleanedTransactions,
         (cleaned_to, now_ms): (i64, i64),
-    ) -> DiskResult<Option<Vec<Judged>>> {
+    ) -> DiskResult<Option<Vec<ClassifiedBatch>>> {
         while let Some(source) = self.sources.get(self.at) {
             let batches = read(source, &mut self.position, disk)?;
             if !batches.is_empty() {
                 let mut judged = Vec::with_capacity(batches.len());
                 for batch in batches {
-                    let ends_nothing = self.judge_end(disk, transactions, &batch);
+                    let ends_nothing = self.check_control_batch(disk, transactions, &batch);
                     let horizon = batch.header.has_delete_horizon().then_some(batch.header.base_timestamp);
                     let is_void = match ends_nothing {
                         Some(ends_nothing) => ends_nothing && horizon.is_some_and(|horizon| horizon <= now_ms),
                         None => transactions.is_aborted(&batch.header),
                     };
-                    let is_last = self.is_last(&batch.header) || batch.header.next_offset() == cleaned_to;
-                    judged.push(Judged { is_void, is_last, ends_nothing: ends_nothing == Some(true), batch });
+                    let is_last = self.is_last_of_producer(&batch.header) || batch.header.next_offset() == cleaned_to;
+                    judged.push(ClassifiedBatch { is_void, is_last, ends_nothing: ends_nothing == Some(true), batch });
                 }
                 return Ok(Some(judged));
             }
@@ -75,7 +75,7 @@ impl Copying {
 
     /// Returns whether a control batch ends a transaction with no remaining records, or `None` if `batch` is not a
     /// control batch.
-    fn judge_end(
+    fn check_control_batch(
         &mut self,
         disk: &mut dyn Disk,
         transactions: &mut CleanedTransactions,
@@ -84,7 +84,7 @@ impl Copying {
         if !batch.header.is_control() {
             return None;
         }
-        let (ends_nothing, aborted) = transactions.ended(&batch.header, &batch.records_bytes());
+        let (ends_nothing, aborted) = transactions.handle_control_batch(&batch.header, &batch.records_bytes());
         if let Some(aborted) = aborted {
             self.into.aborted.push(disk, aborted);
         }
@@ -93,7 +93,7 @@ impl Copying {
 
     /// Whether this is a producer's last batch. Its header is retained so that a future leader knows the next sequence
     /// number (KAFKA-5793).
-    fn is_last(&self, header: &BatchHeader) -> bool {
+    fn is_last_of_producer(&self, header: &BatchHeader) -> bool {
         let last = self.producers.get(&header.producer_id).filter(|_| !bug!(CleanedProducersForgotten));
         last.is_some_and(|&(last_offset, epoch)| match last_offset {
             Some(last_offset) => header.last_offset() == last_offset,
@@ -134,7 +134,7 @@ impl Copying {
     }
 
     /// Whether all source segments are still in `log`, unchanged.
-    pub fn is_of(&self, log: &Log) -> bool {
+    pub fn is_valid_for(&self, log: &Log) -> bool {
         self.sources.iter().all(|source| source.is_in(log))
     }
 }

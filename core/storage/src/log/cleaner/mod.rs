@@ -18,7 +18,7 @@ mod copy;
 pub(super) mod swap;
 
 #[cfg(test)]
-mod drawn;
+mod randomized_tests;
 #[cfg(test)]
 pub(super) mod tests;
 
@@ -29,14 +29,14 @@ pub use self::{
     offset_map::{KeyHash, OffsetMap},
 };
 use self::{
-    copy::Copying,
+    copy::SegmentCopy,
     swap::Source,
     transactions::CleanedTransactions,
-    work::{Filter, Filtered, Keys, Work, Worked},
+    work::{Filter, Filtered, Keys, Work, WorkResult},
 };
 use super::{
     partition_log::Log,
-    scan::{LONG, Scan},
+    scan::{LARGE_WINDOW, Scan},
 };
 use crate::disk::{Disk, DiskError, DiskResult, SyncTarget};
 use lab_common::bug;
@@ -83,7 +83,7 @@ pub struct Cleaning {
     position: u64,
     /// Groups of segments, each to be merged into one. `None` while the offset map is being built.
     groups: Option<VecDeque<Vec<Source>>>,
-    copying: Option<Copying>,
+    copying: Option<SegmentCopy>,
     truncations: u32,
     cleaned: Cleaned,
 }
@@ -113,8 +113,8 @@ impl Cleaning {
 
     /// Advances the pass by one step. An error may leave temporary files, which the next startup removes or swaps in.
     pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
-        if !self.is_of(log) {
-            self.give_up(log, disk)?;
+        if !self.is_valid_for(log) {
+            self.abort(log, disk)?;
             return Ok(Step::GivenUp);
         }
         while self.groups.is_none() {
@@ -129,7 +129,7 @@ impl Cleaning {
             // The segment is fully read. Advance to its end offset, because its last records may have been compacted
             // away.
             let end = self.unread.get(1).map_or(self.cleanable.first_uncleanable_offset, |next| next.base_offset);
-            Arc::make_mut(&mut self.map).looked_to(end - 1);
+            Arc::make_mut(&mut self.map).update_latest_offset(end - 1);
             self.unread.pop_front();
             self.position = 0;
         }
@@ -145,7 +145,7 @@ impl Cleaning {
             }
             let Some(group) = self.groups.as_mut().and_then(VecDeque::pop_front) else { break };
             self.cleaned.bytes_before += group.iter().map(|source| source.size).sum::<u64>();
-            self.copying = Some(Copying::begin(log, disk, group)?);
+            self.copying = Some(SegmentCopy::begin(log, disk, group)?);
         }
         // Records that did not fit in the offset map remain dirty.
         self.cleaned.to = self.map.latest_offset() + 1;
@@ -154,42 +154,47 @@ impl Cleaning {
     }
 
     /// Applies the result of the last job.
-    pub fn worked(&mut self, log: &Log, disk: &mut dyn Disk, worked: &Worked) -> DiskResult<()> {
-        match worked {
-            Worked::Found(found) => {
-                self.found(found);
+    pub fn handle_work_result(
+        &mut self,
+        log: &Log,
+        disk: &mut dyn Disk,
+        handle_work_result: &WorkResult,
+    ) -> DiskResult<()> {
+        match handle_work_result {
+            WorkResult::Found(found) => {
+                self.add_keys(found);
                 Ok(())
             }
-            Worked::Filtered(filtered) => self.filtered(log, disk, filtered),
+            WorkResult::Filtered(filtered) => self.append_filtered(log, disk, filtered),
         }
     }
 
     /// Adds a job's keys to the offset map. Ends the scan if the map fills up.
-    fn found(&mut self, found: &[Keys]) {
+    fn add_keys(&mut self, add_keys: &[Keys]) {
         let map = Arc::make_mut(&mut self.map);
-        for batch in found {
+        for batch in add_keys {
             if !batch.keys.iter().all(|&(key, offset)| map.put(key, offset)) {
                 self.unread.clear();
                 self.position = 0;
                 return;
             }
-            map.looked_to(batch.last_offset);
+            map.update_latest_offset(batch.last_offset);
         }
     }
 
     /// Appends the records that a filter job retained to the new segment.
-    fn filtered(&mut self, log: &Log, disk: &mut dyn Disk, filtered: &Filtered) -> DiskResult<()> {
-        self.cleaned.records_before += filtered.records_read;
-        self.cleaned.records_after += filtered.records_kept;
-        self.cleaned.bytes_after += filtered.bytes.len() as u64;
+    fn append_filtered(&mut self, log: &Log, disk: &mut dyn Disk, append_filtered: &Filtered) -> DiskResult<()> {
+        self.cleaned.records_before += append_filtered.records_read;
+        self.cleaned.records_after += append_filtered.records_kept;
+        self.cleaned.bytes_after += append_filtered.bytes.len() as u64;
         let Some(copying) = &mut self.copying else { return Ok(()) };
-        copying.append(disk, &filtered.bytes, log.config.index_interval_bytes)
+        copying.append(disk, &append_filtered.bytes, log.config.index_interval_bytes)
     }
 
     /// Replaces the old segments with the cleaned segment, which is now durable.
     pub fn synced(&mut self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         match self.copying.take() {
-            Some(copying) if self.is_of(log) && copying.is_of(log) => copying.swap(log, disk, now_ms),
+            Some(copying) if self.is_valid_for(log) && copying.is_valid_for(log) => copying.swap(log, disk, now_ms),
             copying => {
                 self.copying = copying;
                 Ok(())
@@ -198,16 +203,16 @@ impl Cleaning {
     }
 
     /// Aborts the pass and removes the segment that was being written.
-    pub fn give_up(&mut self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
+    pub fn abort(&mut self, log: &Log, disk: &mut dyn Disk) -> DiskResult<()> {
         self.copying.take().map_or(Ok(()), |copying| copying.discard(log, disk))
     }
 
     /// Whether the pass is still valid: the log was not truncated, and all remaining source segments still exist.
-    fn is_of(&self, log: &Log) -> bool {
+    fn is_valid_for(&self, log: &Log) -> bool {
         let to_come = self.groups.iter().flatten().flatten().chain(&self.unread);
         self.truncations == log.truncations
             && to_come.into_iter().all(|source| source.is_in(log))
-            && self.copying.as_ref().is_none_or(|copying| copying.is_of(log))
+            && self.copying.as_ref().is_none_or(|copying| copying.is_valid_for(log))
     }
 
     fn plan_copies(&mut self, log: &Log) {
@@ -233,7 +238,7 @@ fn read_keys(
     let judge = |batch: Batch| {
         let (header, last_offset) = (batch.header, batch.header.last_offset());
         if header.is_control() {
-            transactions.ended(&header, &batch.records_bytes());
+            transactions.handle_control_batch(&header, &batch.records_bytes());
             return (last_offset, None);
         }
         let counts = (!transactions.is_aborted(&header) || bug!(AbortedValueCounts)) && last_offset >= from;
@@ -246,9 +251,10 @@ fn read_keys(
 /// Reads about one megabyte of batches from a segment, and at least one batch if any remain.
 fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<Batch>> {
     let (mut batches, mut bytes) = (Vec::new(), 0);
-    let mut scan = Scan::new(source.file, *position, source.size, LONG);
+    let mut scan = Scan::new(source.file, *position, source.size, LARGE_WINDOW);
     while bytes < STEP_BYTES {
-        let Some((_, batch)) = scan.batch(disk).map_err(|error| error.broken("a segment being compacted"))? else {
+        let Some((_, batch)) = scan.batch(disk).map_err(|error| error.into_disk_error("a segment being compacted"))?
+        else {
             break;
         };
         bytes += batch.bytes.len();

@@ -49,7 +49,7 @@ impl OffsetMap {
         has_room
     }
 
-    pub(super) fn looked_to(&mut self, offset: i64) {
+    pub(super) fn update_latest_offset(&mut self, offset: i64) {
         self.latest_offset = self.latest_offset.max(offset);
     }
 

@@ -12,7 +12,7 @@ use crate::{
         files,
         partition_log::Log,
         producer_state::snapshot_path,
-        scan::{SHORT, Scan},
+        scan::{SMALL_WINDOW, Scan},
         segment::Segment,
     },
 };
@@ -56,7 +56,7 @@ impl Log {
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();
         for (i, &source) in sources.iter().enumerate() {
             let end = sources.get(i + 1).map_or(first_uncleanable_offset, |next| next.base_offset);
-            match groups.back_mut().filter(|group| self.has_room(group, &source, end)) {
+            match groups.back_mut().filter(|group| self.fits_in_group(group, &source, end)) {
                 Some(group) => group.push(source),
                 None => groups.push_back(vec![source]),
             }
@@ -64,7 +64,7 @@ impl Log {
         groups
     }
 
-    fn has_room(&self, group: &[Source], next: &Source, end: i64) -> bool {
+    fn fits_in_group(&self, group: &[Source], next: &Source, end: i64) -> bool {
         let size = group.iter().map(|source| source.size).sum::<u64>() + next.size;
         let index_fits = |which: usize| {
             let bytes = group.iter().map(|source| source.index_bytes[which]).sum::<usize>() + next.index_bytes[which];
@@ -84,11 +84,11 @@ impl Log {
             if source.base_offset != base_offset {
                 disk.remove(&snapshot_path(&self.dir, source.base_offset))?;
             }
-            self.doom(disk, at, now_ms)?;
+            self.delete_segment(disk, at, now_ms)?;
         }
         files::rename(disk, &self.dir, base_offset, SWAP, "")?;
         let mut segment = Segment::open(disk, &self.dir, base_offset)?;
-        segment.load(disk).map_err(|error| error.broken("a cleaned segment"))?;
+        segment.load(disk).map_err(|error| error.into_disk_error("a cleaned segment"))?;
         segment.tail.clear();
         self.segments.insert(at, segment);
         Ok(())
@@ -122,7 +122,7 @@ pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResu
 /// Returns the offset after the last record in a segment file, or `None` if it has no records.
 fn end_of(disk: &mut dyn Disk, path: &str) -> DiskResult<Option<i64>> {
     let file = disk.open(path)?;
-    let mut scan = Scan::new(file, 0, disk.len(file)?, SHORT);
+    let mut scan = Scan::new(file, 0, disk.len(file)?, SMALL_WINDOW);
     let mut end = None;
     while let Ok(Some((_, header))) = scan.header(disk) {
         end = Some(header.next_offset());

@@ -12,12 +12,12 @@ use crate::{
 use lab_protocol::wire::batch::BatchBuilder;
 
 /// A disk that simulates a process crash: every write fails after `left` successful ones.
-pub struct Dying {
+pub struct CrashingDisk {
     pub disk: MemDisk,
     pub left: usize,
 }
 
-impl Dying {
+impl CrashingDisk {
     fn change(&mut self) -> DiskResult<&mut MemDisk> {
         self.left = self.left.checked_sub(1).ok_or_else(|| DiskError::Broken("the process is dead".into()))?;
         Ok(&mut self.disk)
@@ -28,7 +28,7 @@ impl Dying {
     }
 }
 
-impl Disk for Dying {
+impl Disk for CrashingDisk {
     fn open(&mut self, path: &str) -> DiskResult<FileId> {
         self.change()?.open(path)
     }
@@ -89,7 +89,7 @@ impl Disk for Dying {
 /// Cleans a log as a broker does, if it is dirty enough.
 pub fn clean(
     log: &mut Log,
-    disk: &mut Dying,
+    disk: &mut CrashingDisk,
     last_stable_offset: i64,
     map: OffsetMap,
     now_ms: i64,
@@ -98,7 +98,7 @@ pub fn clean(
     let mut cleaning = Cleaning::new(log, cleanable, map, now_ms);
     loop {
         match cleaning.step(log, disk)? {
-            Step::Work(work) => cleaning.worked(log, disk, &work.run().unwrap())?,
+            Step::Work(work) => cleaning.handle_work_result(log, disk, &work.run().unwrap())?,
             Step::Sync(targets) => {
                 targets.iter().try_for_each(|target| disk.sync(target))?;
                 cleaning.synced(log, disk, now_ms)?;
@@ -118,7 +118,7 @@ fn dirty() -> (MemDisk, Log, LogConfig) {
     let mut disk = MemDisk::new();
     let (mut log, _) = Log::open(&mut disk, DIR, config.clone(), false).unwrap();
     write(&mut log, &mut disk, 0..12);
-    let mut disk = Dying { disk, left: usize::MAX };
+    let mut disk = CrashingDisk { disk, left: usize::MAX };
     let end = log.log_end_offset();
     clean(&mut log, &mut disk, end, OffsetMap::new(1 << 20, 0.9), NOW_MS).unwrap().expect("it is dirty");
     let mut disk = disk.disk;
@@ -168,7 +168,7 @@ fn a_crash_at_any_step_costs_nothing() {
             let (disk, mut log, config) = dirty();
             let (values, offsets) = content(&log, &disk);
             let (end, recovery_point) = (log.log_end_offset(), log.recovery_point());
-            let mut dying = Dying { disk, left: steps };
+            let mut dying = CrashingDisk { disk, left: steps };
             let is_done = clean(&mut log, &mut dying, end, map(), NOW_MS).is_ok();
             let mut disk = dying.disk;
             if power_fails {
@@ -186,7 +186,7 @@ fn a_crash_at_any_step_costs_nothing() {
             let is_left_over = |name: &String| [".cleaned", ".swap", ".deleted"].iter().any(|end| name.ends_with(end));
             assert!(!names.iter().any(is_left_over), "after {steps} steps: {names:?}");
             // The recovered log can be cleaned again.
-            let mut disk = Dying { disk, left: usize::MAX };
+            let mut disk = CrashingDisk { disk, left: usize::MAX };
             clean(&mut log, &mut disk, end, map(), NOW_MS).unwrap();
             assert_eq!(content(&log, &disk.disk).0, values);
             if is_done {

@@ -26,7 +26,7 @@ impl CleanedTransactions {
 
     /// Returns whether the batch belongs to an aborted transaction, and records that the transaction has data.
     pub fn is_aborted(&mut self, header: &BatchHeader) -> bool {
-        self.come_to(header.last_offset());
+        self.advance_to(header.last_offset());
         if !header.is_transactional() {
             return false;
         }
@@ -41,8 +41,8 @@ impl CleanedTransactions {
 
     /// Handles a control batch. Returns whether it can be discarded and, if it aborts a transaction that still has
     /// records, the entry for the cleaned segment's transaction index.
-    pub fn ended(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
-        self.come_to(header.last_offset());
+    pub fn handle_control_batch(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
+        self.advance_to(header.last_offset());
         if header.record_count == 0 {
             return (true, None);
         }
@@ -56,7 +56,7 @@ impl CleanedTransactions {
         }
     }
 
-    fn come_to(&mut self, offset: i64) {
+    fn advance_to(&mut self, offset: i64) {
         while let Some(begun) = self.ahead.pop_front_if(|aborted| aborted.first_offset <= offset) {
             self.aborted.entry(begun.producer_id).or_insert((begun, false));
         }

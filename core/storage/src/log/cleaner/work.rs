@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::offset_map::{KeyHash, OffsetMap};
 use lab_common::bug;
 use lab_protocol::wire::batch::{
-    Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, Kept, emptied, retained,
+    Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, RetainedRecord, emptied, retained,
 };
 
 /// A job of a cleaning pass.
@@ -22,7 +22,7 @@ pub enum Work {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Worked {
+pub enum WorkResult {
     /// The keys of each batch.
     Found(Vec<Keys>),
     Filtered(Filtered),
@@ -30,10 +30,10 @@ pub enum Worked {
 
 impl Work {
     /// Runs the job. Returns an error message if a batch cannot be read.
-    pub fn run(&self) -> Result<Worked, String> {
+    pub fn run(&self) -> Result<WorkResult, String> {
         let worked = match self {
-            Self::FindKeys { batches, from } => find_keys(batches, *from).map(Worked::Found),
-            Self::FilterRecords(filter) => filter.run().map(Worked::Filtered),
+            Self::FindKeys { batches, from } => find_keys(batches, *from).map(WorkResult::Found),
+            Self::FilterRecords(filter) => filter.run().map(WorkResult::Filtered),
         };
         worked.map_err(|error| error.to_string())
     }
@@ -71,7 +71,7 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
 
 /// A batch with the retention decisions that do not depend on its records (`RecordFilter.checkBatchRetention`).
 #[derive(Clone, Debug, PartialEq)]
-pub struct Judged {
+pub struct ClassifiedBatch {
     pub batch: Batch,
     /// Whether to discard all its records: their transaction was aborted, or the batch is an expired marker.
     pub is_void: bool,
@@ -84,7 +84,7 @@ pub struct Judged {
 /// The input of a filter job.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Filter {
-    pub batches: Vec<Judged>,
+    pub batches: Vec<ClassifiedBatch>,
     pub map: Arc<OffsetMap>,
     pub now_ms: i64,
     pub delete_retention_ms: i64,
@@ -104,7 +104,7 @@ impl Filter {
         let mut filtered = Filtered::default();
         for judged in &self.batches {
             filtered.records_read += judged.batch.header.record_count as u64;
-            let (left, records) = self.one(judged)?;
+            let (left, records) = self.filter_batch(judged)?;
             filtered.records_kept += records;
             out.extend_from_slice(&left.unwrap_or_default());
         }
@@ -113,8 +113,8 @@ impl Filter {
 
     /// Filters one batch (`MemoryRecords.filterTo`). Returns the retained bytes, if any, and the number of retained
     /// records.
-    fn one(&self, judged: &Judged) -> Result<(Option<Bytes>, u64), BatchError> {
-        let Judged { batch, is_void, is_last, ends_nothing } = judged;
+    fn filter_batch(&self, judged: &ClassifiedBatch) -> Result<(Option<Bytes>, u64), BatchError> {
+        let ClassifiedBatch { batch, is_void, is_last, ends_nothing } = judged;
         let header = &batch.header;
         let horizon = header.has_delete_horizon().then_some(header.base_timestamp);
         let empty = || Ok((is_last.then(|| emptied(header)), 0));
@@ -124,9 +124,9 @@ impl Filter {
         let body = header.codec()?.decompress(&batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
         let (mut kept, mut has_tombstone) = (Vec::new(), false);
         each_record_of(batch, &body, |offset, timestamp, bytes, record| {
-            if header.is_control() || self.stays(offset, horizon, record) {
+            if header.is_control() || self.should_retain_record(offset, horizon, record) {
                 has_tombstone |= record.value.is_none();
-                kept.push(Kept { bytes, timestamp });
+                kept.push(RetainedRecord { bytes, timestamp });
             }
         })?;
         if kept.is_empty() {
@@ -143,7 +143,7 @@ impl Filter {
     }
 
     /// `Cleaner.shouldRetainRecord`.
-    fn stays(&self, offset: i64, horizon: Option<i64>, record: &BorrowedRecord<'_>) -> bool {
+    fn should_retain_record(&self, offset: i64, horizon: Option<i64>, record: &BorrowedRecord<'_>) -> bool {
         if offset > self.map.latest_offset() {
             return true;
         }

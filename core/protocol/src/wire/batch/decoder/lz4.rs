@@ -10,7 +10,7 @@ use super::invalid;
 const MAGIC: u32 = 0x184D_2204;
 const NOT_COMPRESSED: u32 = 1 << 31;
 /// The maximum expansion ratio of a block: one byte can lengthen a match by at most 255.
-const MOST_GROWTH: usize = 256;
+const MAX_EXPANSION: usize = 256;
 
 pub(in super::super) struct Lz4Decoder<'a> {
     rest: &'a [u8],
@@ -80,7 +80,7 @@ impl<'a> Lz4Decoder<'a> {
         let packed = after.get(..len).ok_or_else(|| invalid("a block is cut short"))?;
         self.rest = &after[len..];
         let block = if size & NOT_COMPRESSED == 0 {
-            let room = self.max_block_bytes.min(len * MOST_GROWTH);
+            let room = self.max_block_bytes.min(len * MAX_EXPANSION);
             lz4_flex::block::decompress(packed, room)
                 .or_else(|why| with_zeros(packed, room).ok_or(why))
                 .map_err(invalid)?

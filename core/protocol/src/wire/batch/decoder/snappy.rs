@@ -26,13 +26,13 @@ impl<'a> SnappyDecoder<'a> {
         if packed.len() >= HEADER_LEN && packed.starts_with(XERIAL_MAGIC) {
             decoder.rest = &packed[HEADER_LEN..];
         } else {
-            decoder.unpack(packed)?;
+            decoder.decompress_block(packed)?;
             decoder.done = true;
         }
         Ok(decoder)
     }
 
-    fn unpack(&mut self, block: &[u8]) -> io::Result<()> {
+    fn decompress_block(&mut self, block: &[u8]) -> io::Result<()> {
         let len = snap::raw::decompress_len(block).map_err(invalid)?;
         // A block expands at most about 22 times (3 bytes yield 64), so reject a larger declared size before
         // allocating.
@@ -66,7 +66,7 @@ impl<'a> SnappyDecoder<'a> {
             let len = u32::from_be_bytes(*len) as usize;
             let block = after.get(..len).ok_or_else(|| invalid("a chunk is cut short"))?;
             self.rest = &after[len..];
-            self.unpack(block)?;
+            self.decompress_block(block)?;
             return Ok(true);
         }
         Ok(false)

@@ -19,13 +19,13 @@ const CHECKSUM: u8 = 0x04;
 /// The block header flag for a frame's last block.
 const LAST_BLOCK: u8 = 0x01;
 const BLOCK_HEADER_LEN: usize = 3;
-const MOST_BLOCK_BYTES: u64 = 128 << 10;
+const MAX_BLOCK_BYTES: u64 = 128 << 10;
 /// The size of each read that Kafka makes from zstd-jni (`ZstdCompression.decompressionOutputSize`).
 const CHUNK_BYTES: usize = 16 << 10;
 /// Block types: raw, run-length encoded, compressed and reserved.
 const RAW: u8 = 0;
-const RUN: u8 = 1;
-const PACKED: u8 = 2;
+const RLE: u8 = 1;
+const COMPRESSED: u8 = 2;
 const RESERVED: u8 = 3;
 
 pub(in super::super) struct ZstdDecoder<'a> {
@@ -281,7 +281,7 @@ impl FrameHeader {
         Ok(Some(Self {
             len: size_at + size_len,
             content_size,
-            most_block_bytes: window.min(MOST_BLOCK_BYTES) as usize,
+            most_block_bytes: window.min(MAX_BLOCK_BYTES) as usize,
             has_checksum: descriptor & CHECKSUM != 0,
         }))
     }
@@ -298,7 +298,7 @@ fn walk_blocks(bytes: &[u8], frame: &FrameHeader) -> FrameLen {
         let content = at + BLOCK_HEADER_LEN;
         let end = content
             + match kind {
-                RUN => 1,
+                RLE => 1,
                 RESERVED => return wrong("a block of the reserved type"),
                 _ if size > frame.most_block_bytes => return wrong("a block larger than the window, or than 128 KiB"),
                 _ => size,
@@ -310,7 +310,7 @@ fn walk_blocks(bytes: &[u8], frame: &FrameHeader) -> FrameLen {
             }
             return FrameLen::Cut { last_whole_block, why: None };
         }
-        if kind == PACKED && has_reserved_mode(&bytes[content..end]).unwrap_or(false) {
+        if kind == COMPRESSED && has_reserved_mode(&bytes[content..end]).unwrap_or(false) {
             return wrong("a reserved bit of a block's modes is set");
         }
         last_whole_block = Some((at, end));

@@ -1,0 +1,69 @@
+//! Kafka's default error messages, used when a server sends an error code without a message
+//! (`org.apache.kafka.common.protocol.Errors`).
+
+use super::cluster::ToolError;
+use lab_protocol::wire::error::ErrorCode::{self, *};
+
+/// The errors that tools encounter, each with its exception class and default message.
+const ERRORS: &[(ErrorCode, &str, &str)] = &[
+    (UnknownServerError, "UnknownServer", "The server experienced an unexpected error when processing the request."),
+    (
+        OffsetOutOfRange,
+        "OffsetOutOfRange",
+        "The requested offset is not within the range of offsets maintained by the server.",
+    ),
+    (UnknownTopicOrPartition, "UnknownTopicOrPartition", "This server does not host this topic-partition."),
+    (
+        LeaderNotAvailable,
+        "LeaderNotAvailable",
+        "There is no leader for this topic-partition as we are in the middle of a leadership election.",
+    ),
+    (RequestTimedOut, "Timeout", "The request timed out."),
+    (
+        MessageTooLarge,
+        "RecordTooLarge",
+        "The request included a message larger than the max message size the server will accept.",
+    ),
+    (CoordinatorNotAvailable, "CoordinatorNotAvailable", "The coordinator is not available."),
+    (NotCoordinator, "NotCoordinator", "This is not the correct coordinator."),
+    (InvalidTopicException, "InvalidTopic", "The request attempted to perform an operation on an invalid topic."),
+    (
+        NotEnoughReplicas,
+        "NotEnoughReplicas",
+        "Messages are rejected since there are fewer in-sync replicas than required.",
+    ),
+    (InvalidGroupId, "InvalidGroupId", "The group id is invalid."),
+    (UnknownMemberId, "UnknownMemberId", "The coordinator is not aware of this member."),
+    (InvalidRecord, "InvalidRecord", "This record has failed the validation on broker and hence will be rejected."),
+    (NonEmptyGroup, "GroupNotEmpty", "The group is not empty."),
+    (GroupIdNotFound, "GroupIdNotFound", "The group id does not exist."),
+    (
+        GroupSubscribedToTopic,
+        "GroupSubscribedToTopic",
+        "Deleting offsets of a topic is forbidden while the consumer group is actively subscribed to it.",
+    ),
+    (PreferredLeaderNotAvailable, "PreferredLeaderNotAvailable", "The preferred leader was not available."),
+    (EligibleLeadersNotAvailable, "EligibleLeadersNotAvailable", "Eligible topic partition leaders are not available."),
+    (ElectionNotNeeded, "ElectionNotNeeded", "Leader election not needed for topic partition."),
+    (PolicyViolation, "PolicyViolation", "Request parameters do not satisfy the configured policy."),
+    (InvalidConfig, "InvalidConfiguration", "Configuration is invalid."),
+    (
+        InvalidRequest,
+        "InvalidRequest",
+        "This most likely occurs because of a request being malformed by the client library or the message was sent to an incompatible broker. See the broker logs for more details.",
+    ),
+    (UnsupportedVersion, "UnsupportedVersion", "The version of API is not supported."),
+    (BrokerIdNotRegistered, "BrokerIdNotRegistered", "No broker with this id is registered."),
+    (UnknownTopicId, "UnknownTopicId", "This server does not host this topic ID."),
+];
+
+pub(super) fn default_message(code: ErrorCode) -> &'static str {
+    ERRORS.iter().find(|row| row.0 == code).map_or(code.message(), |row| row.2)
+}
+
+/// Formats an error as a Java exception: `org.apache.kafka.common.errors.GroupIdNotFoundException: The group id does
+/// not exist.`
+pub(super) fn exception(refusal: &ToolError) -> String {
+    let class = ERRORS.iter().find(|row| row.0 == refusal.code).map_or("Api", |row| row.1);
+    format!("org.apache.kafka.common.errors.{class}Exception: {}", refusal.text)
+}

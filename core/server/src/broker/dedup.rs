@@ -1,0 +1,45 @@
+//! Deduplicates the topics and partitions of a request. Kafka collects most requests into maps, so each entry appears
+//! once in the response. Each API decides what happens to a duplicate.
+
+use std::collections::BTreeMap;
+
+/// Assigns indexes to topics and their partitions in order of first appearance.
+#[derive(Debug)]
+pub struct Deduplicator<Topic> {
+    places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
+}
+
+/// The indexes of a topic and its partition. An index equal to the number of entries so far denotes a new entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Slot {
+    pub topic: usize,
+    pub partition: usize,
+}
+
+impl<Topic> Default for Deduplicator<Topic> {
+    fn default() -> Self {
+        Self { places: BTreeMap::new() }
+    }
+}
+
+impl<Topic: Ord> Deduplicator<Topic> {
+    pub fn place(&mut self, topic: Topic, partition: i32) -> Slot {
+        let topics = self.places.len();
+        let (topic, partitions) = self.places.entry(topic).or_insert_with(|| (topics, BTreeMap::new()));
+        let next = partitions.len();
+        Slot { topic: *topic, partition: *partitions.entry(partition).or_insert(next) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_named_again_has_its_place_already() {
+        let mut once = Deduplicator::default();
+        let places = [("b", 7), ("a", 0), ("b", 3), ("b", 7), ("a", 0)].map(|(topic, p)| once.place(topic, p));
+        let expected = [(0, 0), (1, 0), (0, 1), (0, 0), (1, 0)].map(|(topic, partition)| Slot { topic, partition });
+        assert_eq!(places, expected);
+    }
+}

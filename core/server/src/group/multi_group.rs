@@ -1,0 +1,153 @@
+//! Requests that cover several groups, possibly in different `__consumer_offsets` partitions. Each partition
+//! contributes a part, and the response is sent when the last part arrives.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use super::{Continuation, Effect, GroupCoordinator, Part, offset_fetch};
+use crate::metadata::image::MetadataImage;
+use lab_common::id::EventId;
+use lab_protocol::{
+    authorize::Resource,
+    wire::{
+        delete_groups::{DeletableGroupResult, DeleteGroupsResponse},
+        describe_groups::DescribedGroup,
+        list_groups::{ListGroupsRequest, ListGroupsResponse},
+        offset_fetch::{OffsetFetchRequestGroup, OffsetFetchResponseGroup},
+    },
+};
+use lab_runtime::{reply::Reply, seam::Ctx};
+
+/// A multi-group response that is still collecting its parts.
+#[derive(Clone, Debug)]
+pub(super) struct PendingResponse {
+    reply: Reply,
+    /// The group ids, in request order.
+    groups: Vec<String>,
+    parts: Vec<Part>,
+}
+
+/// The combined results of a multi-group request.
+#[derive(Clone, Debug)]
+pub enum Gathered {
+    Deleted(Reply, DeleteGroupsResponse),
+    Fetched(Reply, Vec<OffsetFetchResponseGroup>),
+}
+
+impl GroupCoordinator {
+    /// Handles OffsetFetch for several groups. With `stable`, the response includes recent writes and waits until they
+    /// are committed. `may` returns whether the caller is authorized to describe a resource.
+    pub fn offset_fetch(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        reply: Reply,
+        groups: &[OffsetFetchRequestGroup],
+        stable: bool,
+        may: &dyn Fn(Resource<'_>) -> bool,
+    ) {
+        let ids = groups.iter().map(|g| g.group_id.clone()).collect();
+        let gather = self.start_gather(reply, ids);
+        for group in groups {
+            let resource = Resource::Group(&group.group_id);
+            if !may(resource) {
+                let part = Part::Fetched(offset_fetch::group_error(group, resource.denied()));
+                self.runtime.emit(Effect::Gathered(gather, part));
+                continue;
+            }
+            let partition = self.runtime.partition_for(image, &group.group_id);
+            let topics = group.topics.as_deref();
+            let served = self.runtime.serve(ctx, image, partition, |shard, env| {
+                let part = Part::Fetched(shard.offset_fetch(&group.group_id, topics, stable, may));
+                if stable {
+                    env.append(Vec::new(), Continuation::Part { gather, part });
+                } else {
+                    env.emit(Effect::Gathered(gather, part));
+                }
+            });
+            if let Err(error) = served {
+                let part = Part::Fetched(offset_fetch::group_error(group, error));
+                self.runtime.emit(Effect::Gathered(gather, part));
+            }
+        }
+    }
+
+    /// Handles DeleteGroups. A group that is listed twice gets one result.
+    pub fn delete_groups(&mut self, ctx: &mut Ctx, image: &MetadataImage, reply: Reply, mut groups: Vec<String>) {
+        let mut seen = BTreeSet::new();
+        groups.retain(|group| seen.insert(group.clone()));
+        let mut by_partition: BTreeMap<i32, Vec<String>> = BTreeMap::new();
+        for group in &groups {
+            by_partition.entry(self.runtime.partition_for(image, group)).or_default().push(group.clone());
+        }
+        let gather = self.start_gather(reply, groups);
+        for (partition, groups) in by_partition {
+            let asked = groups.clone();
+            let served =
+                self.runtime.serve(ctx, image, partition, |shard, env| shard.delete_groups(env, groups, gather));
+            if let Err(error) = served {
+                let error_code = error.code();
+                let refused = asked.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code });
+                self.runtime.emit(Effect::Gathered(gather, Part::Deleted(refused.collect())));
+            }
+        }
+    }
+
+    pub fn describe(&self, image: &MetadataImage, version: i16, group_id: &str) -> DescribedGroup {
+        match self.runtime.active(self.runtime.partition_for(image, group_id)) {
+            Ok(shard) => shard.describe(version, group_id),
+            Err(error) => {
+                DescribedGroup { group_id: group_id.to_owned(), error_code: error.code(), ..Default::default() }
+            }
+        }
+    }
+
+    /// Handles ListGroups. Fails while any partition is loading, because the list would be incomplete.
+    pub fn list(&self, request: &ListGroupsRequest) -> ListGroupsResponse {
+        let mut groups = Vec::new();
+        for (partition, _) in self.contexts() {
+            match self.runtime.active(partition) {
+                Ok(shard) => groups.extend(shard.list(request)),
+                Err(error) => return ListGroupsResponse { error_code: error.code(), ..Default::default() },
+            }
+        }
+        ListGroupsResponse { groups, ..Default::default() }
+    }
+
+    fn start_gather(&mut self, reply: Reply, groups: Vec<String>) -> u64 {
+        self.last_gather += 1;
+        self.gathers.insert(self.last_gather, PendingResponse { reply, groups, parts: Vec::new() });
+        self.last_gather
+    }
+
+    /// Records one part of a response. Returns the combined result once the last part has arrived.
+    pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
+        let gather = self.gathers.get_mut(&id)?;
+        gather.parts.push(part);
+        if gather.parts.iter().map(Part::groups).sum::<usize>() < gather.groups.len() {
+            return None;
+        }
+        let PendingResponse { mut reply, groups, parts } = self.gathers.remove(&id)?;
+        reply.cause = cause;
+        // A group that was requested twice has two positions, which its parts fill in order.
+        let mut places: BTreeMap<&String, VecDeque<usize>> = BTreeMap::new();
+        groups.iter().enumerate().for_each(|(at, group)| places.entry(group).or_default().push_back(at));
+        let mut place = |id: &String| places.get_mut(id).and_then(VecDeque::pop_front);
+        let (mut deleted, mut fetched) = (None, Vec::new());
+        for part in parts {
+            match part {
+                Part::Deleted(results) => deleted.get_or_insert_with(Vec::new).extend(results),
+                Part::Fetched(group) => fetched.push(group),
+            }
+        }
+        Some(match deleted {
+            Some(mut results) => {
+                results.sort_by_cached_key(|r| place(&r.group_id));
+                Gathered::Deleted(reply, DeleteGroupsResponse { results, ..Default::default() })
+            }
+            None => {
+                fetched.sort_by_cached_key(|g| place(&g.group_id));
+                Gathered::Fetched(reply, fetched)
+            }
+        })
+    }
+}

@@ -1,0 +1,237 @@
+//! Handles a leader's responses: appends records, truncates on divergence, or resets an out-of-range offset.
+
+use bytes::Bytes;
+
+use super::{FetcherRequest, OffsetResetStep, SentState, Session, stall};
+use crate::replica::{
+    PartitionKey,
+    manager::{ReplicaManager, disk_error_event},
+    partition::Role,
+};
+use lab_common::bug;
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    error::ErrorCode,
+    fetch::{FetchRequest, FetchResponse, PartitionData},
+    frame::parse_response,
+    list_offsets::ListOffsetsRequest,
+};
+use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_storage::log::AppendError;
+
+impl ReplicaManager {
+    pub(super) fn handle_leader_response(
+        &mut self,
+        ctx: &mut Ctx,
+        leader: NodeId,
+        asked: FetcherRequest,
+        version: i16,
+        bytes: &Bytes,
+    ) {
+        let understood = match asked {
+            FetcherRequest::Fetch => parse_response::<FetchRequest>(version, bytes)
+                .map(|(_, response)| self.handle_fetch_response(ctx, leader, response)),
+            FetcherRequest::Offset { key, leader_epoch, step } => parse_response::<ListOffsetsRequest>(version, bytes)
+                .map(|(_, response)| {
+                    let answer = response.topics.first().and_then(|t| t.partitions.first());
+                    match answer.map(|a| (ErrorCode::from_code(a.error_code), a.offset)) {
+                        Some((ErrorCode::None, offset)) => {
+                            self.handle_list_offsets_response(ctx, leader, key, leader_epoch, step, offset)
+                        }
+                        Some((error, _)) => self.handle_partition_error(ctx, leader, key, error),
+                        None => self.fetch_failed(ctx, leader, key, "the ListOffsets response is empty".into()),
+                    }
+                }),
+        };
+        if let Err(error) = understood
+            && let Some(fetcher) = self.fetchers.get_mut(&leader)
+        {
+            fetcher.network.disconnect(ctx, leader);
+            fetcher.back_off(ctx.now.mono, self.config.replica_fetch_backoff_ms);
+            self.response_failed(ctx, leader, format!("the response cannot be read: {error}"));
+        }
+    }
+
+    fn handle_fetch_response(&mut self, ctx: &mut Ctx, leader: NodeId, response: FetchResponse) {
+        let Some(fetcher) = self.fetchers.get_mut(&leader) else { return };
+        let session = &mut fetcher.session;
+        match ErrorCode::from_code(response.error_code) {
+            ErrorCode::None => {}
+            // The leader lost the session to a restart or an eviction, so start a new one immediately.
+            ErrorCode::FetchSessionIdNotFound
+            | ErrorCode::InvalidFetchSessionEpoch
+            | ErrorCode::FetchSessionTopicIdError => {
+                *session = Session::default();
+                return;
+            }
+            error => {
+                *session = Session::default();
+                fetcher.back_off(ctx.now.mono, self.config.replica_fetch_backoff_ms);
+                return self.response_failed(ctx, leader, stall::returned(error));
+            }
+        }
+        if response.session_id == 0 {
+            (session.id, session.epoch) = (0, 0);
+        } else {
+            session.id = response.session_id;
+            session.epoch = session.epoch.checked_add(1).unwrap_or(1);
+        }
+        let cause = ctx.out.cause();
+        for topic in response.responses {
+            for data in topic.partitions {
+                let key = PartitionKey { topic_id: topic.topic_id, partition: data.partition_index };
+                let asked = self.fetchers.get(&leader).and_then(|f| f.session.told.get(&key)).copied();
+                if let Some(asked) = asked {
+                    ctx.out.because(cause);
+                    self.process_partition_data(ctx, leader, key, asked, data);
+                }
+            }
+        }
+    }
+
+    /// Processes the fetch response for one partition (`AbstractFetcherThread.processFetchRequest`).
+    fn process_partition_data(
+        &mut self,
+        ctx: &mut Ctx,
+        leader: NodeId,
+        key: PartitionKey,
+        asked: SentState,
+        data: PartitionData,
+    ) {
+        let Some(partition) = self.partitions.get_mut(&key) else { return };
+        let current = matches!(partition.role, Role::Follower)
+            && partition.registration.leader() == Some(leader)
+            && partition.leader_epoch() == asked.leader_epoch
+            && partition.log.log_end_offset() == asked.fetch_offset
+            && partition.offline.is_none();
+        if !current {
+            // The partition's state changed after the request was sent.
+            return;
+        }
+        if data.error_code == 0 {
+            partition.leader_high_watermark = data.high_watermark;
+        }
+        match ErrorCode::from_code(data.error_code) {
+            ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
+                self.truncate_to_leader(ctx, key, data.diverging_epoch.epoch, data.diverging_epoch.end_offset);
+            }
+            ErrorCode::None => match self.append_fetched(ctx, key, &data) {
+                Ok(()) => self.check_progress(ctx, leader, key, asked.fetch_offset),
+                Err(AppendError::Disk(error)) => {
+                    if let Some(partition) = self.partitions.get(&key).filter(|_| error.is_transient()) {
+                        ctx.out.note(|| disk_error_event(&partition.name, &error));
+                    }
+                    self.write_failed(ctx, &error, data.records.bytes().len());
+                    self.handle_disk_error(ctx, key, &error);
+                }
+                // The records are invalid. Retry later, since they may have been corrupted in transit.
+                Err(error) => self.fetch_failed(ctx, leader, key, stall::invalid(&error, &data.records.bytes())),
+            },
+            ErrorCode::OffsetOutOfRange => {
+                if let Some(fetcher) = self.fetchers.get_mut(&leader) {
+                    fetcher.set_reset_step(key, Some(OffsetResetStep::AsksLatest));
+                }
+            }
+            error => self.handle_partition_error(ctx, leader, key, error),
+        }
+    }
+
+    pub(in crate::replica) fn delay(&mut self, ctx: &Ctx, leader: NodeId, key: PartitionKey) {
+        let until = ctx.now.mono.plus_ms(self.config.replica_fetch_backoff_ms);
+        if let Some(fetcher) = self.fetchers.get_mut(&leader) {
+            fetcher.delay(key, until);
+        }
+    }
+
+    fn append_fetched(&mut self, ctx: &mut Ctx, key: PartitionKey, data: &PartitionData) -> Result<(), AppendError> {
+        let partition = self.partitions.get_mut(&key).expect("its caller found it");
+        if !data.records.is_empty()
+            && let Some(appended) =
+                partition.log.append_as_follower_at(ctx.disk, &data.records.bytes(), ctx.now.wall_ms)?
+        {
+            let name = &partition.name;
+            ctx.out.trace(|| EventKind::Appended {
+                partition: name.clone(),
+                base_offset: appended.base_offset,
+                last_offset: appended.last_offset,
+                leader_epoch: appended.leader_epoch,
+                as_leader: false,
+            });
+        }
+        let moved = partition.advance_as_follower(ctx, data.high_watermark);
+        // Follow the leader's log start offset (retention, DeleteRecords), up to the local high watermark.
+        let start = data.log_start_offset.min(partition.high_watermark());
+        if partition.log.increment_log_start_offset(ctx.disk, start)? {
+            partition.log_start_moved();
+        }
+        self.changed(key);
+        // Consumers may have delayed fetches on a follower too (KIP-392,
+        // `ReplicaManager.completeDelayedFetchRequests`).
+        if moved {
+            self.touch(ctx, key);
+        }
+        Ok(())
+    }
+
+    /// Truncates the records that diverge from the leader's log (`AbstractFetcherThread.getOffsetTruncationState`).
+    /// Interleaved epochs may take several rounds.
+    fn truncate_to_leader(&mut self, ctx: &mut Ctx, key: PartitionKey, leader_epoch: i32, leader_end: i64) {
+        let partition = self.partitions.get_mut(&key).expect("its caller found it");
+        let end = partition.log.log_end_offset();
+        let ours = partition.log.end_offset_for_epoch(leader_epoch);
+        let to = match ours.filter(|_| !bug!(TruncateByLeaderAlone)) {
+            // This replica lacks the leader's epoch, so truncate to the end of the preceding one and fetch again.
+            Some((epoch, our_end)) if epoch != leader_epoch => our_end.min(end),
+            Some((_, our_end)) => our_end.min(leader_end).min(end),
+            None => leader_end.min(end),
+        };
+        let why = || format!("epoch {leader_epoch} ends at {leader_end} on the leader and at {end} on this replica");
+        match partition.truncate(ctx, to, why) {
+            Ok(()) => self.truncated(ctx, key),
+            Err(error) => self.take_offline(ctx, key, &error),
+        }
+    }
+
+    fn handle_list_offsets_response(
+        &mut self,
+        ctx: &mut Ctx,
+        leader: NodeId,
+        key: PartitionKey,
+        leader_epoch: i32,
+        step: OffsetResetStep,
+        offset: i64,
+    ) {
+        let Some(partition) = self.partitions.get_mut(&key) else { return };
+        let Some(fetcher) = self.fetchers.get_mut(&leader).filter(|f| f.followed.contains_key(&key)) else { return };
+        if partition.leader_epoch() != leader_epoch {
+            return;
+        }
+        let end = partition.log.log_end_offset();
+        let done = match step {
+            // The local log is longer than the leader's, which was elected uncleanly.
+            OffsetResetStep::AsksLatest if offset < end => {
+                fetcher.set_reset_step(key, None);
+                partition.truncate(ctx, offset, || format!("the leader's log ends at {offset}"))
+            }
+            OffsetResetStep::AsksLatest => {
+                fetcher.set_reset_step(key, Some(OffsetResetStep::AsksEarliest));
+                Ok(())
+            }
+            // If the leader has deleted the next records, the local log cannot connect to the leader's and must
+            // restart.
+            OffsetResetStep::AsksEarliest => {
+                fetcher.set_reset_step(key, None);
+                if offset > end {
+                    partition
+                        .truncate_fully_and_start_at(ctx, offset, || format!("the leader's log begins at {offset}"))
+                } else {
+                    partition.log.increment_log_start_offset(ctx.disk, offset).map(|_| partition.log_start_moved())
+                }
+            }
+        };
+        match done {
+            Ok(()) => self.truncated(ctx, key),
+            Err(error) => self.take_offline(ctx, key, &error),
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! Tracks how far back each replica of a partition has producer state.
+//!
+//! If the leader deletes the next records that a follower needs, the follower restarts its log at the leader's log
+//! start offset and drops all producer state (`ProducerStateManager.truncateFullyAndStartAt`). As leader, it then
+//! accepts any sequence number from producers that have not written since, so the retry of an old batch whose response
+//! was lost is stored again. Apache Kafka 4.3.1 behaves this way; see the scripted test `sim/forgotten-producer.txt`.
+//!
+//! A replica that restarts or truncates reloads its producer state from a snapshot and the batches after it. It may
+//! drop producers that have no batch left (`ProducerStateManager.truncateAndReload`; `sim/forgotten-at-a-restart.txt`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_common::id::NodeId;
+use lab_server::replica::partition::Partition;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct ProducerStateHistory {
+    /// Each replica's log end offset at its last check; `i64::MAX` once its process has exited.
+    ends: BTreeMap<NodeId, i64>,
+    /// Each replica's log start offset when it last reset its log or reloaded. It may have no state for earlier writes.
+    begins: BTreeMap<NodeId, i64>,
+    /// Each replica's log end offset when it last reloaded its producer state. A snapshot holds only each producer's
+    /// last batch (`UnifiedLog.rebuildProducerState`).
+    reloads: BTreeMap<NodeId, i64>,
+    /// Offsets of batches appended by a leader that had lost the producer's earlier state.
+    failed_at: BTreeSet<i64>,
+}
+
+impl ProducerStateHistory {
+    pub(super) fn observe(&mut self, id: NodeId, partition: &Partition) {
+        let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
+        let before = self.ends.insert(id, end).unwrap_or(0);
+        // Only a log reset advances the end offset of an empty log.
+        if start == end && end > before {
+            self.begins.insert(id, end);
+        }
+        if end < before {
+            self.reloads.insert(id, end);
+            self.begins.insert(id, start);
+        }
+    }
+
+    pub(super) fn ended(&mut self, id: NodeId) {
+        self.ends.entry(id).and_modify(|end| *end = i64::MAX);
+    }
+
+    /// The offset before which this leader may have only the producer state from a snapshot.
+    pub(super) fn reloaded_at(&self, leader: Option<NodeId>) -> i64 {
+        leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
+    }
+
+    /// The offset from which this leader has producer state. `None` means from the first record.
+    pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
+        self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
+    }
+
+    pub(super) fn mark_state_lost(&mut self, offset: i64) {
+        self.failed_at.insert(offset);
+    }
+
+    pub(super) fn state_lost_at(&self, offset: i64) -> bool {
+        self.failed_at.contains(&offset)
+    }
+}

@@ -1,0 +1,194 @@
+//! Checks server responses against the state when the request arrived. Offset commits from an older generation and
+//! stale AlterPartition requests are rejected. A voter votes once per epoch, and only for a log at least as up to date
+//! as its own.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+
+use super::{Findings, quorum::Quorum, sessions::Sessions};
+use crate::program::Process;
+use lab_common::id::{ConnId, NodeId};
+use lab_protocol::wire::{
+    alter_partition::AlterPartitionRequest,
+    api::ApiKey,
+    error::ErrorCode,
+    frame::{decode_body, parse_request, parse_response, peek_correlation_id},
+    heartbeat::HeartbeatRequest,
+    leave_group::LeaveGroupRequest,
+    offset_commit::OffsetCommitRequest,
+    vote::VoteRequest,
+};
+use lab_runtime::seam::Time;
+use lab_server::{
+    group::classic::{ClassicGroup, State},
+    replica::PartitionKey,
+};
+use lab_storage::disk::MemDisk;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Responses {
+    /// Pending requests, by server and connection.
+    asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
+}
+
+#[derive(Clone, Debug)]
+struct PendingRequest {
+    correlation_id: i32,
+    version: i16,
+    question: WatchedRequest,
+}
+
+#[derive(Clone, Debug)]
+enum WatchedRequest {
+    /// Includes the coordinator's generation when the request arrived.
+    OffsetCommit {
+        request: OffsetCommitRequest,
+        generation: i32,
+    },
+    /// Includes the arrival time, since the response may wait for earlier writes to be replicated.
+    Heartbeat {
+        request: HeartbeatRequest,
+        at: Time,
+    },
+    AlterPartition(AlterPartitionRequest),
+    Vote(VoteRequest),
+}
+
+/// The server that sends a response.
+pub(super) struct Server<'a> {
+    pub(super) id: NodeId,
+    pub(super) process: &'a Process,
+    pub(super) disk: &'a MemDisk,
+}
+
+impl Server<'_> {
+    fn is_rebalancing(&self, group: &str) -> bool {
+        group_of(self.process, group).is_some_and(|group| group.state() == State::PreparingRebalance)
+    }
+}
+
+impl Responses {
+    /// Records a request that arrived at a server.
+    pub(super) fn on_request(
+        &mut self,
+        (id, process): (NodeId, &Process),
+        conn: ConnId,
+        frame: &Bytes,
+        now: Time,
+        sessions: &mut Sessions,
+    ) {
+        let key = frame.get(..2).map(|key| i16::from_be_bytes([key[0], key[1]]));
+        let watched =
+            [ApiKey::OffsetCommit, ApiKey::Heartbeat, ApiKey::LeaveGroup, ApiKey::AlterPartition, ApiKey::Vote];
+        if !watched.iter().any(|api| Some(api.code()) == key) {
+            return;
+        }
+        let Ok((head, body)) = parse_request(frame) else { return };
+        let version = head.api_version;
+        let question = match head.api_key {
+            ApiKey::OffsetCommit => decode_body(version, &body).ok().map(|request: OffsetCommitRequest| {
+                let generation = generation(process, &request.group_id);
+                WatchedRequest::OffsetCommit { request, generation }
+            }),
+            ApiKey::Heartbeat => {
+                decode_body(version, &body).ok().map(|request| WatchedRequest::Heartbeat { request, at: now })
+            }
+            ApiKey::AlterPartition => decode_body(version, &body).ok().map(WatchedRequest::AlterPartition),
+            ApiKey::Vote => decode_body(version, &body).ok().map(WatchedRequest::Vote),
+            _ => {
+                if let Ok(request) = decode_body::<LeaveGroupRequest>(version, &body) {
+                    sessions.record_leave(&request);
+                }
+                None
+            }
+        };
+        if let Some(question) = question {
+            let asked = PendingRequest { correlation_id: head.correlation_id, version, question };
+            self.asked.entry((id, conn)).or_default().push_back(asked);
+        }
+    }
+
+    /// Checks a server's response against its request.
+    pub(super) fn on_response(
+        &mut self,
+        server: &Server,
+        conn: ConnId,
+        frame: &Bytes,
+        (quorum, sessions): (&mut Quorum, &mut Sessions),
+        found: &mut Findings,
+    ) {
+        let Some(waiting) = self.asked.get_mut(&(server.id, conn)) else { return };
+        let correlation_id = peek_correlation_id(frame);
+        let Some(at) = waiting.iter().position(|asked| Some(asked.correlation_id) == correlation_id) else { return };
+        let PendingRequest { version, question, .. } = waiting.remove(at).expect("it was just found");
+        match question {
+            WatchedRequest::OffsetCommit { request, generation } => {
+                let Ok((_, response)) = parse_response::<OffsetCommitRequest>(version, frame) else { return };
+                let accepted = response.topics.iter().flat_map(|t| &t.partitions).any(|p| p.error_code == 0);
+                let asked = request.generation_id_or_member_epoch;
+                if asked >= 0 && asked < generation {
+                    found.cover("an offset commit of an older generation");
+                }
+                if accepted && asked >= 0 && asked < generation {
+                    let (group, by) = (&request.group_id, &request.member_id);
+                    let detail = format!("{group}: {by} committed in {asked}, when it was generation {generation}");
+                    found.add("an older generation commits no offsets", detail);
+                }
+            }
+            WatchedRequest::Heartbeat { request, at } => {
+                if server.is_rebalancing(&request.group_id) {
+                    found.cover("a heartbeat while its group rebalances");
+                }
+                let Ok((_, response)) = parse_response::<HeartbeatRequest>(version, frame) else { return };
+                let rebalances = response.error_code == ErrorCode::RebalanceInProgress.code();
+                if response.error_code == 0 || rebalances {
+                    sessions.record_heartbeat(server.id, request, at);
+                }
+            }
+            WatchedRequest::AlterPartition(request) => {
+                let Ok((_, response)) = parse_response::<AlterPartitionRequest>(version, frame) else { return };
+                for topic in &response.topics {
+                    for answer in topic.partitions.iter().filter(|p| p.error_code == 0) {
+                        let key = PartitionKey { topic_id: topic.topic_id, partition: answer.partition_index };
+                        let asked = request.topics.iter().filter(|t| t.topic_id == topic.topic_id);
+                        let asked = asked.flat_map(|t| &t.partitions).find(|p| p.partition_index == key.partition);
+                        // The change must apply directly on top of the partition epoch that the leader knew.
+                        if asked.is_some_and(|asked| answer.partition_epoch > asked.partition_epoch + 1) {
+                            let detail = format!("{key:?}: {asked:?} became {answer:?}");
+                            found.add("an ISR asked for on old knowledge is refused", detail);
+                        }
+                    }
+                }
+            }
+            WatchedRequest::Vote(request) => {
+                let Ok((_, response)) = parse_response::<VoteRequest>(version, frame) else { return };
+                let granted =
+                    response.topics.first().and_then(|t| t.partitions.first()).is_some_and(|p| p.vote_granted);
+                let asked = request.topics.first().and_then(|t| t.partitions.first());
+                if let (true, Some(asked), Process::Controller(voter)) = (granted, asked, server.process) {
+                    quorum.vote_granted(server.id, asked, voter.raft(), server.disk, found);
+                }
+            }
+        }
+    }
+
+    /// Drops the pending requests of a process that exited.
+    pub(super) fn ended(&mut self, id: NodeId) {
+        self.asked.retain(|(node, _), _| *node != id);
+    }
+
+    pub(super) fn closed(&mut self, id: NodeId, conn: ConnId) {
+        self.asked.remove(&(id, conn));
+    }
+}
+
+/// Returns a group's generation at its coordinator, or -1 if the group is unknown.
+fn generation(process: &Process, group: &str) -> i32 {
+    group_of(process, group).map_or(-1, ClassicGroup::generation)
+}
+
+fn group_of<'a>(process: &'a Process, group: &str) -> Option<&'a ClassicGroup> {
+    let Process::Broker(broker) = process else { return None };
+    broker.groups().contexts().find_map(|(_, context)| context.shard.group(group))
+}

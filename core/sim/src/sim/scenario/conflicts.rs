@@ -1,0 +1,47 @@
+//! Conflicting settings that Kafka's clients reject at startup. Brokers report their own rejections (`trial.rs`).
+
+use super::{Scenario, text};
+use lab_client::client::{Acks, ProducerConfig};
+
+impl Scenario {
+    /// Returns Kafka's error message, prefixed with the client's name. `text` is the scenario's source, which shows
+    /// which settings were explicit.
+    pub(super) fn conflicting_settings(&self, text: &str) -> Option<String> {
+        self.producers_settings(text).or_else(|| self.heartbeats())
+    }
+
+    /// `ProducerConfig.postProcessAndValidateIdempotenceConfigs` and `KafkaProducer.configureDeliveryTimeout`
+    fn producers_settings(&self, text: &str) -> Option<String> {
+        let default = ProducerConfig::default().delivery_timeout_ms;
+        // By default idempotence is enabled only where possible, so only an explicit setting is rejected.
+        let statements: Vec<_> = text::statements(text).iter().map(|statement| text::words(&statement.text)).collect();
+        let asks = |name: &str| {
+            let mut about = statements.iter().filter(|words| words.get(1).is_some_and(|word| word == name));
+            about.any(|words| words.iter().any(|word| word.eq_ignore_ascii_case("enable.idempotence=true")))
+        };
+        self.producers().find_map(|p| {
+            let name = &p.name;
+            if p.acks != Acks::All && asks(name) {
+                return Some(format!("{name}: Must set acks to all in order to use the idempotent producer"));
+            }
+            let least = p.linger_ms + p.request_timeout_ms;
+            (p.delivery_timeout_ms != default && p.delivery_timeout_ms < least).then(|| {
+                format!(
+                    "{name}: delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms, here {least}"
+                )
+            })
+        })
+    }
+
+    /// Checks the heartbeat interval against the session timeout (`Heartbeat`).
+    fn heartbeats(&self) -> Option<String> {
+        let consumers = self.consumers().chain(self.applications().map(|application| &application.consumer));
+        let mut members = consumers.filter(|c| c.group_id.is_some());
+        let late = members.find(|c| c.heartbeat_interval_ms >= c.session_timeout_ms)?;
+        let session = late.session_timeout_ms;
+        Some(format!(
+            "{}: Heartbeat must be set lower than the session timeout: heartbeat.interval.ms below {session}",
+            late.name
+        ))
+    }
+}

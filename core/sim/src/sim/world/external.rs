@@ -1,0 +1,104 @@
+//! External requests, which let tests send raw frames to a server without a simulated client.
+
+use bytes::Bytes;
+
+use super::{World, queue::ScheduledTask};
+use crate::sim::network::NodeIndex;
+use lab_common::id::{ConnId, EventId, NodeId};
+use lab_runtime::seam::Input;
+use lab_storage::disk::MemDisk;
+
+/// The outcome of an external request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ExternalResponse {
+    Frame(Bytes),
+    /// The server closed the connection.
+    Closed,
+    /// The server is not accepting connections.
+    Refused,
+    /// The request timed out.
+    Nothing,
+}
+
+/// The pending external request.
+#[derive(Clone, Debug)]
+pub(super) struct ExternalRequest {
+    pub(super) conn: ConnId,
+    pub(super) answer: ExternalResponse,
+}
+
+/// How long an external client keeps its connection open.
+const EXTERNAL_TIMEOUT_MS: u64 = 30_000;
+
+/// The base of external connection IDs, far above those that the world allocates.
+const FIRST_CONN: u64 = 1 << 40;
+
+impl World {
+    /// Sends one request frame to a server over a dedicated zero-latency connection, and runs the world until the
+    /// server responds or `limit_ms` elapses.
+    ///
+    /// # Panics
+    /// Panics if `server` is not a server of this world.
+    pub fn request(&mut self, server: NodeId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
+        self.request_as("User:ANONYMOUS", server, frame, limit_ms)
+    }
+
+    /// Like [`Self::request`], but authenticated as `principal`.
+    ///
+    /// # Panics
+    /// Panics if `server` is not a server of this world.
+    pub fn request_as(&mut self, principal: &str, server: NodeId, frame: Bytes, limit_ms: u64) -> ExternalResponse {
+        let ix = self.index(server).expect("a server of this world");
+        let listener = self.nodes[ix].role.listener();
+        if !self.nodes[ix].listening {
+            return ExternalResponse::Refused;
+        }
+        self.asked += 1;
+        let conn = ConnId(FIRST_CONN + self.asked);
+        self.outside = Some(ExternalRequest { conn, answer: ExternalResponse::Nothing });
+        let (peer, principal) = ("outside:1".into(), principal.to_owned());
+        self.dispatch(ix, Input::Opened { conn, listener: Some(listener), peer, principal }, None);
+        self.dispatch(ix, Input::Frame { conn, bytes: frame, cause: None }, None);
+        let limit = self.now.plus_ms(limit_ms);
+        while self.outside.as_ref().is_some_and(|o| o.answer == ExternalResponse::Nothing)
+            && self.next_at().is_some_and(|at| at <= limit)
+        {
+            self.step();
+        }
+        let answer = self.outside.take().map_or(ExternalResponse::Nothing, |outside| outside.answer);
+        if answer != ExternalResponse::Closed {
+            self.dispatch(ix, Input::Closed { conn }, None);
+        }
+        answer
+    }
+
+    /// Sends a request like [`Self::request`], but does not wait for the response. The connection closes after a timeout.
+    pub(in crate::sim) fn post(&mut self, ix: NodeIndex, frame: Bytes, cause: Option<EventId>) {
+        let listener = self.nodes[ix].role.listener();
+        self.asked += 1;
+        let conn = ConnId(FIRST_CONN + self.asked);
+        let (peer, principal) = ("outside:1".into(), "User:ANONYMOUS".into());
+        self.dispatch_or_queue(ix, Input::Opened { conn, listener: Some(listener), peer, principal });
+        self.dispatch_or_queue(ix, Input::Frame { conn, bytes: frame, cause });
+        let incarnation = self.nodes[ix].incarnation;
+        self.enqueue(self.now.plus_ms(EXTERNAL_TIMEOUT_MS), ScheduledTask::HangUp { node: ix, incarnation, conn });
+    }
+
+    /// Returns a node's disk for inspection.
+    pub fn disk(&self, node: NodeId) -> Option<&MemDisk> {
+        self.index(node).map(|ix| &self.nodes[ix].disk)
+    }
+
+    /// Returns a node's disk for fault injection.
+    pub(in crate::sim) fn disk_mut(&mut self, node: NodeId) -> Result<&mut MemDisk, String> {
+        let ix = self.index(node).ok_or_else(|| format!("there is no node {node}"))?;
+        Ok(&mut self.nodes[ix].disk)
+    }
+
+    /// Stores a server's response to the pending external request.
+    pub(super) fn complete_external_request(&mut self, conn: ConnId, answer: ExternalResponse) {
+        if self.outside.as_ref().is_some_and(|o| o.conn == conn && o.answer == ExternalResponse::Nothing) {
+            self.outside = Some(ExternalRequest { conn, answer });
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! Runs the invariant checkers after each step of each node, and records their findings.
+
+use bytes::Bytes;
+
+use super::World;
+use crate::{
+    program::Process,
+    sim::{
+        check::{Broken, Findings, Lost},
+        network::NodeIndex,
+        process::Role,
+    },
+};
+use lab_client::client::Results;
+use lab_common::id::{ConnId, EventId};
+use lab_runtime::{
+    seam::{Ctx, Input, Machine},
+    trace::EventKind,
+};
+
+/// One in this many inputs is followed by a check that the process left no work pending.
+const DRAIN_CHECK_INTERVAL: u64 = 499;
+
+impl World {
+    /// Passes the node's new state to the checkers. Client results are drained even when checking is off.
+    pub(super) fn check(&mut self, ix: NodeIndex) {
+        let now = self.clock();
+        let node = &mut self.nodes[ix];
+        let Some(process) = &mut node.process else { return };
+        let Results { deliveries, records } = process.take_results();
+        let Some(checks) = &mut self.checks else { return };
+        let mut found = Findings::default();
+        let mut committed = None;
+        match process {
+            Process::Controller(controller) => {
+                checks.controller(node.id, controller, &node.disk, &mut found);
+                committed = checks.quorum_committed(controller);
+            }
+            Process::Broker(broker) => checks.broker(node.id, broker, &node.disk, now, &mut found),
+            Process::Producer(producer) => {
+                checks.producer(node.id, producer, &deliveries, now, &mut found);
+            }
+            Process::Consumer(consumer) => {
+                checks.consumer(node.id, consumer, &mut found);
+                records.iter().for_each(|r| checks.read(node.id, consumer, r, &mut found));
+            }
+            Process::Application(application) => {
+                let (producer, consumer) = (application.producer(), application.consumer());
+                checks.producer(node.id, producer, &deliveries, now, &mut found);
+                checks.consumer(node.id, consumer, &mut found);
+                records.iter().for_each(|r| checks.read(node.id, consumer, r, &mut found));
+            }
+            Process::Admin(_) | Process::Tool(_) => {}
+            #[cfg(test)]
+            Process::Toy(_) => {}
+        }
+        if let Some(offset) = committed {
+            let voters = self.nodes.iter().filter(|node| node.role == Role::Controller);
+            checks.quorum_disks(offset, voters.map(|node| (node.id, &node.disk)), &mut found);
+        }
+        self.report_findings(ix, None, found);
+        self.check_drained(ix);
+    }
+
+    /// Checks that an input was processed completely: a state machine with no deadline due must produce no output when
+    /// woken immediately. The check runs periodically, on a clone.
+    fn check_drained(&mut self, ix: NodeIndex) {
+        self.checked += 1;
+        let node = &self.nodes[ix];
+        let Some(process) = node.process.as_ref().filter(|_| self.checked.is_multiple_of(DRAIN_CHECK_INTERVAL)) else {
+            return;
+        };
+        if !node.role.kind().is_server() || process.deadline().is_some_and(|at| at <= self.now) {
+            return;
+        }
+        let (mut process, mut disk, mut out) = (process.clone(), node.disk.clone(), node.out.clone());
+        out.set_tracing(false);
+        process.handle(&mut Ctx { now: self.clock(), disk: &mut disk, out: &mut out }, Input::Wake);
+        if let Some(late) = out.written().first() {
+            let detail = format!("{} still had pending output {late:?}", node.id);
+            self.record_violation(ix, None, "all that an input leads to is done within it", detail);
+        }
+    }
+
+    /// Reports a request that reached a server to the checkers.
+    pub(super) fn check_request(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
+        let node = &self.nodes[ix];
+        if conn.is_outbound() {
+            return;
+        }
+        if let Some(reach) = &mut self.reach {
+            reach.on_request(node.id, conn, frame);
+        }
+        if let (Some(checks), Some(process)) = (&mut self.checks, &node.process) {
+            checks.on_request(node.id, process, conn, frame, self.now);
+        }
+    }
+
+    /// Checks a response that a server sends.
+    pub(super) fn check_response(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
+        let node = &self.nodes[ix];
+        if let Some(reach) = &mut self.reach {
+            reach.on_response(node.id, conn, frame);
+        }
+        let (Some(checks), Some(process)) = (&mut self.checks, &node.process) else { return };
+        let mut found = Findings::default();
+        checks.on_response((node.id, process, &node.disk), conn, frame, &mut found);
+        self.report_findings(ix, None, found);
+    }
+
+    /// Records the checkers' findings for a node as events.
+    pub(super) fn report_findings(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
+        if let Some(reach) = &mut self.reach {
+            found.came_by.iter().for_each(|what| reach.cover(what));
+        }
+        for Lost { partition, from, to, leader, leader_epoch } in found.lost {
+            self.records_lost += (to - from) as u64;
+            self.record_event(ix, cause, || EventKind::RecordsLost { partition, from, to, leader, leader_epoch });
+        }
+        for Broken { promise, detail } in found.broken {
+            self.record_violation(ix, cause, promise, detail);
+        }
+    }
+
+    /// Checks that all replica logs are identical and match what was committed. Call it only on a healthy cluster whose
+    /// producers have stopped.
+    pub fn check_converged(&mut self) {
+        let Some(mut checks) = self.checks.take() else { return };
+        for ix in 0..self.nodes.len() {
+            let node = &self.nodes[ix];
+            let mut found = Findings::default();
+            if let Some(Process::Broker(broker)) = &node.process {
+                checks.converged(node.id, broker, &node.disk, &mut found);
+            }
+            self.report_findings(ix, None, found);
+        }
+        self.checks = Some(checks);
+    }
+
+    /// Runs the checks that are too expensive for every step: every leader has all acknowledged records, and no request
+    /// has waited more than `limit_ms` for its response.
+    pub fn check_quiescent(&mut self, limit_ms: u64) {
+        if let Some(halt) = self.halted().map(ToString::to_string) {
+            self.record_violation(0, None, "a run stays within the simulator's limits", halt);
+        }
+        let Some(mut checks) = self.checks.take() else { return };
+        let mut broken = Vec::new();
+        for (ix, node) in self.nodes.iter().enumerate() {
+            if let Some(Process::Broker(broker)) = &node.process {
+                let mut found = Findings::default();
+                checks.check_acknowledged(node.id, broker, &node.disk, &mut found);
+                broken.extend(found.broken.into_iter().map(|b| (ix, b.promise, b.detail)));
+            }
+        }
+        self.checks = Some(checks);
+        for conn in self.net.conns.values().filter(|c| c.ends.iter().all(|e| e.open && self.nodes[e.node].runs())) {
+            let Some(oldest) = conn.facts.waiting() else { continue };
+            if self.now.ms_since(oldest.arrives_at) > limit_ms {
+                let [from, to] = [0, 1].map(|i| self.nodes[conn.ends[i].node].id);
+                let key = lab_protocol::wire::api::ApiKey::from_code(oldest.api_key).map_or("a request", |k| k.name());
+                let detail =
+                    format!("{to} has not responded to {key} from {from} since {} ms", oldest.arrives_at.as_ms());
+                broken.push((conn.ends[1].node, "every request is answered once", detail));
+            }
+        }
+        for (ix, promise, detail) in broken {
+            self.record_violation(ix, None, promise, detail);
+        }
+    }
+
+    /// Sets whether invariants are checked after every step. On by default; turn it off for speed.
+    pub fn set_checking(&mut self, checking: bool) {
+        if !checking {
+            self.checks = None;
+        } else if self.checks.is_none() {
+            self.checks = Some(Box::default());
+        }
+    }
+
+    /// Returns the number of batches acknowledged to `acks=all` producers while checking was on.
+    pub fn acknowledged(&self) -> usize {
+        self.checks.as_ref().map_or(0, |checks| checks.acknowledged())
+    }
+
+    /// Returns the number of committed records lost in unclean leader elections, which Kafka permits.
+    pub fn records_lost(&self) -> u64 {
+        self.records_lost
+    }
+
+    pub(in crate::sim) fn record_violation(
+        &mut self,
+        ix: NodeIndex,
+        cause: Option<EventId>,
+        promise: &str,
+        detail: String,
+    ) {
+        // The same violation is found repeatedly, so the first few suffice.
+        if self.violations.len() < 20 {
+            self.violations.push(format!("{promise}: {detail}"));
+            self.violated_at.push(self.now);
+        }
+        let promise = promise.to_string();
+        self.record_event(ix, cause, || EventKind::PromiseBroken { promise, detail });
+    }
+}

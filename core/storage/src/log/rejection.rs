@@ -1,0 +1,128 @@
+//! Checks that a partition's produce data is exactly one batch, before it reaches the log
+//! (`ProduceRequest.validateRecords`). All other checks are in [`super::validator`].
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::AppendError;
+use lab_protocol::wire::{
+    batch::{Codec, LOG_OVERHEAD, MAGIC},
+    error::ErrorCode,
+};
+
+/// First Produce version that may carry zstd (KIP-110).
+const ZSTD_SINCE: i16 = 7;
+
+/// The reason that a partition's produce data was rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rejection {
+    pub error: i16,
+    pub message: String,
+    /// The index in the batch and the error message of each invalid record.
+    pub records: Vec<(i32, String)>,
+    /// Whether the log rejected the batch, in which case the response includes the log start offset. It is omitted for
+    /// earlier rejections and for corrupt or oversized batches (`ReplicaManager.appendRecordsToLeader`).
+    #[serde(default)]
+    pub by_log: bool,
+    /// Whether the whole request failed, in which case the response includes an error message
+    /// (`ProduceRequest.getErrorResponse`).
+    #[serde(default)]
+    pub whole: bool,
+}
+
+impl Rejection {
+    pub fn new(error: ErrorCode, message: impl Into<String>) -> Self {
+        Self { error: error.code(), message: message.into(), records: Vec::new(), by_log: false, whole: false }
+    }
+
+    /// Creates a rejection for a case where Kafka throws an exception that has no error code.
+    fn unknown(message: impl Into<String>) -> Self {
+        Self::new(ErrorCode::UnknownServerError, message)
+    }
+
+    /// Marks the rejection as coming from the log, unless Kafka omits the log start offset for its error code.
+    #[must_use]
+    pub fn by_log(self) -> Self {
+        let without = [
+            ErrorCode::CorruptMessage,
+            ErrorCode::MessageTooLarge,
+            ErrorCode::RecordListTooLarge,
+            ErrorCode::KafkaStorageError,
+            ErrorCode::NotLeaderOrFollower,
+            ErrorCode::UnknownTopicOrPartition,
+        ];
+        Self { by_log: !without.iter().any(|error| error.code() == self.error), ..self }
+    }
+}
+
+impl From<AppendError> for Rejection {
+    fn from(error: AppendError) -> Self {
+        let (code, message) = (error.code(), error.to_string());
+        let records = if let AppendError::BadRecords(bad) = error { bad.records } else { Vec::new() };
+        Self { error: code, message, records, by_log: false, whole: false }.by_log()
+    }
+}
+
+/// Returns the length of the first batch in `bytes`, or `None` if it is incomplete (`ByteBufferLogInputStream`).
+pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Rejection> {
+    /// The minimum size of a record in message format 0, the smallest valid batch length.
+    const MIN_BATCH_LEN: i32 = 14;
+    let corrupt = |why: String| Err(Rejection::new(ErrorCode::CorruptMessage, why));
+    let Some(len) = bytes.get(8..LOG_OVERHEAD) else { return Ok(None) };
+    let len = i32::from_be_bytes(len.try_into().expect("four bytes"));
+    if len < MIN_BATCH_LEN {
+        return corrupt(format!("batch length {len} is less than a batch can have"));
+    }
+    let Some(&magic) = bytes.get(16) else { return Ok(None) };
+    if !(0..=MAGIC).contains(&(magic as i8)) {
+        return corrupt(format!("record batch format {} is unknown", magic as i8));
+    }
+    if len > i32::MAX - LOG_OVERHEAD as i32 {
+        return Err(Rejection::unknown("the batch length does not fit 32 bits with what it does not count"));
+    }
+    let len = LOG_OVERHEAD + len as usize;
+    Ok((len <= bytes.len()).then_some(len))
+}
+
+/// Extracts the single batch from a partition's produce data. A trailing partial batch is ignored.
+pub fn single_batch(records: &Bytes, version: i16) -> Result<Bytes, Rejection> {
+    let invalid = |why: &str| Err(Rejection::new(ErrorCode::InvalidRecord, why));
+    let Some(len) = batch_len(records)? else {
+        return invalid("Produce requests must have exactly one record batch per partition, and this one has none");
+    };
+    if records[16] as i8 != MAGIC {
+        return invalid("record batches of the formats 0 and 1 are not supported, only 2");
+    }
+    if version < ZSTD_SINCE && attributes(records) & 0x07 == Codec::Zstd as u8 {
+        let why = "zstd needs Produce version 7 or newer (KIP-110)";
+        return Err(Rejection::new(ErrorCode::UnsupportedCompressionType, why));
+    }
+    if batch_len(&records[len..])?.is_some() {
+        return invalid("Produce requests must have exactly one record batch per partition, and this one has more");
+    }
+    Ok(records.slice(..len))
+}
+
+/// Returns whether the batch is transactional (`RequestUtils.hasTransactionalRecords`). Runs for every partition before
+/// any other check.
+pub fn is_transactional(records: &Bytes) -> Result<bool, Rejection> {
+    const TRANSACTIONAL: u8 = 0x10;
+    Ok(batch_len(records)?.is_some() && records[16] as i8 == MAGIC && attributes(records) & TRANSACTIONAL != 0)
+}
+
+/// Returns the rejection for a field that Kafka reads before validating it, which fails the whole request: the codec
+/// before version 7 (`ProduceRequest.validateRecords`), and the producer id (`ReplicaManager.handleProduceAppend`).
+pub fn request_level_rejection(records: &Bytes, version: i16) -> Option<Rejection> {
+    const PRODUCER_ID_END: usize = 51;
+    let is_batch = matches!(batch_len(records), Ok(Some(_))) && records[16] as i8 == MAGIC;
+    if is_batch && version < ZSTD_SINCE && attributes(records) & 0x07 > Codec::Zstd as u8 {
+        return Some(Rejection::unknown("there is no such compression codec"));
+    }
+    let short = single_batch(records, version).is_ok_and(|batch| batch.len() < PRODUCER_ID_END);
+    short.then(|| Rejection::unknown("the batch ends before its producer id does"))
+}
+
+/// Returns the low byte of the attributes, which holds all the flags. A batch of minimum length includes it.
+fn attributes(batch: &[u8]) -> u8 {
+    batch[22]
+}

@@ -1,0 +1,54 @@
+//! Lesson diagnostics: file, line, problem and fix hint.
+
+use lab_core::{goal::GoalError, sim::ScenarioError};
+use thiserror::Error;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Error)]
+#[error("lessons/{file}:{line}: {problem}; {cure}")]
+pub struct Diagnostic {
+    /// The path relative to `lessons/`, such as `kill-the-leader/lesson.toml`.
+    pub file: String,
+    /// The 1-based line number.
+    pub line: usize,
+    pub problem: String,
+    pub cure: String,
+}
+
+/// A lesson file, used to locate diagnostics.
+#[derive(Clone, Copy)]
+pub(crate) struct Source<'a> {
+    pub folder: &'a str,
+    pub file: &'a str,
+    pub text: &'a str,
+}
+
+impl Source<'_> {
+    /// Creates a diagnostic at byte offset `at`.
+    pub fn diagnostic(&self, at: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
+        self.at_line(self.line(at), problem, cure)
+    }
+
+    /// Returns the line number of byte offset `at`.
+    pub fn line(&self, at: usize) -> usize {
+        1 + self.text.bytes().take(at).filter(|b| *b == b'\n').count()
+    }
+
+    pub fn at_line(&self, line: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
+        let file = format!("{}/{}", self.folder, self.file);
+        Diagnostic { file, line, problem: problem.into(), cure: cure.into() }
+    }
+
+    /// Converts a scenario error. `at` is the byte offset of the scenario's opening quotes.
+    pub fn scenario(&self, at: usize, mistake: &ScenarioError) -> Diagnostic {
+        // TOML drops a newline that directly follows the opening triple quotes.
+        let begins_below = self.text[at..].get(3..).is_some_and(|text| text.starts_with(['\n', '\r']));
+        let (problem, cure) = mistake.why.split_once("; ").unwrap_or((&mistake.why, "see core/src/sim/scenario.rs"));
+        let first = self.diagnostic(at, problem, cure);
+        Diagnostic { line: first.line + mistake.line - 1 + usize::from(begins_below), ..first }
+    }
+
+    /// Converts an expression error. `at` is the byte offset of the expression's opening quote.
+    pub fn goal(&self, at: usize, error: &GoalError) -> Diagnostic {
+        self.diagnostic(at + error.at + 1, error.problem.clone(), error.cure.clone())
+    }
+}

@@ -1,0 +1,109 @@
+//! Requirements for every lesson: text for everything shown, no unused or overlong text, and sources, scripts and
+//! questions.
+
+use std::collections::BTreeSet;
+
+use super::{Goal, Script, Step, Template, reader::Reader};
+use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
+
+/// Notes below the summary. Every lesson but an incident has the first.
+const NOTES: [&str; 2] = ["simplified", "for-real"];
+const MAX_WORDS: usize = 80;
+
+impl Reader<'_> {
+    /// Checks that the section `key` exists, is short enough and uses only defined placeholders.
+    pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
+        if !self.words.has(key) {
+            self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
+            return;
+        }
+        let line = self.words.line(key);
+        let paragraphs = self.words.paragraphs(key);
+        let count: usize = paragraphs.iter().map(|p| p.split_whitespace().count()).sum();
+        let texts: Vec<String> = paragraphs
+            .iter()
+            .chain(self.words.items(key))
+            .map(String::as_str)
+            .chain([self.words.heading(key)])
+            .map(String::from)
+            .collect();
+        if count > MAX_WORDS {
+            let problem = format!("{key} has {count} words, but the limit is {MAX_WORDS}");
+            self.troubles.push(self.english.at_line(line, problem, "shorten it to about 60"));
+        }
+        for text in texts {
+            for hole in placeholders(&text) {
+                if !names.iter().any(|name| name == hole) {
+                    let problem = format!("the value {{{hole}}} in {key} is not defined");
+                    let cure = format!("define it under [facts] or [live], or use one of {}", names.join(", "));
+                    self.troubles.push(self.english.at_line(line, problem, cure));
+                }
+            }
+        }
+    }
+
+    /// Reports unreferenced sections, which are usually misspelled, and missing required ones. The first of `sections`
+    /// ends the lesson.
+    pub(super) fn check_sections(
+        &mut self,
+        steps: &[Step],
+        goals: &[Goal],
+        templates: &[Template],
+        sections: &[&str],
+        boss: bool,
+    ) {
+        let mut known: BTreeSet<String> = NOTES.iter().chain(sections).map(|key| (*key).to_owned()).collect();
+        known.extend(steps.iter().map(|s| format!("step.{}", s.name)));
+        known.extend(goals.iter().map(|g| format!("goal.{}", g.name)));
+        known.extend(templates.iter().map(|t| format!("quiz.{}", t.name)));
+        known.extend(templates.iter().filter(|t| t.follow.is_some()).map(|t| follow_key(&t.name)));
+        known.extend(templates.iter().filter(|t| t.when.is_some()).map(|t| when_key(&t.name)));
+        let keys: Vec<String> = self.words.keys().map(String::from).collect();
+        for key in keys {
+            if !known.contains(&key) && self.troubles.is_empty() {
+                let all = known.iter().cloned().collect::<Vec<_>>().join(", ");
+                let line = self.words.line(&key);
+                self.troubles.push(self.english.at_line(
+                    line,
+                    format!("the section {key} is not used"),
+                    format!("remove it, or rename it to one of {all}"),
+                ));
+            }
+        }
+        // Other missing sections were already reported at the settings that need them.
+        for key in NOTES[..1].iter().filter(|_| !boss).chain(sections.first()) {
+            if !self.words.has(key) {
+                self.troubles.push(self.english.at_line(
+                    1,
+                    format!("the section {key} is missing"),
+                    format!("write ## {key}: ..."),
+                ));
+            }
+        }
+    }
+
+    /// Checks the minimum content of a lesson: sources, duration, scripts and questions.
+    pub(super) fn check_minimum_content(
+        &mut self,
+        sources: &[String],
+        minutes: u32,
+        scripts: &[Script],
+        has_questions: bool,
+    ) {
+        let mut want = |enough: bool, problem: &str, cure: &str| {
+            if !enough {
+                self.troubles.push(self.lesson.at_line(1, problem, cure));
+            }
+        };
+        want(!sources.is_empty(), "no source is given", "write sources = [\"class, KIP or command\", ...]");
+        want((1..=10).contains(&minutes), "`minutes` must be from 1 to 10", "correct it, or split the lesson");
+        let right = scripts.iter().filter(|s| s.fails.is_none()).count();
+        want(right >= 2, "there are fewer than two right scripts", "write two ways to reach the goals");
+        want(
+            scripts.len() - right >= 2,
+            "there are fewer than two wrong scripts",
+            "write two that fail, each with fails = \"goal\"",
+        );
+        want(has_questions, "there are fewer than two questions", "write two or more [[quiz]] in quiz.toml");
+    }
+}

@@ -1,0 +1,179 @@
+//! Browser tests of offline use: which files the service worker caches, which it never caches, and how a newer build
+//! replaces them. Also covers exporting and importing a learner's progress.
+
+use std::path::Path;
+
+use serde_json::json;
+
+use crate::{page::Page, server::Server};
+
+/// Script that lists the paths in the service worker's cache.
+const CACHED_PATHS: &str =
+    "caches.open('kafka-lab-page').then(c => c.keys()).then(all => all.map(r => new URL(r.url).pathname))";
+
+async fn until_cached(page: &Page) -> Vec<String> {
+    let kept = page
+        .until("the page is kept", CACHED_PATHS, |kept| {
+            kept.as_array().is_some_and(|all| all.iter().any(|path| path == "/"))
+        })
+        .await;
+    page.until("its keeper at work", "navigator.serviceWorker.controller?.state", |state| state == "activated").await;
+    kept.as_array().into_iter().flatten().filter_map(|path| path.as_str().map(String::from)).collect()
+}
+
+#[tokio::test]
+async fn a_program_that_does_not_arrive_is_said() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    page.before_each_load("window.fetch = async () => new Response('')").await;
+    page.reload_document().await;
+    let alert = "document.querySelector('[role=alert]')?.innerText ?? ''";
+    page.until("an alert", alert, |text| text.to_string().contains("did not arrive")).await;
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_reload_without_a_network_works() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let kept = until_cached(&page).await;
+    assert!(kept.iter().any(|path| path.ends_with(".wasm")), "{kept:?}");
+    assert!(!kept.iter().any(|path| path.starts_with("/api") || path == "/metrics"), "{kept:?}");
+    let (lesson, live) = (server.url("/#lesson=keys"), server.url("/#live"));
+    // Stopping the server simulates going offline.
+    drop(server);
+    page.reload().await;
+    page.find("main", "Cluster").await;
+    // A lesson that was never opened is also available offline.
+    page.goto(&lesson).await;
+    page.until("a lesson", "document.querySelector('[aria-label=Lesson] h1')?.innerText ?? ''", |h| {
+        h == "Keys and partitioning"
+    })
+    .await;
+    // API requests are not served from the cache.
+    let asked = "fetch('/api/session').then(r => 'answered ' + r.status, () => 'nobody')";
+    assert_eq!(page.eval(asked).await, "nobody");
+    page.goto(&live).await;
+    page.until("the page says so", "document.querySelector('#cluster').innerText", |text| {
+        text.as_str().is_some_and(|text| !text.contains("Broker 1"))
+    })
+    .await;
+    page.close().await;
+}
+
+/// The functions for which the page downloaded the second file synchronously, numbered as in `target/wasm-bindgen/later.txt`.
+const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
+/// Holds the second file back until `release()` is called.
+const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
+    WebAssembly.compileStreaming = response => (window.isHeld = true, released.then(() => compile(response))); }";
+
+/// The WebAssembly module is split into two files. A function that fails this test belongs in `FIRST_TOO` of
+/// `xtask/src/page/split.rs`.
+#[tokio::test]
+async fn the_first_screen_needs_the_first_file_only() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    page.before_each_load(HOLD_BACK).await;
+    for (width, height) in [(1440, 900), (390, 844)] {
+        page.emulate_display(width, height, &[]).await;
+        page.reload().await;
+        page.until("the request for the second file", "window.isHeld", |is_held| is_held == true).await;
+        page.until("a record in flight", "!!document.querySelector('.sc-flying')", |flies| flies == true).await;
+        page.press_button("Kill the leader").await;
+        page.find("button", "Start broker 1").await;
+        assert_eq!(page.eval(WAITS).await, json!([]), "functions that the home page waits for, {width} pixels wide");
+    }
+
+    // Both an early link click and a directly opened URL wait for the second file without blocking the page.
+    page.eval("location.hash = 'course'; steady.drawn()").await;
+    page.find("main", "Cluster").await;
+    page.eval("release()").await;
+    page.find("link", "Start").await;
+    assert_eq!(page.eval(WAITS).await, json!([]), "after an early link");
+    page.reload_document().await;
+    page.until("the request for the second file", "window.isHeld", |is_held| is_held == true).await;
+    page.eval("release()").await;
+    page.find("link", "Start").await;
+    assert_eq!(page.eval(WAITS).await, json!([]), "at another address");
+    page.close().await;
+}
+
+/// The server's page replaces a cached page from another build, as after an upgrade of the binary.
+#[tokio::test]
+async fn a_new_page_replaces_the_one_that_is_kept() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    until_cached(&page).await;
+    // Put a page from another build in the cache.
+    let old = "caches.open('kafka-lab-page').then(async c => { \
+        const old = (await (await c.match('/')).text()).replace('<title>Kafka Lab', '<title>Old'); \
+        await c.put('/', new Response(old, { headers: { 'content-type': 'text/html' } })); return document.title; })";
+    assert_eq!(page.eval(old).await, "Kafka Lab");
+    page.reload().await;
+    assert_eq!(page.eval("document.title").await, "Kafka Lab", "the server's page comes first");
+    let title = "caches.match('/').then(kept => kept.text()).then(text => text.includes('<title>Old'))";
+    page.until("the new one is kept", title, |old| old == false).await;
+    page.close().await;
+}
+
+#[tokio::test]
+async fn the_page_can_be_installed() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/"), 1440, 900).await;
+    let manifest = "fetch(document.querySelector('link[rel=manifest]').href).then(r => r.json())";
+    let manifest = page.eval(manifest).await;
+    assert_eq!((&manifest["display"], &manifest["start_url"]), (&json!("standalone"), &json!("./")));
+    for icon in manifest["icons"].as_array().expect("icons") {
+        let size = "fetch('SRC').then(r => r.blob()).then(createImageBitmap).then(i => `${i.width}x${i.height}`)";
+        let size = page.eval(&size.replace("SRC", icon["src"].as_str().unwrap_or_default())).await;
+        assert_eq!(size, icon["sizes"]);
+    }
+    assert_eq!(page.install_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+#[tokio::test]
+async fn progress_goes_out_and_in_as_a_file() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    let memory = json!({ "lessons": { "keys": { "step": 3, "passed": true } } }).to_string();
+    page.eval(&format!("localStorage['kafka-lab.learner'] = {}", json!(memory))).await;
+    page.reload().await;
+    let settings = async || {
+        page.find("button", "Settings").await.focus().await;
+        page.press("Enter").await;
+        page.find("link", "Save as a file").await
+    };
+    let file = settings().await.call("function() { return decodeURIComponent(this.href.split(',')[1]); }").await;
+    let file = file.as_str().expect("text");
+    assert!(file.contains("\"kafka_lab_progress\": 1") && file.contains("\"keys\""), "{file}");
+
+    let dir = tempfile::tempdir().expect("a folder");
+    let said = "[...document.querySelectorAll('.dialog [role=status]')].map(e => e.innerText).join('')";
+    let add = async |name: &str, text: &str| {
+        let path = dir.path().join(name);
+        std::fs::write(&path, text).expect("it is written");
+        choose(&page, &path).await;
+        let about =
+            page.until(name, said, |text| text.as_str().is_some_and(|t| t.contains("Added") || t.contains(name)));
+        about.await.as_str().unwrap_or_default().to_owned()
+    };
+    // Importing a file that is not a progress file deletes nothing.
+    let bad = add("holiday.json", "{\"beach\": true}").await;
+    assert!(bad.contains("holiday.json was not imported") && bad.contains("Nothing has changed"), "{bad}");
+    assert_eq!(page.eval("JSON.parse(localStorage['kafka-lab.learner']).lessons.keys.passed").await, true);
+
+    // Importing into a browser that has progress in another lesson merges the two.
+    page.eval("localStorage['kafka-lab.learner'] = JSON.stringify({ lessons: { isr: { step: 1, passed: true } } })")
+        .await;
+    let good = add("progress.json", file).await;
+    assert!(good.contains("2 lessons done"), "{good}");
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
+    page.screenshot("progress").await;
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}
+
+async fn choose(page: &Page, file: &Path) {
+    page.choose_file("input[type=file]", file).await;
+}

@@ -1,0 +1,322 @@
+//! The question on screen. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
+//! cluster changes anyway, the question is withdrawn and can be asked again.
+
+use gloo::timers::callback::Timeout;
+use lab_core::{id::TopicPartition, seam::Time};
+use lab_lessons::{
+    Reply, Template,
+    cause::cause,
+    quiz::{Question, QuestionError, Reveal},
+};
+
+use super::{
+    Lab, State,
+    course::{Course, current},
+    draft::Draft,
+};
+use crate::{
+    backend::{Backend, StandInNote},
+    pace,
+};
+
+/// The question on screen and the learner's answer so far.
+#[derive(Clone, PartialEq)]
+pub struct ActiveQuestion {
+    /// The name of its template.
+    pub name: String,
+    /// The question, or the reason why it cannot be asked now.
+    pub question: Result<Question, QuestionDelay>,
+    pub draft: Draft,
+    pub locked: bool,
+    /// The follow-up to a correct answer, which asks for the deciding event.
+    pub cause: Option<Question>,
+    /// The stand-in cluster, if the question was not computed on the cluster on screen.
+    pub instead: Option<StandInNote>,
+    /// The partition that the question mentions.
+    pub about: Option<TopicPartition>,
+    /// The point in the cluster's history at which the question was asked.
+    pub of: HistoryPoint,
+    /// Whether the cluster on screen has been advanced to the state that the question describes.
+    pub has_premise: bool,
+}
+
+/// The reason why a question cannot be asked now.
+#[derive(Clone, Debug, PartialEq)]
+pub struct QuestionDelay {
+    pub why: String,
+    /// Whether the question can now be asked again.
+    pub over: bool,
+    /// Set during playback, so that the question is restored on pause: its text, the texts of the chosen options, and
+    /// the draft.
+    again: Option<(String, Vec<String>, Draft)>,
+}
+
+impl QuestionDelay {
+    /// Whether the question is waiting for a cluster state that may be reached without any action.
+    pub fn may_only_take_time(&self) -> bool {
+        !self.over && self.again.is_none()
+    }
+}
+
+/// A question that the learner can select.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Offered {
+    pub name: String,
+    pub concept: String,
+    /// The precondition that is not met yet.
+    pub not_now: Option<String>,
+}
+
+/// A point in history: a branch, a time, and the number of events by then.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct HistoryPoint {
+    branch: usize,
+    at: Time,
+    events: usize,
+}
+
+impl HistoryPoint {
+    fn of(backend: &Backend) -> Self {
+        Self { branch: current(backend), at: backend.now(), events: backend.event_count() }
+    }
+}
+
+impl ActiveQuestion {
+    pub fn is_right(&self) -> bool {
+        let Ok(question) = &self.question else { return false };
+        self.draft.reply(question.kind).is_some_and(|reply| question.is_right(&reply))
+    }
+}
+
+impl Course {
+    /// The random seed for the question on screen.
+    fn seed(&self, backend: &Backend) -> u64 {
+        backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
+    }
+
+    /// Computes a question about the cluster as it is now.
+    pub(super) fn ask(&mut self, backend: &Backend, template: &Template) {
+        self.count += 1;
+        let facts = self.progress.variables(&self.lesson);
+        let asked =
+            backend.compute_question(&self.lesson, template, &facts, &self.progress.evidence, self.seed(backend));
+        let (question, instead) = match asked {
+            Ok((question, instead)) => (Ok(question), instead),
+            Err(QuestionError::NotNow(why)) => (Err(QuestionDelay { why, over: false, again: None }), None),
+            Err(QuestionError::Unclear(_)) => {
+                let why = "This question has no clear answer in the cluster's current state. Let the cluster settle, then try again.";
+                (Err(QuestionDelay { why: why.into(), over: true, again: None }), None)
+            }
+        };
+        let (name, of) = (template.name.clone(), HistoryPoint::of(backend));
+        let draft = question.as_ref().map(Draft::new).unwrap_or_default();
+        let about = question.as_ref().ok().and_then(|question| subject(backend, &question.stem));
+        self.asked = Some(ActiveQuestion {
+            name,
+            question,
+            draft,
+            locked: false,
+            cause: None,
+            instead,
+            about,
+            of,
+            has_premise: false,
+        });
+    }
+
+    /// Advances the cluster through the premise of the question that was just asked, if it has one.
+    pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
+        let Some(asked) = &mut self.asked else { return Ok(()) };
+        if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
+            perform(backend, &premise)?;
+            run_until(backend, backend.now().plus_ms(premise.then_ms));
+            (asked.of, asked.has_premise) = (HistoryPoint::of(backend), true);
+        }
+        Ok(())
+    }
+
+    /// Withdraws an unanswered question that no longer matches the cluster on screen, and suspends it during playback.
+    pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
+        let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
+        match &mut asked.question {
+            // Check `playing` too, because a short wait may finish within one frame.
+            Ok(question) if playing || asked.of != HistoryPoint::of(backend) => {
+                let why = if playing {
+                    "The question returns when the simulation pauses."
+                } else {
+                    "The cluster has changed since this question was asked."
+                };
+                let draft = std::mem::take(&mut asked.draft);
+                let chosen = draft.chosen.iter().map(|i| question.options[*i].text.clone()).collect();
+                let again = playing.then_some((question.stem.clone(), chosen, draft));
+                asked.question = Err(QuestionDelay { why: why.into(), over: !playing, again });
+            }
+            Ok(_) => {}
+            // Recompute the question for the current state. If its text is unchanged, restore the selection.
+            Err(QuestionDelay { again: Some(again), .. }) if !playing => {
+                let ((stem, chosen, draft), name) = (std::mem::take(again), asked.name.clone());
+                let lesson = self.lesson.clone();
+                let Some(template) = lesson.quiz(&name) else { return };
+                // The same count gives the same seed.
+                self.count -= 1;
+                self.ask(backend, template);
+                if let Some(ActiveQuestion { question: Ok(question), draft: now, .. }) = &mut self.asked
+                    && question.stem == stem
+                {
+                    let place = |text: &String| question.options.iter().position(|option| option.text == *text);
+                    // If a chosen option no longer exists, the selection is discarded.
+                    if let Some(chosen) = chosen.iter().map(place).collect() {
+                        *now = Draft { chosen, ..draft };
+                    }
+                }
+            }
+            Err(QuestionDelay { again: Some(_), .. }) => {}
+            Err(waits) => {
+                let Some(template) = self.lesson.quiz(&asked.name) else { return };
+                let facts = self.progress.variables(&self.lesson);
+                let not_now = backend.unmet_precondition(&self.lesson, template, &facts, &self.progress.evidence);
+                *waits = QuestionDelay {
+                    over: not_now.is_none(),
+                    why: not_now.unwrap_or_else(|| waits.why.clone()),
+                    again: None,
+                };
+            }
+        }
+    }
+
+    /// Returns the lesson's questions, each with its unmet precondition, if any.
+    pub(super) fn questions(&self, backend: &Backend) -> Vec<Offered> {
+        let facts = self.progress.variables(&self.lesson);
+        let offered = |template: &Template| Offered {
+            name: template.name.clone(),
+            concept: template.concept.clone(),
+            not_now: backend.unmet_precondition(&self.lesson, template, &facts, &self.progress.evidence),
+        };
+        self.lesson.quizzes.iter().map(offered).collect()
+    }
+}
+
+/// Returns the partition that a question names, so that the stage can enlarge it.
+fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
+    let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
+    names.into_iter().find(|name| {
+        stem.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)).any(|word| word == name.to_string())
+    })
+}
+
+impl Lab {
+    /// Pauses the simulation and asks a question about the cluster's current state.
+    pub fn ask(&self, quiz: &str) {
+        // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
+        self.back_to_my_run();
+        self.change(|state| {
+            let State { course: Some(course), backend, playing, .. } = state else { return };
+            let lesson = course.lesson.clone();
+            if let Some(template) = lesson.quiz(quiz) {
+                *playing = false;
+                course.ask(backend, template);
+            }
+        });
+    }
+
+    pub fn lock_in(&self) {
+        self.change(|state| {
+            let State { course: Some(course), interview, .. } = state else { return };
+            let Some(asked) = course.asked.as_mut().filter(|asked| !asked.locked) else { return };
+            let Ok(question) = &asked.question else { return };
+            let Some(reply) = asked.draft.reply(question.kind) else { return };
+            if interview.as_ref().is_some_and(|interview| !interview.may_lock()) {
+                return;
+            }
+            let text = match reply {
+                Reply::Number(typed) => typed.to_string(),
+                Reply::Options(chosen) => {
+                    chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
+                }
+            };
+            let right = asked.is_right();
+            asked.locked = true;
+            course.progress.answered(&asked.name, &text, right);
+            if let Some(interview) = interview {
+                interview.answered(course, text, right);
+            }
+        });
+        // The search takes a moment, so render the verdict first.
+        let lab = self.clone();
+        Timeout::new(100, move || lab.find_cause()).forget();
+    }
+
+    /// Computes the follow-up to a correct answer, which asks for the deciding event.
+    fn find_cause(&self) {
+        self.change(|state| {
+            let State { course: Some(course), backend, .. } = state else { return };
+            let seed = course.seed(backend);
+            let facts = course.progress.variables(&course.lesson);
+            let Some(asked) = course.asked.as_mut().filter(|asked| asked.locked && asked.cause.is_none()) else {
+                return;
+            };
+            let Some(template) = course.lesson.quiz(&asked.name).filter(|_| asked.is_right()) else { return };
+            // The search replays the question's lines, so it needs the cluster that they started from.
+            if asked.of == HistoryPoint::of(backend) && !asked.has_premise {
+                let evidence = &course.progress.evidence;
+                let find = |world| cause(&course.lesson, template, &facts, evidence, world, seed);
+                asked.cause = backend.world().and_then(find);
+            }
+        });
+    }
+
+    /// Demonstrates the answer: forks at the point where the question was asked and plays the question's actions on the
+    /// new branch.
+    pub fn show_me(&self) {
+        let result = self.change(|state| {
+            let State { course: Some(course), backend, playing, attention_until, story, jumps, .. } = state else {
+                return Ok(());
+            };
+            let Some(ActiveQuestion { question: Ok(question), of, .. }) = &course.asked else { return Ok(()) };
+            let here = (current(backend), backend.now());
+            if here.0 != of.branch {
+                backend.switch(of.branch)?;
+            }
+            backend.seek(of.at);
+            backend.fork()?;
+            course.back_to.get_or_insert(here);
+            perform(backend, &question.reveal)?;
+            story.clear();
+            *jumps += 1;
+            *playing = true;
+            *attention_until = backend.now().plus_ms(pace::ATTENTION_MS);
+            Ok::<(), String>(())
+        });
+        if let Err(why) = result {
+            self.notify_error(why);
+        }
+    }
+
+    /// Returns from a demonstrated answer or a what-if run to the learner's own run.
+    pub fn back_to_my_run(&self) {
+        self.stop_watching();
+        let back = self.0.state.borrow_mut().course.as_mut().and_then(|course| course.back_to.take());
+        if let Some((branch, at)) = back {
+            self.switch(branch);
+            self.seek(at);
+        }
+    }
+}
+
+/// Performs a question's actions, skipping the waits between them.
+fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
+    for (after_ms, action) in &reveal.actions {
+        run_until(backend, backend.now().plus_ms(*after_ms));
+        backend.act(action)?;
+    }
+    Ok(())
+}
+
+/// Runs the simulation to `to`, however many events that takes.
+fn run_until(backend: &mut Backend, to: Time) {
+    let mut before = None;
+    while backend.now() < to && before != Some(backend.now()) {
+        before = Some(backend.now());
+        backend.run_until(to);
+    }
+}

@@ -1,0 +1,175 @@
+//! Normalizes responses for comparison by replacing values that may differ between clusters: times, ids, map order and
+//! error message text.
+
+use std::time::SystemTime;
+
+use super::{
+    encode::is_producer,
+    names::{self, Names, PREFIX},
+    request::plain,
+    schema::{Api, Field, Kind},
+    value::Value,
+};
+
+/// Placeholder for any timestamp within a day of the current time.
+const NOW: i64 = 1_000_000_000_000_000;
+
+/// Internal topics that a cluster creates on the first coordinator lookup.
+const INTERNAL: [&[u8]; 2] = [b"__transaction_state", b"__share_group_state"];
+
+const LIST_OFFSETS: i16 = 2;
+const LIST_GROUPS: i16 = 16;
+const DESCRIBE_USERS: i16 = 50;
+
+/// Configuration keys whose values are specific to a node's location.
+const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
+    [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
+
+/// Returns the response with generated names and ids replaced by symbols. New ones are added to `names`.
+pub fn normalize(api: &Api, answer: &Value, names: &mut Names) -> Value {
+    let fields = &api.response.fields;
+    let sorted = Normalizer { key: api.key, names }.sorted_struct(fields, answer);
+    Normalizer { key: api.key, names }.normalize_struct(fields, &sorted)
+}
+
+/// Formats a timestamp as milliseconds, or as `now` if it is within a day of the current time.
+pub fn time(ms: i64) -> String {
+    if is_now(ms) { "now".into() } else { ms.to_string() }
+}
+
+fn is_now(ms: i64) -> bool {
+    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
+    ms.abs_diff(now) < DAY_MS
+}
+
+struct Normalizer<'a> {
+    key: i16,
+    names: &'a mut Names,
+}
+
+impl Normalizer<'_> {
+    /// Sorts arrays into an order common to both sides and drops entries of other rounds. This runs first, so that both
+    /// sides also assign symbols in the same order.
+    fn sorted_struct(&self, fields: &[Field], value: &Value) -> Value {
+        let Value::Struct(values) = value else { return value.clone() };
+        Value::Struct(fields.iter().zip(values).map(|(field, value)| self.sorted(&field.kind, value)).collect())
+    }
+
+    fn sorted(&self, kind: &Kind, value: &Value) -> Value {
+        match (kind, value) {
+            (Kind::Struct(fields), _) => self.sorted_struct(fields, value),
+            (Kind::Array(element), Value::Array(items)) => {
+                let items = items.iter().filter(|item| self.is_ours(item)).map(|item| self.sorted(element, item));
+                let mut items: Vec<(String, Value)> = items.map(|item| (self.sort_key(&item), item)).collect();
+                items.sort_by(|(left, _), (right, _)| left.cmp(right));
+                Value::Array(items.into_iter().map(|(_, item)| item).collect())
+            }
+            _ => value.clone(),
+        }
+    }
+
+    fn is_ours(&self, item: &Value) -> bool {
+        let of_another = |value: &Value| match value {
+            Value::Text(text) => {
+                text.starts_with(b"cmp-") && !text.starts_with(self.names.prefix().as_bytes())
+                    || INTERNAL.contains(&text.as_slice())
+            }
+            _ => false,
+        };
+        match item {
+            // These APIs list everything, including short-lived entries of other rounds with arbitrary names.
+            Value::Struct(values) if [LIST_GROUPS, DESCRIBE_USERS].contains(&self.key) => {
+                matches!(&values[0], Value::Text(name) if name.starts_with(self.names.prefix().as_bytes()))
+            }
+            Value::Struct(values) => !values.iter().any(of_another),
+            _ => !of_another(item),
+        }
+    }
+
+    /// Returns an element's sort key: all of its content that has the same name on both sides.
+    fn sort_key(&self, item: &Value) -> String {
+        match item {
+            Value::Array(items) | Value::Struct(items) => items.iter().map(|item| self.sort_key(item) + ",").collect(),
+            Value::Uuid(id) => self.names.known_uuid(*id).map_or_else(String::new, |symbol| format!("{symbol:?}")),
+            Value::Text(text) => {
+                self.names.known_text(text).map_or_else(String::new, |symbol| symbol.escape_ascii().to_string())
+            }
+            _ => plain(item),
+        }
+    }
+
+    fn normalize_struct(&mut self, fields: &[Field], value: &Value) -> Value {
+        let Value::Struct(values) = value else { return value.clone() };
+        let is_own = values
+            .iter()
+            .any(|value| matches!(value, Value::Text(text) if NODE_SPECIFIC_KEYS.contains(&text.as_slice())));
+        // Generated records are years old, so this timestamp is the broker's (`LogAppendTime`). Which batch has the
+        // latest one depends on how many the broker appends within a millisecond.
+        let is_appended = self.key == LIST_OFFSETS
+            && fields
+                .iter()
+                .zip(values)
+                .any(|(field, value)| field.name == "Timestamp" && matches!(value, Value::Int(ms) if is_now(*ms)));
+        let blank = |(field, value): (&Field, &Value)| match value {
+            Value::Int(_) if is_appended && field.name == "Offset" => Value::Int(0),
+            Value::Text(_) if is_own && field.name == "Value" => Value::text("of its own"),
+            _ => self.normalize_field(field, value),
+        };
+        Value::Struct(fields.iter().zip(values).map(blank).collect())
+    }
+
+    fn normalize_field(&mut self, field: &Field, value: &Value) -> Value {
+        let name = field.name.as_str();
+        match value {
+            Value::Text(text) => match name {
+                _ if name.ends_with("ErrorMessage") => Value::text("a message"),
+                "Documentation" => Value::text("documentation"),
+                "Host" if !text.is_empty() => Value::text("host"),
+                "ClusterId" => Value::text("cluster"),
+                "LogDir" if self.key == 35 => Value::text("dir"),
+                _ => self.normalize_kind(&field.kind, value),
+            },
+            Value::Int(number) => match name {
+                "ThrottleTimeMs" | "BrokerEpoch" | "FinalizedFeaturesEpoch" => Value::Int(0),
+                "Port" if *number > 0 => Value::Int(1),
+                "TotalBytes" | "UsableBytes" | "PartitionSize" if *number > 0 => Value::Int(1),
+                "HighWatermark" | "LogEndOffset" | "LeaderEpoch" if self.key == 55 => Value::Int(0),
+                "SessionId" => Value::Int(self.names.symbol_session(*number)),
+                _ if is_producer(field) => Value::Int(self.names.symbol_producer(*number)),
+                _ if (name.contains("Time")) && is_now(*number) => Value::Int(NOW),
+                _ => value.clone(),
+            },
+            _ => self.normalize_kind(&field.kind, value),
+        }
+    }
+
+    fn normalize_kind(&mut self, kind: &Kind, value: &Value) -> Value {
+        match (kind, value) {
+            (Kind::Struct(fields), _) => self.normalize_struct(fields, value),
+            (Kind::Array(element), Value::Array(items)) => {
+                Value::Array(items.iter().map(|item| self.normalize_kind(element, item)).collect())
+            }
+            (_, Value::Text(text)) => Value::Text(self.names.symbol_text(text)),
+            (_, Value::Bytes(bytes)) => Value::Bytes(self.names.symbol_prefix(bytes)),
+            (_, Value::Uuid(id)) => Value::Uuid(self.names.symbol_uuid(*id)),
+            _ => value.clone(),
+        }
+    }
+}
+
+/// Whether the response contains an error code other than `NONE` at any depth.
+pub fn has_error(fields: &[Field], value: &Value) -> bool {
+    let Value::Struct(values) = value else { return false };
+    fields.iter().zip(values).any(|(field, value)| match (&field.kind, value) {
+        (_, Value::Int(code)) => field.name == "ErrorCode" && *code != 0,
+        (Kind::Struct(fields), _) => has_error(fields, value),
+        (Kind::Array(element), Value::Array(items)) => match &**element {
+            Kind::Struct(fields) => items.iter().any(|item| has_error(fields, item)),
+            _ => false,
+        },
+        _ => false,
+    })
+}
+
+const _: () = assert!(PREFIX.len() == 11 && names::PRODUCER < names::SESSION);
