@@ -15,13 +15,15 @@
 
 mod deprecated;
 
-pub use lab_client::tool;
-pub use lab_common::{hash, printable, random, time, zoo};
+pub use lab_common::{hash, printable, random, time};
 pub use lab_protocol::{assign, config};
-pub use lab_runtime::{command, job, live, net, reply, seam, view};
-pub use lab_server::{controller, coordinator, node, raft, security, transaction};
-pub use lab_sim::{fidelity, goal, program, recording};
-pub use lab_storage::{disk, log};
+pub use lab_runtime::{job, net, reply, seam};
+pub use lab_server::{node, raft};
+pub use lab_sim::{fidelity, program, recording};
+pub use lab_storage::disk;
 
 // These come from the same crates, with the deprecated names of earlier releases added.
-pub use self::deprecated::paths::{authorize, broker, client, group, id, metadata, replica, sim, trace, wire};
+pub use self::deprecated::paths::{
+    authorize, broker, client, command, controller, coordinator, goal, group, id, live, log, metadata, replica,
+    security, sim, tool, trace, transaction, view, wire, zoo,
+};

@@ -7,6 +7,8 @@ use crate::{
     lessons,
 };
 
+pub use crate::deprecated::coverage::*;
+
 /// An interview question without its answer. These are compiled into every program, including the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct InterviewQuestion {

@@ -10,6 +10,8 @@ use toml::Spanned;
 
 use crate::{Diagnostic, Lesson, diagnostic::Source, library::EXERCISES};
 
+pub use crate::deprecated::exercise::*;
+
 /// The file's name in a lesson's directory.
 pub const FILE: &str = "exercise.toml";
 const START: &str = "kafka-lab practice up";

@@ -12,6 +12,8 @@ use serde::{Deserialize, Serialize};
 pub use self::selection::{question_count, select};
 use crate::{AnsweredBy, Kind, Lesson, Progress, Scene, StepKind, Template, fork, library, quiz};
 
+pub use crate::deprecated::interview::*;
+
 /// The lengths on offer, in minutes. A question with its follow-up takes about a minute and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
 #[deprecated(since = "0.2.0", note = "the number of questions follows from `Wish::minutes`")]

@@ -48,3 +48,7 @@ pub use reply::{Kind, Reply};
 pub use scene::{Part, SCENE_VERBS, Scene, SceneStep, Snippet};
 pub use stand_in::{StandIn, stand_in};
 pub use words::{Inline, Words, inline};
+
+pub use crate::deprecated::root::*;
+
+mod deprecated;

@@ -13,6 +13,8 @@ use thiserror::Error;
 pub use crate::fork::Reveal;
 use crate::{Kind, Lesson, Reply, Template, Variables, Words, fork::fork, model::AnsweredBy};
 
+pub use crate::deprecated::quiz::*;
+
 /// A question about one particular cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Question {

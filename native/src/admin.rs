@@ -24,6 +24,7 @@ use lab_core::{
     },
 };
 
+pub use crate::deprecated::admin::*;
 use crate::{
     failure::{Failure, Outcome, While},
     properties,

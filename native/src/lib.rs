@@ -30,3 +30,5 @@ pub mod terminal;
 
 pub mod cli;
 pub mod failure;
+
+mod deprecated;

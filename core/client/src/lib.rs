@@ -3,3 +3,5 @@
 
 pub mod client;
 pub mod tool;
+
+mod deprecated;

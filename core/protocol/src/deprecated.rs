@@ -1,9 +1,8 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
+use crate::wire::batch::{BatchBuilder, BatchHeader, HEADER_LEN};
 use bytes::Bytes;
-
-use crate::wire::batch::{BatchHeader, HEADER_LEN};
 
 impl BatchHeader {
     /// The header of `batch` with a `LogAppendTime` timestamp and a new checksum.
@@ -15,5 +14,12 @@ impl BatchHeader {
         let mut header = Self::decode(batch).expect("a parsed batch has its header");
         header.set_max_timestamp(true, now_ms, &batch[HEADER_LEN..]);
         header.encode()
+    }
+}
+
+impl BatchBuilder {
+    #[deprecated(since = "0.3.0", note = "renamed to `compress_with`")]
+    pub fn pack(self, compress_with: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
+        self.compress_with(compress_with)
     }
 }

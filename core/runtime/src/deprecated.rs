@@ -1,11 +1,16 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
-use std::ops::Deref;
-
+use crate::{
+    command::admin::{AdminCommand, AdminSender},
+    net::{Connections, NetworkClient},
+    reply::Reply,
+    seam::{Ctx, Part, Time},
+    view::{ClientView, ClusterView, ConnectedClient, PartitionView, PositionView, RecordView, ReplicaView},
+};
 use lab_common::id::{NodeId, TopicPartition};
-
-use crate::view::{ClientView, ClusterView, ConnectedClient, PartitionView, PositionView, ReplicaView};
+use lab_protocol::wire::{api::Request, error::ErrorCode};
+use std::ops::Deref;
 
 impl ClusterView {
     #[deprecated(since = "0.2.0", note = "use `connected_clients`")]
@@ -37,3 +42,66 @@ macro_rules! deref_to_name {
     )*};
 }
 deref_to_name!(PartitionView, PositionView, ReplicaView);
+
+impl AdminCommand {
+    #[deprecated(since = "0.3.0", note = "renamed to `send_with`")]
+    pub fn ask<A: AdminSender>(&self, somebody: A) -> A::Answer {
+        self.send_with(somebody)
+    }
+}
+
+impl<C: Default> Connections<C> {
+    #[deprecated(since = "0.3.0", note = "renamed to `respond`")]
+    pub fn answer<R: Request>(&mut self, ctx: &mut Ctx, reply: &Reply, response: &R::Response) {
+        self.respond::<R>(ctx, reply, response)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `respond_with_frame`")]
+    pub fn answer_frame(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
+        self.respond_with_frame(ctx, reply, parts)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `respond_now`")]
+    pub fn answer_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
+        self.respond_now(ctx, reply, parts)
+    }
+}
+
+impl<T> NetworkClient<T> {
+    #[deprecated(since = "0.3.0", note = "renamed to `send_with_timeout`")]
+    pub fn send_patiently<R: Request>(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        node: NodeId,
+        version: i16,
+        request: &R,
+        tag: T,
+        timeout_ms: u64,
+    ) {
+        self.send_with_timeout::<R>(ctx, node, version, request, tag, timeout_ms)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `send_without_response`")]
+    pub fn send_quietly<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R) {
+        self.send_without_response::<R>(ctx, node, version, request)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `random_connectable`")]
+    pub fn draw_connectable(&mut self, now: Time, nodes: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+        self.random_connectable(now, nodes)
+    }
+}
+
+impl Reply {
+    #[deprecated(since = "0.3.0", note = "renamed to `frame_envelope_error`")]
+    pub fn frame_refused(&self, error: ErrorCode) -> Vec<Part> {
+        self.frame_envelope_error(error)
+    }
+}
+
+impl RecordView {
+    #[deprecated(since = "0.3.0", note = "renamed to `resolve_transactions`")]
+    pub fn settle(tail: &mut [Self]) {
+        Self::resolve_transactions(tail)
+    }
+}

@@ -1,17 +1,38 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
-use bytes::Bytes;
-use lab_common::id::{ConnId, Uuid};
-use lab_protocol::wire::{batch::Batch, error::ErrorCode, primitive::DecodeError};
-use lab_runtime::seam::{Ctx, Input};
-
 use crate::{
-    coordinator::{Append, CoordinatorRecord, WriteKind},
-    group::{Continuation, GroupCoordinator, Shard, record::GroupRecord},
-    metadata::image::MetadataImage,
-    replica::{manager::ReplicaManager, session::Sessions},
+    coordinator::{Append, CoordinatorRecord, CoordinatorShard, WriteKind, runtime::CoordinatorRuntime},
+    group::{Continuation, Env, GroupCoordinator, Shard, effect::GroupResponse, offsets::Offsets, record::GroupRecord},
+    metadata::{image::MetadataImage, loggers::Loggers, quotas::QuotaEntity},
+    replica::{
+        PartitionKey,
+        fetch::PlannedPartition,
+        leader::{FollowerFetch, Leadership},
+        manager::{CompletedResponse, ReplicaManager},
+        partition::Partition,
+        purgatory::Purgatory,
+        session::{CaughtUp, Requester, SessionContext, Sessions},
+    },
+    transaction::{self, Markers, Producer, service::TransactionCoordinator},
 };
+use bytes::Bytes;
+use lab_common::id::{ConnId, NodeId, TopicPartition, Uuid};
+use lab_protocol::wire::{
+    alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
+    batch::Batch,
+    error::ErrorCode,
+    fetch::{FetchRequest, PartitionData},
+    group_records::{OffsetCommitKey, OffsetCommitValue},
+    primitive::DecodeError,
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Input, Time},
+    trace::EventKind,
+};
+use lab_storage::disk::DiskError;
+use std::collections::BTreeSet;
 
 /// These take precedence over the trait's methods, so they are not marked as deprecated.
 impl GroupRecord {
@@ -106,5 +127,195 @@ impl ReplicaManager {
 
     pub fn sessions_mut(&mut self) -> &mut Sessions {
         &mut self.sessions
+    }
+}
+
+impl<S: CoordinatorShard> crate::coordinator::Env<'_, '_, S> {
+    #[deprecated(since = "0.3.0", note = "renamed to `emit`")]
+    pub fn tell(&mut self, effect: S::Effect) {
+        self.emit(effect)
+    }
+}
+
+impl<S: CoordinatorShard> CoordinatorRuntime<S> {
+    #[deprecated(since = "0.3.0", note = "renamed to `update_high_watermark`")]
+    pub fn reached(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, high_watermark: i64) {
+        self.update_high_watermark(ctx, image, partition, high_watermark)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `emit`")]
+    pub fn tell(&mut self, effect: S::Effect) {
+        self.emit(effect)
+    }
+}
+
+impl Env<'_, '_> {
+    #[deprecated(since = "0.3.0", note = "renamed to `respond`")]
+    pub fn answer(&mut self, reply: Reply, respond: impl Into<GroupResponse>) {
+        self.respond(reply, respond)
+    }
+}
+
+impl Offsets {
+    #[deprecated(since = "0.3.0", note = "renamed to `add_transactional`")]
+    pub fn wait(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
+        self.add_transactional(at, producer_id, key, value)
+    }
+}
+
+impl Loggers {
+    #[deprecated(since = "0.3.0", note = "renamed to `take_events`")]
+    pub fn take_news(&mut self) -> Vec<EventKind> {
+        self.take_events()
+    }
+}
+
+impl QuotaEntity {
+    #[deprecated(since = "0.3.0", note = "renamed to `to_response`")]
+    pub fn to_answer(&self) -> Vec<lab_protocol::wire::alter_client_quotas::ResponseEntityData> {
+        self.to_response()
+    }
+}
+
+impl ReplicaManager {
+    #[deprecated(since = "0.3.0", note = "renamed to `handle_alter_partition_response`")]
+    pub fn isr_answered(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        answer: Result<AlterPartitionResponse, ErrorCode>,
+    ) {
+        self.handle_alter_partition_response(ctx, image, answer)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `next_alter_partition_request`")]
+    pub fn isr_question(&mut self, now: Time) -> Option<AlterPartitionRequest> {
+        self.next_alter_partition_request(now)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `enqueue_changes`")]
+    pub fn told(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
+        self.enqueue_changes(ctx, image, keys)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `new_fetch_context`")]
+    pub fn unfold(
+        &mut self,
+        request: FetchRequest,
+        asker: Requester,
+        image: &MetadataImage,
+        now: Time,
+    ) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode> {
+        self.new_fetch_context(request, asker, image, now)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `handle_disconnect`")]
+    pub fn forget_conn(&mut self, conn: ConnId) {
+        self.handle_disconnect(conn)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `complete_delayed_requests`")]
+    pub fn settle(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        self.complete_delayed_requests(ctx, image)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `take_responses`")]
+    pub fn take_answers(&mut self) -> Vec<CompletedResponse> {
+        self.take_responses()
+    }
+}
+
+impl Leadership {
+    #[deprecated(since = "0.3.0", note = "renamed to `update_fetch_state`")]
+    pub fn fetched(&mut self, fetch: FollowerFetch, leader_end: i64, now: Time) -> Option<bool> {
+        self.update_fetch_state(fetch, leader_end, now)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `is_at_log_end`")]
+    pub fn is_level(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
+        self.is_at_log_end(id, broker_epoch, leader_end)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `mark_caught_up_until`")]
+    pub fn was_level(&mut self, id: NodeId, until: Time) {
+        self.mark_caught_up_until(id, until)
+    }
+}
+
+impl Partition {
+    #[deprecated(since = "0.3.0", note = "renamed to `truncate_fully_and_start_at`")]
+    pub fn start_over_at(&mut self, ctx: &mut Ctx, offset: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
+        self.truncate_fully_and_start_at(ctx, offset, why)
+    }
+}
+
+impl Purgatory {
+    #[deprecated(since = "0.3.0", note = "renamed to `cancel`")]
+    pub fn forget(&mut self, conn: ConnId) {
+        self.cancel(conn)
+    }
+}
+
+impl Sessions {
+    #[deprecated(since = "0.3.0", note = "renamed to `must_respond`")]
+    pub fn is_news(
+        &mut self,
+        answer: &SessionContext,
+        planned: &PlannedPartition,
+        data: &PartitionData,
+        bytes: usize,
+    ) -> bool {
+        self.must_respond(answer, planned, data, bytes)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `was_sent`")]
+    pub fn knows(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
+        self.was_sent(answer, planned, data)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `mark_idle`")]
+    pub fn rest(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
+        self.mark_idle(answer, planned)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `idle_partitions`")]
+    pub fn resting(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
+        self.idle_partitions(id)
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `take_caught_up`")]
+    pub fn take_level(&mut self) -> Vec<CaughtUp> {
+        self.take_caught_up()
+    }
+
+    #[deprecated(since = "0.3.0", note = "renamed to `new_context`")]
+    pub fn unfold(
+        &mut self,
+        request: FetchRequest,
+        asker: Requester,
+        image: &MetadataImage,
+        now: Time,
+    ) -> Result<(SessionContext, Vec<PlannedPartition>), ErrorCode> {
+        self.new_context(request, asker, image, now)
+    }
+}
+
+impl TransactionCoordinator {
+    #[deprecated(since = "0.3.0", note = "renamed to `handle_markers_written`")]
+    pub fn marked(&mut self, ctx: &mut Ctx, image: &MetadataImage, of: &Markers, known: &BTreeSet<TopicPartition>) {
+        self.handle_markers_written(ctx, image, of, known)
+    }
+}
+
+impl transaction::shard::Shard {
+    #[deprecated(since = "0.3.0", note = "renamed to `handle_markers_written`")]
+    pub fn marked(
+        &mut self,
+        env: &mut transaction::Env,
+        id: &str,
+        producer: Producer,
+        partitions: &BTreeSet<TopicPartition>,
+    ) {
+        self.handle_markers_written(env, id, producer, partitions)
     }
 }

@@ -30,7 +30,8 @@ pub mod placement {
 
 #[deprecated(since = "0.2.0", note = "use `coordinator::timers` and `group::timer`")]
 pub mod timers {
-    pub use crate::group::timer::GroupTimerKind;
+    pub use crate::group::timer::GroupTimerKind as What;
+    use crate::group::timer::GroupTimerKind;
     use crate::{coordinator::timers, group::timer::GroupTimer, id::EventId, seam::Time};
 
     #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

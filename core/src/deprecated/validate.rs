@@ -10,7 +10,7 @@ use crate::{
     wire::{batch::Batch, error::ErrorCode},
 };
 
-#[deprecated(since = "0.2.0", note = "use `log::rejection::Refusal`")]
+#[deprecated(since = "0.2.0", note = "use `log::rejection::Rejection`")]
 pub type Refusal = rejection::Rejection;
 
 #[deprecated(since = "0.2.0", note = "use `log::RecordRules`")]
@@ -35,7 +35,7 @@ impl RecordRules {
     }
 }
 
-#[deprecated(since = "0.2.0", note = "use `log::rejection::the_batch`")]
+#[deprecated(since = "0.2.0", note = "use `log::rejection::single_batch`")]
 pub fn the_batch(records: &Bytes, version: i16) -> Result<Batch, Refusal> {
     let batch = Batch::parse(&rejection::single_batch(records, version)?);
     batch.map_err(|error| Refusal::new(ErrorCode::CorruptMessage, error.to_string()))

@@ -4,3 +4,5 @@
 
 pub mod disk;
 pub mod log;
+
+mod deprecated;

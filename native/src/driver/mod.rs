@@ -48,6 +48,8 @@ use peers::Peers;
 pub(crate) use socket::Acceptor;
 pub use socket::take;
 
+pub use crate::deprecated::driver::*;
+
 /// The maximum number of buffered trace events. Further events are dropped, and the live page shows the loss.
 const TRACED_MAX: usize = 10_000;
 /// The listen backlog.

@@ -19,6 +19,8 @@ use prometheus_client::{
 use super::Server;
 use crate::node::channel::Report;
 
+pub use crate::deprecated::http_metrics::*;
+
 /// The metrics of one node.
 #[derive(Clone, Debug, Default)]
 pub struct NodeMetrics {

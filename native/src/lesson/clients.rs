@@ -27,6 +27,8 @@ use crate::{
     node::random_u64,
 };
 
+pub use crate::deprecated::lesson_clients::*;
+
 /// The interval at which traffic is produced and events are reported.
 const TICK: Duration = Duration::from_millis(50);
 

@@ -1,4 +1,4 @@
-//! Lessons on a real cluster. `prepare` sets up a scenario's initial state, `class` runs its clients (`member` is one
+//! Lessons on a real cluster. `prepare` sets up a scenario's initial state, `clients` runs its clients (`member` is one
 //! consumer), `check` runs a lesson's right scripts, and `exercise` runs its exercise.
 
 pub mod check;
@@ -6,3 +6,5 @@ pub mod clients;
 pub(crate) mod exercise;
 mod member;
 pub mod prepare;
+
+pub use crate::deprecated::lesson::*;

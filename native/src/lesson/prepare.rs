@@ -17,6 +17,8 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
+pub use crate::deprecated::lesson_prepare::*;
+
 /// The time to wait for a member killed in an earlier run of the lesson to expire: `session.timeout.ms` plus a margin.
 const MEMBER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(50);
 /// The interval between checks for remaining members.

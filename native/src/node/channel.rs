@@ -18,6 +18,8 @@ use tokio::{
 pub use super::requests::RequestMetrics;
 use crate::driver::{Counters, LinkTable};
 
+pub use crate::deprecated::node_channel::*;
+
 /// A message from the supervisor to a node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "order", rename_all = "snake_case")]

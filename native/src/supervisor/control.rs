@@ -22,6 +22,8 @@ use crate::{
     node::channel,
 };
 
+pub use crate::deprecated::supervisor_control::*;
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "ask", rename_all = "snake_case")]
 pub enum Request {

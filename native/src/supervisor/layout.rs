@@ -26,6 +26,8 @@ use crate::{
     properties::{self, ServerConfig},
 };
 
+pub use crate::deprecated::supervisor_layout::*;
+
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
 pub(super) const CONFIG_FILE: &str = "server.properties";
 
