@@ -7,11 +7,11 @@ use std::{
 
 use lab_core::{seam::Time, trace::Event, view::ClusterView};
 
-use super::{Lab, State};
+use super::{Lab, run_until::RunTarget};
 use crate::backend::Backend;
 
 /// The longest that a rerun may block the page.
-const MAX_BLOCKING_MS: f64 = 300.0;
+pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
 /// The baseline run advances in increments of this length.
 const STRETCH_US: u64 = 1_000_000;
 
@@ -38,30 +38,39 @@ impl Baseline {
     }
 }
 
-impl State {
+/// The part of the baseline run that has been computed so far.
+#[derive(Default)]
+pub(super) struct BaselineCache(Option<Rc<Baseline>>);
+
+impl BaselineCache {
     /// Returns the baseline run, advanced to slightly beyond the current time.
-    pub(super) fn baseline(&mut self) -> Option<Rc<Baseline>> {
-        let now = self.backend.now();
-        let run = self.backend.original()?;
-        let known = self.ghost.take().filter(|ghost| ghost.run == run);
+    pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
+        let now = backend.now();
+        let run = backend.original()?;
+        let known = self.0.take().filter(|baseline| baseline.run == run);
         // The baseline is not advanced while the current run fast-forwards.
-        if self.awaited.is_some() || known.as_ref().is_some_and(|ghost| ghost.until >= now) {
-            self.ghost.clone_from(&known);
+        if is_fast_forwarding || known.as_ref().is_some_and(|baseline| baseline.until >= now) {
+            self.0.clone_from(&known);
             return known;
         }
         let until = Time((now.0 / STRETCH_US + 1) * STRETCH_US);
-        let (view, new) = self.backend.play_original(until)?;
-        let events = known.map_or_else(Rc::default, |ghost| Rc::clone(&ghost.events));
+        let (view, new) = backend.play_original(until)?;
+        let events = known.map_or_else(Rc::default, |baseline| Rc::clone(&baseline.events));
         events.borrow_mut().extend(new);
-        self.ghost = Some(Rc::new(Baseline { run, until, view, events }));
-        self.ghost.clone()
+        self.0 = Some(Rc::new(Baseline { run, until, view, events }));
+        self.0.clone()
     }
+}
+
+pub(super) fn check_setting(text: &str) -> Result<(), String> {
+    let says = "Enter a setting and its value, as in min.insync.replicas=1.";
+    if text.contains('=') { Ok(()) } else { Err(says.into()) }
 }
 
 impl Lab {
     /// Reruns the same seed with another setting (`min.insync.replicas=1`) up to the current time, and shows that run.
     pub fn vary(&self, setting: &str) -> Result<(), String> {
-        is_a_setting(setting)?;
+        check_setting(setting)?;
         self.run_beside(|backend| backend.vary(setting))
     }
 
@@ -79,26 +88,18 @@ impl Lab {
     fn run_beside(&self, begin: impl FnOnce(&mut Backend) -> Result<Time, String>) -> Result<(), String> {
         self.change(|state| {
             let to = begin(&mut state.backend)?;
-            state.jumps += 1;
-            state.story.clear();
-            state.run_to(to);
+            state.timeline.note_other_run();
+            state.playback.run_to(RunTarget::at(to));
             Ok::<(), String>(())
         })?;
         // Most runs finish within this budget. Longer ones continue on screen.
-        self.run_awaited(MAX_BLOCKING_MS);
+        self.fast_forward(MAX_BLOCKING_MS);
         Ok(())
     }
-}
 
-impl Lab {
     /// Returns the current session in link form if it can be rerun with this setting.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
-        is_a_setting(setting)?;
+        check_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)
     }
-}
-
-fn is_a_setting(text: &str) -> Result<(), String> {
-    let says = "Enter a setting and its value, as in min.insync.replicas=1.";
-    if text.contains('=') { Ok(()) } else { Err(says.into()) }
 }

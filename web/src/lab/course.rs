@@ -12,7 +12,7 @@ use lab_core::{
 use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables};
 
 use super::{
-    Lab, State,
+    Lab,
     question::{ActiveQuestion, Offered},
     steps::{StepView, Stepper},
 };
@@ -21,18 +21,18 @@ use crate::{
     memory::{LessonProgress, Memory, SavedPosition},
 };
 
-/// A lesson and the learner's progress in it.
+/// A lesson and the learner's progress in it. Its steps are run in `steps.rs`, and its questions in `question.rs`.
 pub struct Course {
-    pub lesson: Rc<Lesson>,
-    pub progress: Progress,
+    pub(super) lesson: Rc<Lesson>,
+    pub(super) progress: Progress,
     /// The question on screen.
-    pub asked: Option<ActiveQuestion>,
+    pub(super) asked: Option<ActiveQuestion>,
     begin: ClusterView,
     /// The index of the first event that counts.
     from: u64,
     branch: usize,
     /// While an answer is demonstrated on its own branch: the branch and time to return to.
-    pub back_to: Option<(usize, Time)>,
+    pub(super) back_to: Option<(usize, Time)>,
     /// The demonstration branch and the evidence observed on it.
     aside: Option<(usize, Evidence)>,
     /// The number of questions asked, which gives each its own seed.
@@ -144,11 +144,33 @@ impl Course {
     /// Creates the state for one interview question, without tracking progress in its lesson.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
-        let lesson = course.lesson.clone();
-        if let Some(template) = lesson.quiz(quiz) {
-            course.ask(backend, template);
-        }
+        course.ask_by_name(backend, quiz);
         course
+    }
+
+    pub fn lesson(&self) -> &Rc<Lesson> {
+        &self.lesson
+    }
+
+    /// Returns the variables and the evidence that a condition is evaluated against.
+    pub fn goal_context(&self) -> (Variables, Evidence) {
+        (self.progress.variables(&self.lesson), self.progress.evidence.clone())
+    }
+
+    pub fn go_to_step(&mut self, backend: &Backend, step: usize) {
+        self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
+        self.stepper.open(self.progress.step, backend.now());
+        self.predict(backend);
+    }
+
+    /// Notes that the learner has stepped to another event, which a goal may require.
+    pub fn note_event_step(&mut self) {
+        self.progress.evidence.learner.stepped += 1;
+    }
+
+    /// Ends the demonstration of an answer, if there is one. Returns the branch and time to return to.
+    pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
+        self.back_to.take()
     }
 
     /// Saves the lesson's progress to storage.
@@ -256,6 +278,31 @@ impl Course {
     }
 }
 
+/// A lesson that is waiting for its live cluster to become ready.
+#[derive(Default)]
+pub(super) struct PendingLesson(Option<Lesson>);
+
+impl PendingLesson {
+    pub fn new(lesson: Option<Lesson>) -> Self {
+        Self(lesson)
+    }
+
+    /// Starts the lesson once the live cluster has the topics and clients that it needs.
+    pub fn try_begin(&mut self, backend: &Backend) -> Result<Option<Course>, String> {
+        let Backend::Live(live) = backend else { return Ok(None) };
+        let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
+        let Some(lesson) = self.0.take() else { return Ok(None) };
+        begun?;
+        let view = backend.view();
+        if view.headline().is_empty() && !lesson.facts.is_empty() || !Progress::begin(&lesson, &view).knows(&lesson) {
+            // The cluster is not ready yet.
+            self.0 = Some(lesson);
+            return Ok(None);
+        }
+        Ok(Some(Course::new(lesson, backend)))
+    }
+}
+
 /// Returns the number of events before the current branch's earliest fork. A learner can rewind to before the lesson's
 /// start and act there.
 fn events_before_first_fork(backend: &Backend) -> u64 {
@@ -276,28 +323,22 @@ pub(super) fn current(backend: &Backend) -> usize {
 impl Lab {
     /// Returns the current lesson, if there is one.
     pub fn lesson(&self) -> Option<Rc<Lesson>> {
-        self.0.state.borrow().course.as_ref().map(|course| course.lesson.clone())
+        self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
     }
 
-    pub(super) fn course(&self, change: impl FnOnce(&mut Course, &mut Backend)) {
-        self.change(|state| {
-            let State { course, backend, .. } = state;
-            if let Some(course) = course {
-                change(course, backend);
-            }
-        });
+    pub(super) fn change_course(&self, change: impl FnOnce(&mut Course)) {
+        self.change(|state| state.course.as_mut().map(change));
     }
 
     pub fn go_to_step(&self, step: usize) {
         // Actions on a demonstration branch do not count.
         self.back_to_my_run();
         self.change(|state| {
-            let State { course: Some(course), backend, playing, .. } = state else { return };
-            course.progress.step = step.min(course.lesson.steps.len().saturating_sub(1));
-            course.stepper.open(course.progress.step, backend.now());
-            course.predict(backend);
-            // Pause so that the learner can read the step first.
-            *playing = false;
+            if let Some(course) = &mut state.course {
+                course.go_to_step(&state.backend, step);
+                // Pause so that the learner can read the step first.
+                state.playback.pause();
+            }
         });
     }
 }

@@ -54,10 +54,6 @@ impl Draft {
 impl Lab {
     /// Edits the answer to the question on screen, unless it is locked in.
     pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
-        self.course(|course, _| {
-            if let Some(asked) = course.asked.as_mut().filter(|asked| !asked.locked) {
-                change(&mut asked.draft);
-            }
-        });
+        self.change_course(|course| course.edit_draft(change));
     }
 }

@@ -11,7 +11,7 @@ use lab_lessons::{
 };
 use wasm_bindgen_futures::spawn_local;
 
-use super::{ActiveQuestion, Lab, State, course::Course, opening};
+use super::{ActiveQuestion, Lab, course::Course};
 use crate::{
     backend::{Backend, Sim},
     library, luck,
@@ -62,7 +62,113 @@ pub enum Place {
 }
 
 impl Interview {
-    fn save(&self) {
+    /// Downloads the questions of the chosen modules and selects from them. Returns `None` if there are none.
+    pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
+        let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
+        library::fetch(wanted.map(|entry| entry.name)).await;
+        library::fetch_answers().await;
+        let wish = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
+        let rounds = interview::select(&lessons(), answers::all(), &wish);
+        let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * wish.minutes as f64));
+        if rounds.is_empty() {
+            return None;
+        }
+        let sitting = Sitting { rounds, level: wish.level, clock, ..Sitting::default() };
+        Some(Self { sitting, is_kept: true, ..Self::default() })
+    }
+
+    /// Loads the stored interview or its result, or else opens the setup form.
+    pub fn load() -> Self {
+        let Some(mut sitting) = Memory::load().sitting else { return Self::default() };
+        sitting.upgrade();
+        // A computed question cannot be answered twice.
+        if sitting.item().is_some() && sitting.outcome().is_some() {
+            sitting.advance(true);
+        }
+        Self { sitting, is_kept: true, ..Self::default() }
+    }
+
+    /// Creates an interview of only the question `LESSON/NAME` and its follow-up.
+    pub fn of_question(path: &str) -> Result<Self, String> {
+        let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
+        let lesson = lab_lessons::lesson(lesson)?;
+        let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
+        let template =
+            lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
+        let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
+        let sitting = Sitting { rounds, level: template.level.clone(), ..Sitting::default() };
+        Ok(Self { sitting, ..Self::default() })
+    }
+
+    /// Stores the learner's place. For a computed question, returns its cluster and the course that asks it.
+    pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
+        (self.sure, self.trouble) = (None, None);
+        self.save();
+        let item = self.sitting.item()?;
+        let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
+            let (session, progress) = interview::prepare(&lesson, item)?;
+            let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
+            let mut course = Course::asking(Rc::new(lesson), progress, &backend, &item.quiz);
+            course.play_premise(&mut backend)?;
+            Ok((backend, course))
+        });
+        opened.map_err(|why| self.trouble = Some(why)).ok()
+    }
+
+    /// Leaves the question on screen. An unanswered question scores nothing; an unanswered follow-up is not counted.
+    pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
+        if self.sitting.outcome().is_none() && !self.sitting.second {
+            let computed = || computed_outcome(&self.sitting, course?);
+            if let Some(outcome) = self.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
+                self.sitting.record(Outcome { is_skipped: true, ..outcome });
+            }
+        }
+        self.schedule_review();
+        self.sitting.advance(wants_follow_up);
+    }
+
+    /// Goes to the result page. The remaining questions are not counted.
+    pub fn end(&mut self) {
+        self.schedule_review();
+        (self.sitting.at, self.sitting.second) = (self.sitting.rounds.len(), false);
+    }
+
+    pub fn set_confidence(&mut self, sure: bool) {
+        if self.sitting.outcome().is_none() {
+            self.sure = Some(sure);
+        }
+    }
+
+    /// Submits the answer to an open question, which reveals the model answer.
+    pub fn reveal_model_answer(&mut self, given: String) {
+        if let Some(model) = self.model_answer() {
+            self.sitting.record(Outcome { given, ..open_outcome(model, self.sitting.second) });
+        }
+    }
+
+    pub fn toggle_key_point(&mut self, index: usize) {
+        let Some(mut outcome) = self.sitting.outcome().cloned() else { return };
+        if let Some((_, is_covered)) = outcome.points.get_mut(index) {
+            *is_covered = !*is_covered;
+        }
+        self.sitting.record(outcome);
+    }
+
+    pub fn toggle_clock(&mut self) {
+        self.sitting.clock = self.sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
+    }
+
+    /// Switches between the setup form and the previous result.
+    pub fn show_setup(&mut self, is_shown: bool) {
+        (self.is_choosing, self.trouble) = (is_shown, None);
+    }
+
+    pub fn report_no_questions(&mut self) {
+        let trouble = "No questions are available. Select more topics, or check your connection and try again.";
+        self.trouble = Some(trouble.into());
+    }
+
+    pub fn save(&self) {
         if self.is_kept {
             Memory::save_sitting(Some(self.sitting.clone()));
         }
@@ -178,48 +284,18 @@ impl Lab {
     pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {
-            let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
-            library::fetch(wanted.map(|entry| entry.name)).await;
-            library::fetch_answers().await;
-            let wish = InterviewOptions { seed: luck::seed(), due: Memory::load().due(js_sys::Date::now()), ..wish };
-            let rounds = interview::select(&lessons(), answers::all(), &wish);
-            let clock = has_clock.then(|| Clock::EndsAt(js_sys::Date::now() + 60_000.0 * wish.minutes as f64));
-            if rounds.is_empty() {
-                let trouble = "No questions are available. Select more topics, or check your connection and try again.";
-                return lab.edit_interview(|interview| interview.trouble = Some(trouble.into()));
+            match Interview::select(wish, has_clock).await {
+                Some(interview) => lab.start_interview(interview),
+                None => lab.edit_interview(Interview::report_no_questions),
             }
-            lab.start_sitting(Sitting { rounds, level: wish.level, clock, ..Sitting::default() }, true);
         });
     }
 
-    fn start_sitting(&self, sitting: Sitting, is_kept: bool) {
+    pub(super) fn start_interview(&self, interview: Interview) {
         self.change(|state| {
-            state.interview = Some(Interview { sitting, is_kept, ..Interview::default() });
-            open(state);
+            state.interview = Some(interview);
+            state.open_interview_turn();
         });
-    }
-
-    /// Opens the stored interview or its result, or else the setup form.
-    pub(super) fn resume_interview(&self) {
-        let Some(mut sitting) = Memory::load().sitting else { return self.start_sitting(Sitting::default(), false) };
-        sitting.upgrade();
-        // A computed question cannot be answered twice.
-        if sitting.item().is_some() && sitting.outcome().is_some() {
-            sitting.advance(true);
-        }
-        self.start_sitting(sitting, true);
-    }
-
-    /// Asks only the question `LESSON/NAME` and its follow-up.
-    pub(super) fn ask_only(&self, path: &str) -> Result<(), String> {
-        let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
-        let lesson = lab_lessons::lesson(lesson)?;
-        let names = || lesson.quizzes.iter().map(|template| template.name.as_str()).collect::<Vec<_>>().join(", ");
-        let template =
-            lesson.quiz(quiz).ok_or_else(|| format!("{} has no question {quiz:?}; it has {}", lesson.name, names()))?;
-        let rounds = vec![Turn::Computed(Box::new(interview::Round::of(&lesson, template, lesson.seed)))];
-        self.start_sitting(Sitting { rounds, level: template.level.clone(), ..Sitting::default() }, false);
-        Ok(())
     }
 
     /// Changes the interview and stores it.
@@ -233,90 +309,38 @@ impl Lab {
     }
 
     pub fn set_confidence(&self, sure: bool) {
-        self.edit_interview(|interview| {
-            if interview.sitting.outcome().is_none() {
-                interview.sure = Some(sure);
-            }
-        });
+        self.edit_interview(|interview| interview.set_confidence(sure));
     }
 
-    /// Submits the answer to an open question, which reveals the model answer.
     pub(crate) fn reveal_model_answer(&self, given: String) {
-        self.edit_interview(|interview| {
-            if let Some(model) = interview.model_answer() {
-                interview.sitting.record(Outcome { given, ..open_outcome(model, interview.sitting.second) });
-            }
-        });
+        self.edit_interview(|interview| interview.reveal_model_answer(given));
     }
 
     pub(crate) fn toggle_key_point(&self, index: usize) {
-        self.edit_interview(|interview| {
-            let Some(mut outcome) = interview.sitting.outcome().cloned() else { return };
-            if let Some((_, is_covered)) = outcome.points.get_mut(index) {
-                *is_covered = !*is_covered;
-            }
-            interview.sitting.record(outcome);
-        });
+        self.edit_interview(|interview| interview.toggle_key_point(index));
     }
 
     pub(crate) fn toggle_interview_clock(&self) {
-        self.edit_interview(|Interview { sitting, .. }| {
-            sitting.clock = sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
-        });
+        self.edit_interview(Interview::toggle_clock);
     }
 
-    /// Leaves the question on screen. An unanswered question scores nothing; an unanswered follow-up is not counted.
+    pub(crate) fn show_interview_setup(&self, is_shown: bool) {
+        self.edit_interview(|interview| interview.show_setup(is_shown));
+    }
+
     pub(crate) fn next_question(&self, wants_follow_up: bool) {
         self.change(|state| {
             let Some(interview) = &mut state.interview else { return };
-            if interview.sitting.outcome().is_none() && !interview.sitting.second {
-                let computed = || computed_outcome(&interview.sitting, state.course.as_ref()?);
-                if let Some(outcome) = interview.model_answer().map(|it| open_outcome(it, false)).or_else(computed) {
-                    interview.sitting.record(Outcome { is_skipped: true, ..outcome });
-                }
-            }
-            interview.schedule_review();
-            interview.sitting.advance(wants_follow_up);
-            open(state);
+            interview.advance(state.course.as_ref(), wants_follow_up);
+            state.open_interview_turn();
         });
     }
 
-    /// Goes to the result page. The remaining questions are not counted.
     pub(crate) fn end_interview(&self) {
         self.change(|state| {
             let Some(interview) = &mut state.interview else { return };
-            interview.schedule_review();
-            (interview.sitting.at, interview.sitting.second) = (interview.sitting.rounds.len(), false);
-            open(state);
+            interview.end();
+            state.open_interview_turn();
         });
-    }
-
-    /// Switches between the setup form and the previous result.
-    pub(crate) fn show_interview_setup(&self, is_shown: bool) {
-        self.edit_interview(|interview| (interview.is_choosing, interview.trouble) = (is_shown, None));
-    }
-}
-
-/// Stores the learner's place and, for a computed question, opens its cluster and asks it.
-fn open(state: &mut State) {
-    let Some(interview) = &mut state.interview else { return };
-    (interview.sure, interview.trouble, state.course, state.playing) = (None, None, None, false);
-    interview.save();
-    let Some(item) = interview.sitting.item().cloned() else { return };
-    let opened = lab_lessons::lesson(&item.lesson).and_then(|lesson| {
-        let (session, progress) = interview::prepare(&lesson, &item)?;
-        let mut backend = Backend::Sim(Box::new(Sim::session(&session)?));
-        let mut course = Course::asking(Rc::new(lesson), progress, &backend, &item.quiz);
-        course.play_premise(&mut backend)?;
-        Ok((backend, course))
-    });
-    match opened {
-        Ok((backend, course)) => {
-            state.from = opening(&backend);
-            (state.backend, state.course) = (backend, Some(course));
-            state.jumps += 1;
-            state.story.clear();
-        }
-        Err(why) => interview.trouble = Some(why),
     }
 }

@@ -1,22 +1,27 @@
 //! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
+//!
+//! Each job, such as playback or an interview, is a struct in its own module. [`State`] composes them, and [`Lab`] routes
+//! commands to them.
 
+mod autosave;
 mod baseline;
 mod course;
 mod draft;
 mod interview;
+mod listeners;
 mod mystery;
 mod open;
 mod question;
 mod replay;
+mod requests;
 mod run_until;
 mod sandbox;
 mod steps;
 mod time;
+mod timeline;
+mod what_if;
 
-use std::{
-    cell::{Cell, RefCell},
-    rc::Rc,
-};
+use std::{cell::RefCell, rc::Rc};
 
 use bytes::Bytes;
 use lab_core::{
@@ -25,27 +30,33 @@ use lab_core::{
     trace::Event,
     view::{Action, ClusterView, TerminalCommand},
 };
-use lab_lessons::{Lesson, Progress};
 use yew::Callback;
 
-pub use baseline::Baseline;
-use course::Course;
-pub use course::CourseView;
-use interview::Interview;
-pub use interview::{InterviewView, Place};
-pub use mystery::{Fault, Mystery};
-pub use question::{ActiveQuestion, Offered, QuestionDelay};
-use run_until::RunTarget;
-pub use run_until::is_wait;
-
-pub use self::replay::replay;
-use self::steps::Parked;
 pub(crate) use self::steps::StepPhase;
+use self::{
+    autosave::Autosave,
+    baseline::BaselineCache,
+    course::{Course, PendingLesson},
+    interview::Interview,
+    listeners::Listeners,
+    requests::Requests,
+    time::Playback,
+    timeline::Timeline,
+    what_if::WhatIf,
+};
+pub use self::{
+    baseline::Baseline,
+    course::CourseView,
+    interview::{InterviewView, Place},
+    mystery::{Fault, Mystery},
+    question::{ActiveQuestion, Offered, QuestionDelay},
+    replay::replay,
+    run_until::is_wait,
+};
 use crate::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
-    memory::{Memory, run},
-    model, pace,
-    scene::Subject,
+    memory::Memory,
+    model,
     story::EventHistory,
 };
 
@@ -97,49 +108,100 @@ pub struct Snapshot {
     pub mystery: Option<Mystery>,
 }
 
+/// The cluster and the jobs around it. Its methods are the sequences that involve several jobs.
 struct State {
     backend: Backend,
-    playing: bool,
-    speed: f64,
-    background: bool,
-    attention_until: Time,
-    /// The time of the last visible event or press of Play, and the time at which playback paused itself as idle.
-    busy_at: Time,
-    idle_at: Option<Time>,
-    from: Time,
-    story: EventHistory,
-    ghost: Option<Rc<Baseline>>,
-    jumps: u64,
-    /// Whether the user has produced a record.
-    produced: bool,
-    /// The latest requests that need time to take effect, and when they were made.
-    wishes: (Time, Vec<String>),
-    /// Whether playback is running only until a tool that was started while paused has finished.
-    for_tool: bool,
-    /// The condition or time that the simulation is fast-forwarding to.
-    awaited: Option<RunTarget>,
-    typed: Option<Rc<TerminalCommand>>,
+    playback: Playback,
+    timeline: Timeline,
+    requests: Requests,
+    baseline: BaselineCache,
     course: Option<Course>,
+    pending_lesson: PendingLesson,
+    what_if: Option<WhatIf>,
     /// The current interview. Its questions are asked through `course`.
     interview: Option<Interview>,
-    /// A lesson that is waiting for its live cluster to become ready.
-    to_come: Option<Lesson>,
     mystery: Option<Mystery>,
-    /// The storage address of a Sandbox run, and the session last stored there.
-    kept: Option<(String, String)>,
-    kept_at: Time,
-    /// Whether the halt of the simulation has been reported.
-    was_halted: bool,
-    /// The scene on screen, which sets the pace.
-    scene: Option<Subject>,
-    parked: Option<Parked>,
+    autosave: Option<Autosave>,
 }
 
 impl State {
+    fn new(backend: Backend) -> Self {
+        Self {
+            timeline: Timeline::new(&backend),
+            backend,
+            playback: Playback::new(),
+            requests: Requests::default(),
+            baseline: BaselineCache::default(),
+            course: None,
+            pending_lesson: PendingLesson::default(),
+            what_if: None,
+            interview: None,
+            mystery: None,
+            autosave: None,
+        }
+    }
+
+    /// Brings every job up to date with the backend. Returns the cluster as the user may see it.
+    fn update(&mut self) -> ClusterView {
+        self.playback.stop_if_halted(&self.backend);
+        self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
+        let mut view = self.backend.view();
+        if let Some(mystery) = &self.mystery {
+            mystery.mask(&mut view);
+        }
+        self.follow_lesson(&view);
+        if let Some(autosave) = &mut self.autosave {
+            let is_sandbox = self.course.is_none() && self.interview.is_none() && self.mystery.is_none();
+            autosave.save(&self.backend, &self.playback, is_sandbox);
+        }
+        view
+    }
+
+    fn snapshot(&mut self) -> Snapshot {
+        let view = Rc::new(self.update());
+        let (now, playing) = (self.backend.now(), self.playback.is_playing());
+        let typed = self.requests.command(&self.backend);
+        let interview = self.interview.as_ref().map(|interview| Rc::new(interview.view(self.course.as_ref())));
+        let course =
+            self.course.as_ref().filter(|_| interview.is_none()).map(|course| Rc::new(course.view(&self.backend)));
+        let incident = self.course.as_ref().map(Course::lesson).filter(|lesson| lesson.boss);
+        let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
+        let branches = self.branches(&view);
+        let history = self.timeline.history();
+        Snapshot {
+            view,
+            now,
+            head: self.backend.head().max(now),
+            from: self.timeline.start(),
+            acts_from,
+            playing,
+            speed: self.playback.speed(),
+            waiting_speed: self.playback.waiting_speed(&self.backend, self.step_speed()),
+            watching: self.what_if.as_ref().map(WhatIf::run),
+            background: self.timeline.shows_background(),
+            story: history.version,
+            position: (history.until(now).len(), history.all().len()),
+            branches: Rc::new(branches),
+            ghost: self.baseline.get(&mut self.backend, self.playback.is_fast_forwarding()),
+            seed: self.backend.seed(),
+            live: self.backend.live(),
+            no_rewind: self.backend.unavailable_reason(Ability::Rewind),
+            no_faults: self.backend.unavailable_reason(Ability::Faults),
+            jumps: self.timeline.jumps(),
+            waits: if playing { Vec::new() } else { self.requests.pending(now) },
+            typed,
+            idle: self.playback.is_idle(now),
+            produced: self.requests.has_produced(),
+            course,
+            interview,
+            mystery: self.mystery.clone(),
+        }
+    }
+
     /// Returns all branches, with client ids in their names replaced by client names.
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let mut branches = self.backend.branches();
-        let is_secret = self.mystery.as_ref().is_some_and(|mystery| mystery.named.is_none());
+        let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
         for branch in branches.iter_mut().filter(|branch| branch.parent.is_some()) {
             branch.name = model::with_names(view, &branch.name);
             // The action in the name would reveal the hidden fault.
@@ -150,91 +212,79 @@ impl State {
         branches
     }
 
-    /// Whether a link that was too long to open immediately is still being played to its cursor.
-    fn is_replaying(&self) -> bool {
-        let Backend::Sim(sim) = &self.backend else { return false };
-        self.awaited.is_some() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
-    }
-
-    fn stop_if_halted(&mut self) {
-        if self.backend.halted().is_some() {
-            (self.playing, self.for_tool, self.awaited) = (false, false, None);
-        }
-    }
-
-    /// Saves a Sandbox run to session storage. Lessons, interviews and hidden faults are not saved here.
-    fn save_run(&mut self) {
-        let now = self.backend.now();
-        // During playback, saving once per simulated second is enough.
-        if self.playing && now.ms_since(self.kept_at) <= 1000 {
-            return;
-        }
-        // A session that is still being replayed would be stored with an earlier cursor.
-        if self.is_replaying() {
-            return;
-        }
-        self.kept_at = now;
-        let Some((address, kept)) = &mut self.kept else { return };
-        let is_free = self.course.is_none() && self.interview.is_none() && self.mystery.is_none();
-        let Some(session) = self.backend.session().filter(|_| is_free) else { return };
-        if *kept != session {
-            run::save(address, &session, self.backend.head());
-            *kept = session;
-        }
-    }
-
     fn act(&mut self, action: &Action) -> Result<(), String> {
         let in_the_past = self.backend.now() < self.backend.head();
         self.backend.act(action)?;
         if in_the_past {
-            self.story.clear();
+            self.timeline.invalidate();
         }
-        self.attention_until = self.backend.now().plus_ms(pace::ATTENTION_MS);
-        self.jumps += 1;
-        self.produced |= matches!(action, Action::Produce { .. });
-        self.note_pending_request(action);
+        self.playback.draw_attention(self.backend.now());
+        self.timeline.note_jump();
+        self.requests.note(&self.backend, action);
         self.course.iter_mut().for_each(Course::note_action);
+        Ok(())
+    }
+
+    /// Plays one animation frame, after the lesson's actions that are due.
+    fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
+        let (before, was_at) = (self.backend.event_count(), self.backend.now());
+        let result = self.run_due_actions();
+        let step_speed = self.step_speed();
+        self.playback.advance(&mut self.backend, elapsed_ms, step_speed, self.timeline.shows_background());
+        if self.what_if.as_ref().is_some_and(|what_if| what_if.ends_between(was_at, self.backend.now())) {
+            self.playback.pause();
+        }
+        self.playback.observe(&self.backend, &self.backend.events_since(before));
+        result
+    }
+
+    /// The speed multiplier of the lesson's current step.
+    fn step_speed(&self) -> f64 {
+        let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
+        f64::from(step.map_or(1, |step| step.speed))
+    }
+
+    /// Performs the current step's actions that are due.
+    fn run_due_actions(&mut self) -> Result<(), String> {
+        let now = self.backend.now();
+        while let Some(action) =
+            self.course.as_mut().filter(|_| self.what_if.is_none()).and_then(|course| course.next_action(now))
+        {
+            self.act(&action?)?;
+        }
         Ok(())
     }
 
     /// Feeds new events to the lesson, and pauses at the end of a step.
     fn follow_lesson(&mut self, view: &ClusterView) {
-        let is_flying = self.scene_flight().is_some();
-        let Some(course) = self.course.as_mut().filter(|_| self.parked.is_none()) else { return };
-        course.observe(&self.backend, view, self.playing);
-        let has_ended = course.complete_step(view.at, self.playing, is_flying);
-        self.playing &= self.awaited.is_some() || !has_ended;
-        if !self.playing {
+        let is_flying = self.playback.scene_flight(&mut self.backend).is_some();
+        let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
+        course.observe(&self.backend, view, self.playback.is_playing());
+        if course.complete_step(view.at, self.playback.is_playing(), is_flying) && !self.playback.is_fast_forwarding() {
+            self.playback.pause();
+        }
+        if !self.playback.is_playing() {
             course.save_position(&self.backend);
         }
     }
 
-    /// Records an action that needs simulated time to take effect. Does nothing on a live cluster.
-    fn note_pending_request(&mut self, action: &Action) {
-        if self.backend.seed().is_none() {
-            return;
+    /// Starts the pending lesson if its live cluster is ready.
+    fn begin_live_lesson(&mut self) -> Result<(), String> {
+        if let Some(course) = self.pending_lesson.try_begin(&self.backend)? {
+            self.course = Some(course);
         }
-        let now = self.backend.now();
-        if self.wishes.0 != now {
-            self.wishes = (now, Vec::new());
-        }
-        self.wishes.1.extend(model::needs_time(action));
+        Ok(())
     }
 
-    /// Starts the pending lesson once the live cluster has the topics and clients that it needs.
-    fn begin_live_lesson(&mut self) -> Result<(), String> {
-        let Backend::Live(live) = &self.backend else { return Ok(()) };
-        let Some(begun) = self.to_come.as_ref().and(live.lesson_setup_result()) else { return Ok(()) };
-        let Some(lesson) = self.to_come.take() else { return Ok(()) };
-        begun?;
-        let view = self.backend.view();
-        if view.headline().is_empty() && !lesson.facts.is_empty() || !Progress::begin(&lesson, &view).knows(&lesson) {
-            // The cluster is not ready yet.
-            self.to_come = Some(lesson);
-            return Ok(());
+    /// Shows the interview's current question, with its cluster if it has one.
+    fn open_interview_turn(&mut self) {
+        let Some(interview) = &mut self.interview else { return };
+        self.course = None;
+        self.playback.pause();
+        if let Some((backend, course)) = interview.open_turn() {
+            self.timeline.note_other_cluster(&backend);
+            (self.backend, self.course) = (backend, Some(course));
         }
-        self.course = Some(Course::new(lesson, &self.backend));
-        Ok(())
     }
 }
 
@@ -250,11 +300,7 @@ pub struct Notification {
 
 struct Inner {
     state: RefCell<State>,
-    publish: RefCell<Callback<Rc<Snapshot>>>,
-    say: RefCell<Callback<Notification>>,
-    /// Set while a live message is handled, to publish once.
-    pending: Cell<bool>,
-    is_heard: Cell<bool>,
+    listeners: Listeners,
     workspace: RefCell<sandbox::Workspace>,
 }
 
@@ -267,154 +313,54 @@ impl PartialEq for Lab {
     }
 }
 
-/// The timeline starts this long before the opening time, so that an immediate action can be rewound.
-const BEFORE_US: u64 = 1_000_000;
-
 impl Lab {
     fn new(backend: Backend) -> Self {
-        let state = State {
-            from: opening(&backend),
-            backend,
-            playing: false,
-            speed: 1.0,
-            background: false,
-            attention_until: Time::ZERO,
-            busy_at: Time::ZERO,
-            idle_at: None,
-            produced: false,
-            story: EventHistory::default(),
-            ghost: None,
-            jumps: 0,
-            wishes: (Time::ZERO, Vec::new()),
-            for_tool: false,
-            awaited: None,
-            typed: None,
-            course: None,
-            interview: None,
-            to_come: None,
-            mystery: None,
-            kept: None,
-            kept_at: Time::ZERO,
-            was_halted: false,
-            scene: None,
-            parked: None,
-        };
-        Self(Rc::new(Inner {
-            state: RefCell::new(state),
-            publish: RefCell::default(),
-            say: RefCell::default(),
-            pending: Cell::new(false),
-            is_heard: Cell::new(false),
-            workspace: RefCell::default(),
-        }))
+        let state = RefCell::new(State::new(backend));
+        Self(Rc::new(Inner { state, listeners: Listeners::default(), workspace: RefCell::default() }))
     }
 
-    pub fn listen(&self, publish: Callback<Rc<Snapshot>>, say: Callback<Notification>) {
-        *self.0.publish.borrow_mut() = publish;
-        *self.0.say.borrow_mut() = say;
-        self.0.is_heard.set(true);
+    pub fn listen(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
+        self.0.listeners.connect(publish, notify);
         self.report_problems();
     }
 
     /// Shows an error notification.
     pub fn notify_error(&self, text: impl Into<String>) {
-        self.emit(Notification { text: text.into(), is_trouble: true, link: None });
+        self.0.listeners.notify(Notification { text: text.into(), is_trouble: true, link: None });
     }
 
     /// Shows an informational notification.
     pub fn notify(&self, text: impl Into<String>) {
-        self.emit(Notification { text: text.into(), is_trouble: false, link: None });
+        self.0.listeners.notify(Notification { text: text.into(), is_trouble: false, link: None });
     }
 
     pub fn show_link(&self, link: String) {
-        self.emit(Notification { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
+        self.0.listeners.notify(Notification { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
     }
 
     /// Reports a simulation that has just halted, and progress that the browser does not store.
     fn report_problems(&self) {
-        let (halt, has_course) = {
-            let state = &mut *self.0.state.borrow_mut();
-            let halt = state.backend.halted();
-            let is_new = std::mem::replace(&mut state.was_halted, halt.is_some()) != halt.is_some();
-            (halt.filter(|_| is_new), state.course.is_some())
-        };
+        let (halt, has_course) = self.read(|state| (state.backend.halted(), state.course.is_some()));
+        let halt = self.0.listeners.new_halt(halt);
         if let Some(message) = halt.or_else(|| has_course.then(Memory::warn_if_unsaved).flatten()) {
             self.notify_error(message);
         }
     }
 
-    fn emit(&self, said: Notification) {
-        let say = self.0.say.borrow().clone();
-        say.emit(said);
-    }
-
     pub fn snapshot(&self) -> Rc<Snapshot> {
-        let state = &mut *self.0.state.borrow_mut();
-        state.stop_if_halted();
-        let count = state.backend.event_count();
-        let taken = state.story.taken();
-        if count > taken {
-            let mut new = state.backend.events_since(taken);
-            new.retain(|event| !state.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
-            state.story.extend(new, count, state.background);
-        }
-        let now = state.backend.now();
-        state.from = state.from.min(now);
-        let mut view = state.backend.view();
-        if let Some(mystery) = &state.mystery {
-            mystery.mask(&mut view);
-        }
-        let view = Rc::new(view);
-        state.follow_lesson(&view);
-        state.save_run();
-        let typed = state.backend.typed();
-        if state.typed.as_deref() != typed.as_ref() {
-            state.typed = typed.map(Rc::new);
-        }
-        let interview = state.interview.as_ref().map(|interview| Rc::new(interview.view(state.course.as_ref())));
-        let course =
-            state.course.as_ref().filter(|_| interview.is_none()).map(|course| Rc::new(course.view(&state.backend)));
-        let incident = state.course.as_ref().map(|course| &course.lesson).filter(|lesson| lesson.boss);
-        let acts_from = incident.map_or(Time::ZERO, |lesson| lesson.begins_at);
-        let branches = state.branches(&view);
-        Rc::new(Snapshot {
-            view,
-            now,
-            head: state.backend.head().max(now),
-            from: state.from,
-            acts_from,
-            playing: state.playing,
-            speed: state.speed,
-            waiting_speed: state.waiting_speed(),
-            watching: state.parked.as_ref().map(|parked| parked.run),
-            background: state.background,
-            story: state.story.version,
-            position: (state.story.until(now).len(), state.story.all().len()),
-            branches: Rc::new(branches),
-            ghost: state.baseline(),
-            seed: state.backend.seed(),
-            live: state.backend.live(),
-            no_rewind: state.backend.unavailable_reason(Ability::Rewind),
-            no_faults: state.backend.unavailable_reason(Ability::Faults),
-            jumps: state.jumps,
-            waits: if state.playing || state.wishes.0 != now { Vec::new() } else { state.wishes.1.clone() },
-            typed: state.typed.clone(),
-            idle: !state.playing && state.idle_at == Some(now),
-            produced: state.produced,
-            course,
-            interview,
-            mystery: state.mystery.clone(),
-        })
+        Rc::new(self.0.state.borrow_mut().snapshot())
     }
 
     fn publish(&self) {
-        let snapshot = self.snapshot();
-        let publish = self.0.publish.borrow().clone();
-        publish.emit(snapshot);
+        self.0.listeners.publish(self.snapshot());
         // A notification would be lost if the page were not listening yet.
-        if self.0.is_heard.get() {
+        if self.0.listeners.is_connected() {
             self.report_problems();
         }
+    }
+
+    fn read<T>(&self, read: impl FnOnce(&State) -> T) -> T {
+        read(&self.0.state.borrow())
     }
 
     /// Applies `change` to the state, then publishes a new snapshot.
@@ -422,6 +368,11 @@ impl Lab {
         let result = change(&mut self.0.state.borrow_mut());
         self.publish();
         result
+    }
+
+    /// Like [`Self::change`], but shows an error as a notification.
+    fn try_change(&self, change: impl FnOnce(&mut State) -> Result<(), String>) {
+        self.change(change).unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Publishes a new snapshot, for a live cluster whose clock has advanced.
@@ -432,7 +383,7 @@ impl Lab {
     // Queries.
 
     pub fn story<T>(&self, read: impl FnOnce(&EventHistory) -> T) -> T {
-        read(&self.0.state.borrow().story)
+        read(self.0.state.borrow().timeline.history())
     }
 
     pub fn event(&self, id: EventId) -> Option<Event> {
@@ -501,9 +452,4 @@ impl Lab {
     pub fn no_rewind(&self) -> Option<String> {
         self.0.state.borrow().backend.unavailable_reason(Ability::Rewind)
     }
-}
-
-/// Returns the start time of the timeline.
-fn opening(backend: &Backend) -> Time {
-    Time(backend.opens_at().0.saturating_sub(BEFORE_US)).min(backend.now())
 }

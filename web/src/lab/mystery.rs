@@ -7,8 +7,8 @@ use lab_core::{
     view::{Action, ClusterView, ProcessState},
 };
 
-use super::{Lab, State};
-use crate::luck::random_index;
+use super::Lab;
+use crate::{backend::Backend, luck::random_index};
 
 /// The latency that a slow network adds in each direction.
 const SLOW_MS: u64 = 700;
@@ -62,6 +62,43 @@ pub struct Mystery {
 }
 
 impl Mystery {
+    /// Injects a random fault into a running broker.
+    pub(super) fn inject(backend: &mut Backend) -> Result<Self, String> {
+        let view = backend.view();
+        let running = view.nodes.iter().filter(|node| node.kind != NodeKind::Controller);
+        let running: Vec<_> = running.filter(|node| node.process == ProcessState::Alive).map(|node| node.id).collect();
+        let Some(broker) = running.get(random_index(running.len())).copied() else {
+            return Err("No broker is running. Start one before injecting a fault.".into());
+        };
+        let (fault, at) = (Fault::ALL[random_index(Fault::ALL.len())], backend.now());
+        for action in fault.actions(broker, &view) {
+            backend.act(&action).map_err(|_| "This cluster does not allow fault injection from the page.")?;
+        }
+        Ok(Self { broker, fault, at, named: None, missed: None })
+    }
+
+    /// Removes the fault from the cluster.
+    pub(super) fn remove(self, backend: &mut Backend) {
+        // Errors are ignored because the user may already have removed the fault.
+        let _ = backend.act(&Action::Resume { node: self.broker });
+        let _ = backend.act(&Action::Heal);
+    }
+
+    /// Records a guess. Returns whether it reveals the fault, as a correct guess or a second one does.
+    pub(super) fn guess(&mut self, broker: NodeId, fault: Fault) -> bool {
+        let named = (broker, fault);
+        if self.missed.is_none() && named != (self.broker, self.fault) {
+            self.missed = Some(named);
+            return false;
+        }
+        self.named = Some(named);
+        true
+    }
+
+    pub(super) fn is_secret(&self) -> bool {
+        self.named.is_none()
+    }
+
     pub fn is_right(&self) -> bool {
         self.named == Some((self.broker, self.fault))
     }
@@ -84,61 +121,29 @@ impl Mystery {
     }
 }
 
-impl State {
-    fn clear_hidden_fault(&mut self) {
-        if let Some(mystery) = self.mystery.take() {
-            // Errors are ignored because the user may already have removed the fault.
-            let _ = self.backend.act(&Action::Resume { node: mystery.broker });
-            let _ = self.backend.act(&Action::Heal);
-            self.story.clear();
-        }
-    }
-}
-
 impl Lab {
-    /// Injects a random fault into a running broker and resumes playback.
+    /// Replaces the hidden fault with a new one and resumes playback.
     pub fn break_something(&self) {
-        let trouble = self.change(|state| {
-            state.clear_hidden_fault();
-            let view = state.backend.view();
-            let running = view.nodes.iter().filter(|node| node.kind != NodeKind::Controller);
-            let running: Vec<_> =
-                running.filter(|node| node.process == ProcessState::Alive).map(|node| node.id).collect();
-            let Some(broker) = running.get(random_index(running.len())).copied() else {
-                return Some("No broker is running. Start one before injecting a fault.");
-            };
-            let fault = Fault::ALL[random_index(Fault::ALL.len())];
-            state.mystery = Some(Mystery { broker, fault, at: state.backend.now(), named: None, missed: None });
-            for action in fault.actions(broker, &view) {
-                if state.backend.act(&action).is_err() {
-                    state.mystery = None;
-                    return Some("This cluster does not allow fault injection from the page.");
-                }
+        self.try_change(|state| {
+            if let Some(mystery) = state.mystery.take() {
+                mystery.remove(&mut state.backend);
+                state.timeline.invalidate();
             }
-            state.story.clear();
-            state.jumps += 1;
-            state.playing = true;
-            state.busy_at = state.backend.now();
-            None
+            state.mystery = Some(Mystery::inject(&mut state.backend)?);
+            state.timeline.note_other_run();
+            state.playback.set_playing(true);
+            state.playback.note_activity(state.backend.now());
+            Ok(())
         });
-        if let Some(why) = trouble {
-            self.notify_error(why);
-        }
     }
 
-    /// Submits the user's guess. A correct guess or a second one reveals the fault.
+    /// Submits the user's guess, and pauses if it reveals the fault.
     pub fn name_fault(&self, broker: NodeId, fault: Fault) {
         self.change(|state| {
-            if let Some(mystery) = &mut state.mystery {
-                let named = (broker, fault);
-                if mystery.missed.is_none() && named != (mystery.broker, mystery.fault) {
-                    mystery.missed = Some(named);
-                    return;
-                }
-                mystery.named = Some(named);
+            if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {
+                state.timeline.invalidate();
+                state.playback.pause();
             }
-            state.story.clear();
-            state.playing = false;
         });
     }
 }

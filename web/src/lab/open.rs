@@ -4,7 +4,11 @@ use std::{cell::RefCell, rc::Rc};
 
 use lab_lessons::Lesson;
 
-use super::{Lab, course::Course};
+use super::{
+    Lab, State,
+    course::{Course, PendingLesson},
+    interview::Interview,
+};
 use crate::{
     backend::{Backend, Live, Sim},
     home,
@@ -53,7 +57,7 @@ impl Lab {
             Some(("question", path)) => return Self::question(sandbox(), path),
             None if fragment == "interview" => {
                 let lab = Self::new(sandbox());
-                lab.resume_interview();
+                lab.start_interview(Interview::load());
                 return (lab, None);
             }
             _ => {
@@ -73,7 +77,7 @@ impl Lab {
     fn home() -> Self {
         let sim = Sim::scenario(home::SCENARIO, home::SEED).expect("the home page's scenario is valid");
         let lab = Self::new(Backend::Sim(Box::new(sim)));
-        lab.0.state.borrow_mut().playing = true;
+        lab.0.state.borrow_mut().playback.set_playing(true);
         lab
     }
 
@@ -91,7 +95,7 @@ impl Lab {
     /// Opens one question of a lesson, as in an interview.
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
-        let trouble = lab.ask_only(path).err();
+        let trouble = Interview::of_question(path).map(|interview| lab.start_interview(interview)).err();
         let says = |why| format!("This question cannot be opened: {why}. Opened the sandbox instead.");
         (lab, trouble.map(says))
     }
@@ -155,7 +159,7 @@ impl Lab {
         };
         let name = lesson.as_ref().map(|lesson| lesson.name.clone());
         let lab = Self::new(Backend::Live(Live::connect(name, changed)));
-        lab.0.state.borrow_mut().to_come = lesson;
+        lab.0.state.borrow_mut().pending_lesson = PendingLesson::new(lesson);
         *slot.borrow_mut() = Some(lab.clone());
         lab
     }
@@ -171,14 +175,7 @@ impl Lab {
         if let Err(why) = self.0.state.borrow_mut().begin_live_lesson() {
             self.notify_error(format!("The lesson cannot run on this cluster: {why}"));
         }
-        // Coalesce a burst of messages into one render.
-        if !self.0.pending.replace(true) {
-            let lab = self.clone();
-            gloo::timers::callback::Timeout::new(50, move || {
-                lab.0.pending.set(false);
-                lab.change(super::State::run_due_actions).unwrap_or_else(|why| lab.notify_error(why));
-            })
-            .forget();
-        }
+        let lab = self.clone();
+        self.0.listeners.schedule_render(move || lab.try_change(State::run_due_actions));
     }
 }

@@ -10,14 +10,11 @@ use lab_lessons::{
 };
 
 use super::{
-    Lab, State,
+    Lab,
     course::{Course, current},
     draft::Draft,
 };
-use crate::{
-    backend::{Backend, StandInNote},
-    pace,
-};
+use crate::backend::{Backend, StandInNote};
 
 /// The question on screen and the learner's answer so far.
 #[derive(Clone, PartialEq)]
@@ -194,6 +191,66 @@ impl Course {
         };
         self.lesson.quizzes.iter().map(offered).collect()
     }
+
+    /// Asks the lesson's question named `quiz`. Returns whether it exists.
+    pub(super) fn ask_by_name(&mut self, backend: &Backend, quiz: &str) -> bool {
+        let lesson = self.lesson.clone();
+        let Some(template) = lesson.quiz(quiz) else { return false };
+        self.ask(backend, template);
+        true
+    }
+
+    /// Edits the answer to the question on screen, unless it is locked in.
+    pub(super) fn edit_draft(&mut self, edit: impl FnOnce(&mut Draft)) {
+        if let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked) {
+            edit(&mut asked.draft);
+        }
+    }
+
+    /// Locks in the draft if it is complete. Returns the answer's text and whether it is correct.
+    pub(super) fn lock_in(&mut self) -> Option<(String, bool)> {
+        let asked = self.asked.as_mut().filter(|asked| !asked.locked)?;
+        let question = asked.question.as_ref().ok()?;
+        let text = match asked.draft.reply(question.kind)? {
+            Reply::Number(typed) => typed.to_string(),
+            Reply::Options(chosen) => {
+                chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
+            }
+        };
+        let right = asked.is_right();
+        asked.locked = true;
+        self.progress.answered(&asked.name, &text, right);
+        Some((text, right))
+    }
+
+    /// Computes the follow-up to a correct answer, which asks for the deciding event.
+    pub(super) fn find_cause(&mut self, backend: &Backend) {
+        let seed = self.seed(backend);
+        let facts = self.progress.variables(&self.lesson);
+        let Some(asked) = self.asked.as_mut().filter(|asked| asked.locked && asked.cause.is_none()) else { return };
+        let Some(template) = self.lesson.quiz(&asked.name).filter(|_| asked.is_right()) else { return };
+        // The search replays the question's lines, so it needs the cluster that they started from.
+        if asked.of == HistoryPoint::of(backend) && !asked.has_premise {
+            let evidence = &self.progress.evidence;
+            let find = |world| cause(&self.lesson, template, &facts, evidence, world, seed);
+            asked.cause = backend.world().and_then(find);
+        }
+    }
+
+    /// Forks at the point where the question was asked and performs its actions on the new branch. Returns whether there
+    /// was a question to demonstrate.
+    pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
+        let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
+        let here = (current(backend), backend.now());
+        if here.0 != of.branch {
+            backend.switch(of.branch)?;
+        }
+        backend.seek(of.at);
+        backend.fork()?;
+        self.back_to.get_or_insert(here);
+        perform(backend, &question.reveal)?;
+        Ok(true)
+    }
 }
 
 /// Returns the partition that a question names, so that the stage can enlarge it.
@@ -202,105 +259,6 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     names.into_iter().find(|name| {
         stem.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c)).any(|word| word == name.to_string())
     })
-}
-
-impl Lab {
-    /// Pauses the simulation and asks a question about the cluster's current state.
-    pub fn ask(&self, quiz: &str) {
-        // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
-        self.back_to_my_run();
-        self.change(|state| {
-            let State { course: Some(course), backend, playing, .. } = state else { return };
-            let lesson = course.lesson.clone();
-            if let Some(template) = lesson.quiz(quiz) {
-                *playing = false;
-                course.ask(backend, template);
-            }
-        });
-    }
-
-    pub fn lock_in(&self) {
-        self.change(|state| {
-            let State { course: Some(course), interview, .. } = state else { return };
-            let Some(asked) = course.asked.as_mut().filter(|asked| !asked.locked) else { return };
-            let Ok(question) = &asked.question else { return };
-            let Some(reply) = asked.draft.reply(question.kind) else { return };
-            if interview.as_ref().is_some_and(|interview| !interview.may_lock()) {
-                return;
-            }
-            let text = match reply {
-                Reply::Number(typed) => typed.to_string(),
-                Reply::Options(chosen) => {
-                    chosen.iter().map(|i| question.options[*i].text.as_str()).collect::<Vec<_>>().join("; ")
-                }
-            };
-            let right = asked.is_right();
-            asked.locked = true;
-            course.progress.answered(&asked.name, &text, right);
-            if let Some(interview) = interview {
-                interview.answered(course, text, right);
-            }
-        });
-        // The search takes a moment, so render the verdict first.
-        let lab = self.clone();
-        Timeout::new(100, move || lab.find_cause()).forget();
-    }
-
-    /// Computes the follow-up to a correct answer, which asks for the deciding event.
-    fn find_cause(&self) {
-        self.change(|state| {
-            let State { course: Some(course), backend, .. } = state else { return };
-            let seed = course.seed(backend);
-            let facts = course.progress.variables(&course.lesson);
-            let Some(asked) = course.asked.as_mut().filter(|asked| asked.locked && asked.cause.is_none()) else {
-                return;
-            };
-            let Some(template) = course.lesson.quiz(&asked.name).filter(|_| asked.is_right()) else { return };
-            // The search replays the question's lines, so it needs the cluster that they started from.
-            if asked.of == HistoryPoint::of(backend) && !asked.has_premise {
-                let evidence = &course.progress.evidence;
-                let find = |world| cause(&course.lesson, template, &facts, evidence, world, seed);
-                asked.cause = backend.world().and_then(find);
-            }
-        });
-    }
-
-    /// Demonstrates the answer: forks at the point where the question was asked and plays the question's actions on the
-    /// new branch.
-    pub fn show_me(&self) {
-        let result = self.change(|state| {
-            let State { course: Some(course), backend, playing, attention_until, story, jumps, .. } = state else {
-                return Ok(());
-            };
-            let Some(ActiveQuestion { question: Ok(question), of, .. }) = &course.asked else { return Ok(()) };
-            let here = (current(backend), backend.now());
-            if here.0 != of.branch {
-                backend.switch(of.branch)?;
-            }
-            backend.seek(of.at);
-            backend.fork()?;
-            course.back_to.get_or_insert(here);
-            perform(backend, &question.reveal)?;
-            story.clear();
-            *jumps += 1;
-            *playing = true;
-            *attention_until = backend.now().plus_ms(pace::ATTENTION_MS);
-            Ok::<(), String>(())
-        });
-        if let Err(why) = result {
-            self.notify_error(why);
-        }
-    }
-
-    /// Returns from a demonstrated answer or a what-if run to the learner's own run.
-    pub fn back_to_my_run(&self) {
-        self.stop_watching();
-        let back = self.0.state.borrow_mut().course.as_mut().and_then(|course| course.back_to.take());
-        if let Some((branch, at)) = back {
-            self.switch(branch);
-            self.seek(at);
-        }
-    }
 }
 
 /// Performs a question's actions, skipping the waits between them.
@@ -318,5 +276,65 @@ fn run_until(backend: &mut Backend, to: Time) {
     while backend.now() < to && before != Some(backend.now()) {
         before = Some(backend.now());
         backend.run_until(to);
+    }
+}
+
+impl Lab {
+    /// Pauses the simulation and asks a question about the cluster's current state.
+    pub fn ask(&self, quiz: &str) {
+        // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
+        self.back_to_my_run();
+        self.change(|state| {
+            if state.course.as_mut().is_some_and(|course| course.ask_by_name(&state.backend, quiz)) {
+                state.playback.pause();
+            }
+        });
+    }
+
+    pub fn lock_in(&self) {
+        self.change(|state| {
+            let may_lock = state.interview.as_ref().is_none_or(|interview| interview.may_lock());
+            if let Some(course) = state.course.as_mut().filter(|_| may_lock)
+                && let Some((text, right)) = course.lock_in()
+                && let Some(interview) = &mut state.interview
+            {
+                interview.answered(course, text, right);
+            }
+        });
+        // The search takes a moment, so render the verdict first.
+        let lab = self.clone();
+        Timeout::new(100, move || lab.find_cause()).forget();
+    }
+
+    fn find_cause(&self) {
+        self.change(|state| {
+            if let Some(course) = &mut state.course {
+                course.find_cause(&state.backend);
+            }
+        });
+    }
+
+    /// Plays the answer to the question on screen on a branch of its own.
+    pub fn show_me(&self) {
+        self.try_change(|state| {
+            if let Some(course) = &mut state.course
+                && course.demonstrate(&mut state.backend)?
+            {
+                state.timeline.note_other_run();
+                state.playback.set_playing(true);
+                state.playback.draw_attention(state.backend.now());
+            }
+            Ok(())
+        });
+    }
+
+    /// Returns from a demonstrated answer or a what-if run to the learner's own run.
+    pub fn back_to_my_run(&self) {
+        self.stop_watching();
+        let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);
+        if let Some((branch, at)) = back {
+            self.switch(branch);
+            self.seek(at);
+        }
     }
 }

@@ -10,7 +10,8 @@ use lab_core::{
 };
 use lab_lessons::{Line, Variables, read_line};
 
-use super::{Lab, State};
+use super::{Lab, course::Course};
+use crate::backend::Backend;
 
 /// The interval between checks of the condition, in simulated time.
 const CHECK_INTERVAL_MS: u64 = 10;
@@ -30,11 +31,70 @@ pub(super) struct RunTarget {
     last: Time,
 }
 
+pub(super) enum RunOutcome {
+    /// The wall-clock budget ran out, or the simulation halted.
+    Unfinished,
+    /// The target was reached, or the condition timed out.
+    Finished(Result<(), String>),
+}
+
 impl RunTarget {
-    fn holds(&mut self, state: &State) -> bool {
+    pub fn at(time: Time) -> Self {
+        Self { condition: None, variables: Variables::default(), evidence: Evidence::default(), last: time }
+    }
+
+    /// Parses `until EXPRESSION` or `wait 5s`. Returns `None` if the condition already holds.
+    pub fn parse(line: &str, backend: &Backend, course: Option<&Course>) -> Result<Option<Self>, String> {
+        let (variables, mut evidence) = match course {
+            Some(course) => course.goal_context(),
+            // Without a lesson, the condition sees the entire history.
+            None => (Variables::default(), Evidence::begin(&ClusterView::default())),
+        };
+        let names: Vec<&str> = variables.0.keys().map(String::as_str).collect();
+        let now = backend.now();
+        let (condition, last) = match read_line(line, &names)? {
+            Line::Until(condition) => {
+                variables.check_work(&condition, &evidence).map_err(|error| error.to_string())?;
+                evidence.watch(&condition);
+                (Some(condition), now.plus_ms(MAX_WAIT_MS))
+            }
+            Line::Wait(ms) => (None, now.plus_ms(ms)),
+            _ => return Err("usage: until CONDITION, or: wait 5s".into()),
+        };
+        let mut target = Self { condition, variables, evidence, last };
+        Ok((!target.holds(backend)).then_some(target))
+    }
+
+    /// Runs the simulation towards the target for at most `most_ms` of wall-clock time.
+    pub fn run(&mut self, backend: &mut Backend, most_ms: f64) -> RunOutcome {
+        let clock = web_sys::window().and_then(|window| window.performance());
+        let time = || clock.as_ref().map_or(0.0, web_sys::Performance::now);
+        let begun = time();
+        while backend.now() < self.last && time() - begun < most_ms && backend.halted().is_none() {
+            let next = backend.now().plus_ms(CHECK_INTERVAL_MS).min(self.last);
+            let before = backend.event_count();
+            backend.run_until(next);
+            // Without new events, only a duration in the condition can change its value.
+            let may_hold = backend.event_count() > before || next.as_ms() % 100 < CHECK_INTERVAL_MS;
+            if may_hold && self.holds(backend) {
+                return RunOutcome::Finished(Ok(()));
+            }
+        }
+        if backend.now() < self.last {
+            return RunOutcome::Unfinished;
+        }
+        RunOutcome::Finished(match self.condition {
+            Some(_) => {
+                Err(format!("The condition was not met within {} seconds of simulated time.", MAX_WAIT_MS / 1000))
+            }
+            None => Ok(()),
+        })
+    }
+
+    fn holds(&mut self, backend: &Backend) -> bool {
         let Some(condition) = &self.condition else { return false };
-        let events = state.backend.events_since(self.evidence.seen() as usize);
-        self.evidence.observe(&state.backend.view(), &events);
+        let events = backend.events_since(self.evidence.seen() as usize);
+        self.evidence.observe(&backend.view(), &events);
         self.variables.holds(condition, &self.evidence)
     }
 }
@@ -42,15 +102,6 @@ impl RunTarget {
 /// Whether a line is an `until` or `wait` command.
 pub fn is_wait(line: &str) -> bool {
     matches!(line.split_whitespace().next(), Some("until" | "wait"))
-}
-
-impl State {
-    /// Fast-forwards to `to`.
-    pub(super) fn run_to(&mut self, to: Time) {
-        let evidence = Evidence::default();
-        let awaited = RunTarget { condition: None, variables: Variables::default(), evidence, last: to };
-        (self.playing, self.awaited) = (true, Some(awaited));
-    }
 }
 
 impl Lab {
@@ -61,63 +112,19 @@ impl Lab {
         }
         self.change(|state| {
             state.backend.halted().map_or(Ok(()), Err)?;
-            let (variables, mut evidence) = match &state.course {
-                Some(course) => (course.progress.variables(&course.lesson), course.progress.evidence.clone()),
-                // Without a lesson, the condition sees the entire history.
-                None => (Variables::default(), Evidence::begin(&ClusterView::default())),
-            };
-            let names: Vec<&str> = variables.0.keys().map(String::as_str).collect();
-            let now = state.backend.now();
-            let (condition, last) = match read_line(line, &names)? {
-                Line::Until(condition) => {
-                    variables.check_work(&condition, &evidence).map_err(|error| error.to_string())?;
-                    evidence.watch(&condition);
-                    (Some(condition), now.plus_ms(MAX_WAIT_MS))
-                }
-                Line::Wait(ms) => (None, now.plus_ms(ms)),
-                _ => return Err("usage: until CONDITION, or: wait 5s".into()),
-            };
-            let mut awaited = RunTarget { condition, variables, evidence, last };
-            if !awaited.holds(state) {
-                (state.playing, state.awaited) = (true, Some(awaited));
+            if let Some(target) = RunTarget::parse(line, &state.backend, state.course.as_ref())? {
+                state.playback.run_to(target);
             }
             Ok(())
         })
     }
 
     /// Fast-forwards towards the target for at most `most_ms` of wall-clock time. Returns whether there was a target.
-    pub(super) fn run_awaited(&self, most_ms: f64) -> bool {
-        let Some(mut awaited) = self.0.state.borrow_mut().awaited.take() else { return false };
-        let clock = web_sys::window().and_then(|window| window.performance());
-        let time = || clock.as_ref().map_or(0.0, web_sys::Performance::now);
-        let begun = time();
-        let given_up = self.change(|state| {
-            while state.backend.now() < awaited.last && time() - begun < most_ms && state.backend.halted().is_none() {
-                let next = state.backend.now().plus_ms(CHECK_INTERVAL_MS).min(awaited.last);
-                let before = state.backend.event_count();
-                state.backend.run_until(next);
-                // Without new events, only a duration in the condition can change its value.
-                let may_hold = state.backend.event_count() > before || next.as_ms() % 100 < CHECK_INTERVAL_MS;
-                if may_hold && awaited.holds(state) {
-                    state.playing = false;
-                    return false;
-                }
-            }
-            let is_over = state.backend.now() >= awaited.last;
-            let given_up = is_over && awaited.condition.is_some();
-            if is_over {
-                state.playing = false;
-            } else {
-                state.awaited = Some(awaited);
-            }
-            given_up
-        });
-        if given_up {
-            self.notify_error(format!(
-                "The condition was not met within {} seconds of simulated time.",
-                MAX_WAIT_MS / 1000
-            ));
+    pub(super) fn fast_forward(&self, most_ms: f64) -> bool {
+        let has_target = self.read(|state| state.playback.is_fast_forwarding());
+        if has_target {
+            self.try_change(|state| state.playback.fast_forward(&mut state.backend, most_ms));
         }
-        true
+        has_target
     }
 }

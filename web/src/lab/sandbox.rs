@@ -4,7 +4,7 @@ use std::cell::{RefCell, RefMut};
 
 use lab_core::seam::Time;
 
-use super::{Lab, open::SEED};
+use super::{Lab, autosave::Autosave, open::SEED, run_until::RunTarget};
 use crate::{
     backend::{Backend, Session, Sim},
     console::Screen,
@@ -44,7 +44,7 @@ impl Lab {
 
     /// Leaves this cluster and starts `address` from its beginning, discarding any earlier run of it.
     pub(crate) fn restart_at(&self, address: &str) {
-        self.0.state.borrow_mut().kept = None;
+        self.0.state.borrow_mut().autosave = None;
         CURRENT.take();
         run::remove(address);
         run::set_current(address);
@@ -108,9 +108,9 @@ impl Lab {
     fn of_run(sim: Sim, address: &str) -> Self {
         let (session, unreached) = (sim.link(), sim.unreached());
         let lab = Self::new(Backend::Sim(Box::new(sim)));
-        lab.0.state.borrow_mut().kept = Some((address.into(), session));
+        lab.0.state.borrow_mut().autosave = Some(Autosave::new(address, session));
         if let Some(cursor) = unreached {
-            lab.0.state.borrow_mut().run_to(cursor);
+            lab.0.state.borrow_mut().playback.run_to(RunTarget::at(cursor));
         }
         *lab.workspace() =
             Workspace { address: Some(address.into()), shared_at: shared_at(address), ..Workspace::default() };

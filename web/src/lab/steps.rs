@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use lab_core::{id::NodeId, seam::Time, view::Action};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 
-use super::{Lab, State, course::Course};
+use super::{Lab, course::Course, what_if::WhatIf};
 use crate::backend::{Backend, Session, Sim};
 
 /// After a step's goal is met, time runs for at least the first duration, and up to the second while records are in
@@ -67,14 +67,6 @@ pub(crate) struct StepView {
     pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
-}
-
-/// The learner's own cluster, set aside while a run of the what-if comparison is watched.
-pub(super) struct Parked {
-    backend: Backend,
-    pub run: usize,
-    /// The end of that run.
-    pub until: Time,
 }
 
 impl Course {
@@ -146,7 +138,7 @@ impl Course {
     }
 
     /// Dequeues the next action, unless an unfinished wait precedes it.
-    fn next_action(&mut self, now: Time) -> Option<Result<Action, String>> {
+    pub(super) fn next_action(&mut self, now: Time) -> Option<Result<Action, String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
             let is_waiting = match &line {
@@ -173,23 +165,32 @@ impl Course {
     pub(super) fn note_action(&mut self) {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
-}
 
-impl State {
-    /// Performs the current step's actions that are due.
-    pub(super) fn run_due_actions(&mut self) -> Result<(), String> {
-        let now = self.backend.now();
-        while let Some(action) =
-            self.course.as_mut().filter(|_| self.parked.is_none()).and_then(|course| course.next_action(now))
-        {
-            self.act(&action?)?;
+    /// Starts the current step, and queues its action if `performs` accepts the step's kind.
+    pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
+        if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
+            self.stepper.queue = self.scene_step().lines.clone().into();
         }
-        Ok(())
+        self.stepper.has_started = true;
     }
 
-    /// Resumes playback of a simulation. A live cluster is always running.
-    fn resume(&mut self) {
-        (self.playing, self.busy_at) = (self.backend.seed().is_some(), self.backend.now());
+    /// Queues an offer's semicolon-separated lines.
+    pub(super) fn queue_offer(&mut self, lines: &str) {
+        self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
+    }
+
+    /// Forks at the start of the current step. Returns whether that time is known.
+    pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
+        let step = self.progress.step;
+        let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };
+        // The step's first action happened exactly at its start, so fork just before that.
+        backend.seek(Time(start.0.saturating_sub(1)));
+        backend.fork()?;
+        backend.run_until(start);
+        self.stepper.starts.retain(|earlier, _| *earlier <= step);
+        self.stepper.completed = step;
+        self.stepper.open(step, start);
+        Ok(true)
     }
 }
 
@@ -206,25 +207,18 @@ impl Lab {
     }
 
     fn start_step(&self, performs: impl Fn(&StepKind) -> bool) {
-        let result = self.change(|state| {
+        self.try_change(|state| {
             if let Some(course) = &mut state.course {
-                let is_due = course
-                    .kind()
-                    .is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !course.stepper.has_started));
-                if is_due {
-                    course.stepper.queue = course.scene_step().lines.clone().into();
-                }
-                course.stepper.has_started = true;
+                course.start_step(performs);
             }
-            state.resume();
+            state.playback.resume(&state.backend);
             state.run_due_actions()
         });
-        result.unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Performs an offer's semicolon-separated lines and resumes playback.
     pub(crate) fn take_offer(&self, lines: &str) {
-        self.course(|course, _| course.stepper.queue.extend(lines.split("; ").map(str::to_owned)));
+        self.change_course(|course| course.queue_offer(lines));
         self.start_step(|_| false);
     }
 
@@ -232,33 +226,25 @@ impl Lab {
     pub(crate) fn act_on_scene(&self, action: &Action) {
         // Resume first. On a paused cluster the action would complete its step immediately, and nothing would pause
         // playback again.
-        let was_playing = self.0.state.borrow().playing;
-        self.change(State::resume);
+        let was_playing = self.read(|state| state.playback.is_playing());
+        self.change(|state| state.playback.resume(&state.backend));
         if let Err(why) = self.act(action) {
-            self.change(|state| state.playing = was_playing);
+            self.change(|state| state.playback.set_playing(was_playing));
             self.notify_error(why);
         }
     }
 
     /// Returns the cluster to the start of the current step, discarding what happened since.
     pub(crate) fn replay_step(&self) {
-        let result = self.change(|state| {
-            let State { course: Some(course), backend, .. } = state else { return Ok(()) };
-            let step = course.progress.step;
-            let Some(&start) = course.stepper.starts.get(&step) else { return Ok(()) };
-            // The step's first action happened exactly at its start, so fork just before that.
-            backend.seek(Time(start.0.saturating_sub(1)));
-            backend.fork()?;
-            backend.run_until(start);
-            course.stepper.starts.retain(|earlier, _| *earlier <= step);
-            course.stepper.completed = step;
-            course.stepper.open(step, start);
-            state.playing = false;
-            state.jumps += 1;
-            state.story.clear();
-            Ok::<(), String>(())
+        self.try_change(|state| {
+            if let Some(course) = &mut state.course
+                && course.replay_step(&mut state.backend)?
+            {
+                state.playback.pause();
+                state.timeline.note_other_run();
+            }
+            Ok(())
         });
-        result.unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Plays a run of the what-if comparison on the scene, from the lesson's start.
@@ -268,21 +254,21 @@ impl Lab {
         match Sim::session(&Session { cursor: lesson.begins_at, ..session.clone() }) {
             Err(why) => self.notify_error(format!("This run cannot be shown: {why}")),
             Ok(sim) => self.change(|state| {
-                let backend = std::mem::replace(&mut state.backend, Backend::Sim(Box::new(sim)));
-                state.parked = Some(Parked { backend, run, until: session.cursor });
-                state.story.clear();
-                state.resume();
+                state.what_if = Some(WhatIf::begin(&mut state.backend, sim, run, session.cursor));
+                state.timeline.invalidate();
+                state.playback.resume(&state.backend);
             }),
         }
     }
 
     /// Returns from a what-if run to the learner's own cluster.
     pub(super) fn stop_watching(&self) {
-        let parked = self.0.state.borrow_mut().parked.take();
-        if let Some(Parked { backend, .. }) = parked {
+        let what_if = self.0.state.borrow_mut().what_if.take();
+        if let Some(what_if) = what_if {
             self.change(|state| {
-                (state.backend, state.playing) = (backend, false);
-                state.story.clear();
+                state.backend = what_if.end();
+                state.playback.pause();
+                state.timeline.invalidate();
             });
         }
     }

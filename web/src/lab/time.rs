@@ -1,4 +1,4 @@
-//! The user's control of simulated time: play, seek, step, fork and switch.
+//! Playback: whether simulated time advances, how fast, and when it pauses by itself.
 
 use lab_core::{
     seam::Time,
@@ -6,123 +6,248 @@ use lab_core::{
     view::Action,
 };
 
-use super::{Lab, State, run_until};
+use super::{
+    Lab,
+    run_until::{self, RunOutcome, RunTarget},
+};
 use crate::{
-    backend::Step,
+    backend::{Backend, Step},
     model,
     pace::{self, Pace},
     scene::Subject,
 };
 
-/// The maximum number of instants that a step skips to find one with a visible change.
-const MAX_SKIPPED_INSTANTS: usize = 100;
 /// The maximum simulated time skipped while waiting for a tool to finish. The limit is lower during playback.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
-/// An upper bound on the number of events at one instant.
-const MAX_EVENTS_PER_INSTANT: usize = 200;
 
-impl State {
-    pub(super) fn waiting_speed(&self) -> f64 {
-        let step = self.course.as_ref().filter(|_| self.parked.is_none()).map(|course| course.scene_step());
-        if self.backend.seed().is_some() { self.speed * f64::from(step.map_or(1, |step| step.speed)) } else { 1.0 }
+/// The clock of a simulation, as the user controls it.
+pub(super) struct Playback {
+    playing: bool,
+    speed: f64,
+    /// The end of the slow pace that follows an action or a notable event.
+    attention_until: Time,
+    /// The time of the last visible event or press of Play, and the time at which playback paused itself as idle.
+    busy_at: Time,
+    idle_at: Option<Time>,
+    /// Whether playback is running only until a tool that was started while paused has finished.
+    for_tool: bool,
+    /// The condition or time that the simulation is fast-forwarding to.
+    target: Option<RunTarget>,
+    /// The scene on screen, which sets the pace.
+    scene: Option<Subject>,
+}
+
+impl Playback {
+    pub fn new() -> Self {
+        Self {
+            playing: false,
+            speed: 1.0,
+            attention_until: Time::ZERO,
+            busy_at: Time::ZERO,
+            idle_at: None,
+            for_tool: false,
+            target: None,
+            scene: None,
+        }
+    }
+
+    // Playing and pausing.
+
+    pub fn is_playing(&self) -> bool {
+        self.playing
+    }
+
+    /// Whether playback paused itself at `now` because the cluster was idle.
+    pub fn is_idle(&self, now: Time) -> bool {
+        !self.playing && self.idle_at == Some(now)
+    }
+
+    pub fn set_playing(&mut self, playing: bool) {
+        self.playing = playing;
+    }
+
+    pub fn pause(&mut self) {
+        self.playing = false;
+    }
+
+    /// Handles Play or Pause. Both cancel a fast-forward and the wait for a tool.
+    pub fn press(&mut self, playing: bool, now: Time) {
+        (self.playing, self.for_tool, self.target) = (playing, false, None);
+        self.note_activity(now);
+        self.draw_attention(now);
+    }
+
+    /// Resumes playback of a simulation. A live cluster is always running.
+    pub fn resume(&mut self, backend: &Backend) {
+        self.playing = backend.seed().is_some();
+        self.note_activity(backend.now());
+    }
+
+    pub fn stop_if_halted(&mut self, backend: &Backend) {
+        if backend.halted().is_some() {
+            (self.playing, self.for_tool, self.target) = (false, false, None);
+        }
+    }
+
+    /// Restarts the timeout after which an idle cluster pauses.
+    pub fn note_activity(&mut self, now: Time) {
+        self.busy_at = now;
+    }
+
+    /// Moves to `to`, at most to the head of the branch.
+    pub fn seek(&mut self, backend: &mut Backend, to: Time) {
+        let to = to.min(backend.head());
+        // Rewinding pauses playback, because the user wants to inspect that moment.
+        self.playing &= to >= backend.now();
+        backend.seek(to);
+    }
+
+    /// Advances time until the console's tool has finished, or else keeps playing until it has.
+    pub fn wait_for_tool(&mut self, backend: &mut Backend) {
+        if backend.seed().is_none() {
+            return;
+        }
+        let now = backend.now();
+        let most = now.plus_ms(if self.playing { TOOL_WAIT_PLAYING_MS } else { TOOL_WAIT_MS });
+        while is_tool_running(backend) && backend.now() < most {
+            if backend.halted().is_some() {
+                return;
+            }
+            backend.run_until(backend.now().plus_ms(1));
+        }
+        if !self.playing && is_tool_running(backend) {
+            (self.playing, self.for_tool, self.busy_at) = (true, true, now);
+        }
+    }
+
+    // Pace.
+
+    pub fn speed(&self) -> f64 {
+        self.speed
+    }
+
+    pub fn set_speed(&mut self, speed: f64) {
+        self.speed = speed;
+    }
+
+    /// Selects the next faster (1) or slower (-1) speed.
+    pub fn shift_speed(&mut self, by: isize) {
+        let at = pace::SPEEDS.iter().position(|s| (s - self.speed).abs() < 1e-9).unwrap_or(2);
+        self.speed = pace::SPEEDS[at.saturating_add_signed(by).min(pace::SPEEDS.len() - 1)];
+    }
+
+    pub fn set_scene(&mut self, scene: Option<Subject>) {
+        self.scene = scene;
+    }
+
+    /// Slows the pace for a moment after `at`.
+    pub fn draw_attention(&mut self, at: Time) {
+        self.attention_until = at.plus_ms(pace::ATTENTION_MS);
+    }
+
+    /// Returns the speed of a scene while none of its messages is in flight. `step_speed` is the lesson's multiplier.
+    pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
+        if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
     }
 
     /// Returns the send and arrival times of the next in-flight frame that the current scene draws.
-    pub(super) fn scene_flight(&mut self) -> Option<(Time, Time)> {
-        let (scene, brokers) = (self.scene.as_ref()?, self.backend.brokers());
-        self.backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
+    pub fn scene_flight(&self, backend: &mut Backend) -> Option<(Time, Time)> {
+        let (scene, brokers) = (self.scene.as_ref()?, backend.brokers());
+        backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
     }
 
-    /// Plays `elapsed_ms` of screen time, at the pace of what is on screen.
-    fn advance(&mut self, elapsed_ms: f64) {
+    /// Plays `elapsed_ms` of screen time, at the pace of what is on screen. `background` is whether background traffic
+    /// is shown.
+    pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64, background: bool) {
         let Some(scene) = &self.scene else {
-            let background = self.background;
             let pace = Pace::of_stage(self.speed, self.attention_until);
-            return pace.advance(&mut self.backend, elapsed_ms, &|frame| background || !frame.background);
+            return pace.advance(backend, elapsed_ms, &|frame| background || !frame.background);
         };
-        let (pace, brokers) = (Pace::of_scene(self.waiting_speed(), scene.hop_ms()), self.backend.brokers());
-        pace.advance(&mut self.backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
+        let pace = Pace::of_scene(self.waiting_speed(backend, step_speed), scene.hop_ms());
+        let brokers = backend.brokers();
+        pace.advance(backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
     }
 
-    /// Steps to the next or previous visible event.
-    fn step(&mut self, step: Step) -> Option<Event> {
-        let mut found = None;
-        for _ in 0..MAX_SKIPPED_INSTANTS {
-            found = self.backend.step(step, self.background);
-            let now = self.backend.now();
-            let newest = self.backend.events_since(self.backend.event_count().saturating_sub(MAX_EVENTS_PER_INSTANT));
-            let mut here = newest.iter().filter(|event| event.at == now && !event.kind.is_background());
-            if found.is_none() || self.background || here.any(model::is_seen) {
-                break;
+    /// Slows down or pauses in response to the events of one animation frame.
+    pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
+        // Retries repeat for seconds: they are marks on the timeline, not reasons to slow down.
+        let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
+        if let Some(event) = new.iter().rev().find(notable) {
+            self.draw_attention(event.at);
+        }
+        if self.for_tool && !is_tool_running(backend) {
+            (self.playing, self.for_tool) = (false, false);
+        }
+        let now = backend.now();
+        if new.iter().any(|event| !event.kind.is_background()) {
+            self.note_activity(now);
+        } else if now.ms_since(self.busy_at) > pace::IDLE_MS && model::is_quiescent(&backend.view()) {
+            // Pause when the cluster is idle, since there is nothing left to watch.
+            (self.playing, self.idle_at) = (false, Some(now));
+        }
+    }
+
+    // Fast-forwarding.
+
+    pub fn is_fast_forwarding(&self) -> bool {
+        self.target.is_some()
+    }
+
+    /// Whether a link that was too long to open immediately is still being played to its cursor.
+    pub fn is_replaying(&self, backend: &Backend) -> bool {
+        let Backend::Sim(sim) = backend else { return false };
+        self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
+    }
+
+    /// Starts fast-forwarding to `target`.
+    pub fn run_to(&mut self, target: RunTarget) {
+        (self.playing, self.target) = (true, Some(target));
+    }
+
+    /// Continues the fast-forward for at most `most_ms` of wall-clock time, and pauses at its target. Returns an error
+    /// if its condition timed out.
+    pub fn fast_forward(&mut self, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
+        let Some(mut target) = self.target.take() else { return Ok(()) };
+        match target.run(backend, most_ms) {
+            RunOutcome::Unfinished => {
+                self.target = Some(target);
+                Ok(())
+            }
+            RunOutcome::Finished(result) => {
+                self.pause();
+                result
             }
         }
-        found
     }
+}
+
+fn is_tool_running(backend: &Backend) -> bool {
+    backend.typed().is_some_and(|typed| typed.runs)
 }
 
 impl Lab {
     /// Advances playback by one animation frame.
     pub fn tick(&self, elapsed_ms: f64) {
         // An animation frame that was requested before a pause can fire after it.
-        if !self.0.state.borrow().playing {
+        if !self.read(|state| state.playback.is_playing()) {
             return;
         }
-        let is_replaying = self.0.state.borrow().is_replaying();
-        if self.run_awaited(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
-            return;
+        let is_replaying = self.read(|state| state.playback.is_replaying(&state.backend));
+        if !self.fast_forward(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
+            self.try_change(|state| state.play_frame(elapsed_ms));
         }
-        let result = self.change(|state| {
-            let (before, was_at) = (state.backend.event_count(), state.backend.now());
-            let result = state.run_due_actions();
-            state.advance(elapsed_ms);
-            state.playing &=
-                !state.parked.as_ref().is_some_and(|run| was_at < run.until && run.until <= state.backend.now());
-            let new = state.backend.events_since(before);
-            // Retries repeat for seconds: they are marks on the timeline, not reasons to slow down.
-            let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
-            if let Some(event) = new.iter().rev().find(notable) {
-                state.attention_until = event.at.plus_ms(pace::ATTENTION_MS);
-            }
-            if state.for_tool && state.backend.typed().is_none_or(|typed| !typed.runs) {
-                (state.playing, state.for_tool) = (false, false);
-            }
-            let now = state.backend.now();
-            if new.iter().any(|event| !event.kind.is_background()) {
-                state.busy_at = now;
-            } else if now.ms_since(state.busy_at) > pace::IDLE_MS && model::is_quiescent(&state.backend.view()) {
-                // Pause when the cluster is idle, since there is nothing left to watch.
-                (state.playing, state.idle_at) = (false, Some(now));
-            }
-            result
-        });
-        result.unwrap_or_else(|why| self.notify_error(why));
     }
 
     /// Sets the scene whose hops slow time down, or returns to the pace of the Sandbox's stage.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
-        self.0.state.borrow_mut().scene = scene;
+        self.0.state.borrow_mut().playback.set_scene(scene);
     }
 
     /// Sends a line to a Kafka tool. Time advances until the tool finishes, even if playback was paused.
     pub fn type_line(&self, line: &str) -> Result<(), String> {
         self.act(&Action::Type { line: line.into() })?;
-        self.change(|state| {
-            if state.backend.seed().is_none() {
-                return;
-            }
-            let now = state.backend.now();
-            let most = now.plus_ms(if state.playing { TOOL_WAIT_PLAYING_MS } else { TOOL_WAIT_MS });
-            while state.backend.typed().is_some_and(|typed| typed.runs) && state.backend.now() < most {
-                if state.backend.halted().is_some() {
-                    return;
-                }
-                state.backend.run_until(state.backend.now().plus_ms(1));
-            }
-            if !state.playing && state.backend.typed().is_some_and(|typed| typed.runs) {
-                (state.playing, state.for_tool, state.busy_at) = (true, true, now);
-            }
-        });
+        self.change(|state| state.playback.wait_for_tool(&mut state.backend));
         Ok(())
     }
 
@@ -130,18 +255,15 @@ impl Lab {
         if let Some(why) = self.no_rewind() {
             return self.notify_error(why);
         }
-        self.change(|state| {
+        if playing {
             // Play cannot resume a halted simulation, so the reason is shown again.
-            state.was_halted &= !playing;
-            (state.playing, state.for_tool, state.awaited) = (playing, false, None);
-            state.busy_at = state.backend.now();
-            state.attention_until = state.backend.now().plus_ms(pace::ATTENTION_MS);
-        });
+            self.0.listeners.reset_halt();
+        }
+        self.change(|state| state.playback.press(playing, state.backend.now()));
     }
 
     pub fn toggle(&self) {
-        let playing = self.0.state.borrow().playing;
-        self.play(!playing);
+        self.play(!self.read(|state| state.playback.is_playing()));
     }
 
     pub fn seek(&self, to: Time) {
@@ -149,11 +271,8 @@ impl Lab {
             return self.notify_error(why);
         }
         self.change(|state| {
-            let to = to.min(state.backend.head());
-            // Rewinding pauses playback, because the user wants to inspect that moment.
-            state.playing &= to >= state.backend.now();
-            state.backend.seek(to);
-            state.jumps += 1;
+            state.playback.seek(&mut state.backend, to);
+            state.timeline.note_jump();
         });
     }
 
@@ -161,64 +280,40 @@ impl Lab {
         if let Some(why) = self.no_rewind() {
             return self.notify_error(why);
         }
-        let found = self.change(|state| {
-            state.playing = false;
-            state.jumps += 1;
+        let stepped = self.change(|state| {
+            state.playback.pause();
             if let Some(course) = &mut state.course {
-                course.progress.evidence.learner.stepped += 1;
+                course.note_event_step();
             }
-            state.step(step)
+            state.timeline.step(&mut state.backend, step)
         });
-        let halt = self.0.state.borrow().backend.halted();
-        if let Some(halt) = halt {
-            self.notify_error(halt);
-        } else if found.is_none() {
-            self.notify_error(match step {
-                Step::Next | Step::NextInteresting => "Nothing more happens in the next 30 seconds of simulated time.",
-                Step::Previous | Step::PreviousInteresting => "There is no earlier event.",
-            });
+        if let Some(why) = self.read(|state| state.backend.halted()).or(stepped.err()) {
+            self.notify_error(why);
         }
     }
 
     pub fn set_speed(&self, speed: f64) {
-        self.change(|state| state.speed = speed);
+        self.change(|state| state.playback.set_speed(speed));
     }
 
     /// Selects the next faster (1) or slower (-1) speed.
     pub fn shift_speed(&self, by: isize) {
-        let speed = self.0.state.borrow().speed;
-        let at = pace::SPEEDS.iter().position(|s| (s - speed).abs() < 1e-9).unwrap_or(2);
-        let at = at.saturating_add_signed(by).min(pace::SPEEDS.len() - 1);
-        self.set_speed(pace::SPEEDS[at]);
+        self.change(|state| state.playback.shift_speed(by));
     }
 
     pub fn set_background(&self, background: bool) {
-        self.change(|state| {
-            state.background = background;
-            state.story.clear();
-        });
+        self.change(|state| state.timeline.set_background(background));
     }
 
     pub fn fork(&self) {
-        if let Err(error) = self.change(|state| {
-            let result = state.backend.fork();
-            if result.is_ok() {
-                state.story.clear();
-            }
-            result
-        }) {
-            self.notify_error(error);
-        }
+        self.try_change(|state| state.backend.fork().map(|_| state.timeline.invalidate()));
     }
 
     pub fn switch(&self, branch: usize) {
-        if let Err(error) = self.change(|state| {
-            state.playing = false;
-            state.jumps += 1;
-            state.story.clear();
+        self.try_change(|state| {
+            state.playback.pause();
+            state.timeline.note_other_run();
             state.backend.switch(branch)
-        }) {
-            self.notify_error(error);
-        }
+        });
     }
 }

@@ -1,0 +1,41 @@
+//! Saves a Sandbox run to session storage, so that it survives a reload.
+
+use lab_core::seam::Time;
+
+use super::time::Playback;
+use crate::{backend::Backend, memory::run};
+
+/// During playback, the minimum simulated time between two saves.
+const INTERVAL_MS: u64 = 1000;
+
+pub(super) struct Autosave {
+    address: String,
+    /// The session last stored at that address.
+    session: String,
+    checked_at: Time,
+}
+
+impl Autosave {
+    pub fn new(address: &str, session: String) -> Self {
+        Self { address: address.into(), session, checked_at: Time::ZERO }
+    }
+
+    /// Stores the session if it has changed. `is_sandbox` is false during a lesson, an interview or a hidden fault,
+    /// which are not saved here.
+    pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
+        let now = backend.now();
+        if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {
+            return;
+        }
+        // A session that is still being replayed would be stored with an earlier cursor.
+        if playback.is_replaying(backend) {
+            return;
+        }
+        self.checked_at = now;
+        let Some(session) = backend.session().filter(|_| is_sandbox) else { return };
+        if self.session != session {
+            run::save(&self.address, &session, backend.head());
+            self.session = session;
+        }
+    }
+}

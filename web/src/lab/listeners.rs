@@ -1,0 +1,70 @@
+//! Delivers snapshots and notifications to the page.
+
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+};
+
+use gloo::timers::callback::Timeout;
+use yew::Callback;
+
+use super::{Notification, Snapshot};
+
+/// How long a live cluster's messages are collected before they are rendered.
+const COALESCE_MS: u32 = 50;
+
+/// The page's callbacks. A callback may send another command, so no borrow is held while one runs.
+#[derive(Default)]
+pub(super) struct Listeners {
+    publish: RefCell<Callback<Rc<Snapshot>>>,
+    notify: RefCell<Callback<Notification>>,
+    is_connected: Cell<bool>,
+    is_render_scheduled: Rc<Cell<bool>>,
+    /// Whether the halt of the simulation has been reported.
+    was_halted: Cell<bool>,
+}
+
+impl Listeners {
+    pub fn connect(&self, publish: Callback<Rc<Snapshot>>, notify: Callback<Notification>) {
+        *self.publish.borrow_mut() = publish;
+        *self.notify.borrow_mut() = notify;
+        self.is_connected.set(true);
+    }
+
+    pub fn is_connected(&self) -> bool {
+        self.is_connected.get()
+    }
+
+    pub fn publish(&self, snapshot: Rc<Snapshot>) {
+        let publish = self.publish.borrow().clone();
+        publish.emit(snapshot);
+    }
+
+    pub fn notify(&self, notification: Notification) {
+        let notify = self.notify.borrow().clone();
+        notify.emit(notification);
+    }
+
+    /// Calls `render` shortly, unless a render is already scheduled, so that a burst of messages causes only one.
+    pub fn schedule_render(&self, render: impl FnOnce() + 'static) {
+        if !self.is_render_scheduled.replace(true) {
+            let is_scheduled = Rc::clone(&self.is_render_scheduled);
+            Timeout::new(COALESCE_MS, move || {
+                is_scheduled.set(false);
+                render();
+            })
+            .forget();
+        }
+    }
+
+    /// Returns the reason for a halt only the first time that it is passed.
+    pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
+        let was_halted = self.was_halted.replace(halt.is_some());
+        halt.filter(|_| !was_halted)
+    }
+
+    /// Allows the current halt to be reported again.
+    pub fn reset_halt(&self) {
+        self.was_halted.set(false);
+    }
+}

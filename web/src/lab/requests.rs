@@ -1,0 +1,55 @@
+//! The user's recent requests to the cluster, kept so that the page can show their progress.
+
+use std::rc::Rc;
+
+use lab_core::{
+    seam::Time,
+    view::{Action, TerminalCommand},
+};
+
+use crate::{backend::Backend, model};
+
+#[derive(Default)]
+pub(super) struct Requests {
+    has_produced: bool,
+    /// The latest requests that need simulated time to take effect, and when they were made.
+    pending: Vec<String>,
+    pending_at: Time,
+    /// The console's latest tool command, shared between snapshots until it changes.
+    command: Option<Rc<TerminalCommand>>,
+}
+
+impl Requests {
+    /// Records an action that the backend has accepted.
+    pub fn note(&mut self, backend: &Backend, action: &Action) {
+        self.has_produced |= matches!(action, Action::Produce { .. });
+        // A live cluster never waits for its clock.
+        if backend.seed().is_none() {
+            return;
+        }
+        let now = backend.now();
+        if self.pending_at != now {
+            (self.pending_at, self.pending) = (now, Vec::new());
+        }
+        self.pending.extend(model::needs_time(action));
+    }
+
+    /// Whether the user has produced a record.
+    pub fn has_produced(&self) -> bool {
+        self.has_produced
+    }
+
+    /// Returns the requests made at `now` that take effect once time advances.
+    pub fn pending(&self, now: Time) -> Vec<String> {
+        if self.pending_at == now { self.pending.clone() } else { Vec::new() }
+    }
+
+    /// Returns the console's latest tool command and its output.
+    pub fn command(&mut self, backend: &Backend) -> Option<Rc<TerminalCommand>> {
+        let command = backend.typed();
+        if self.command.as_deref() != command.as_ref() {
+            self.command = command.map(Rc::new);
+        }
+        self.command.clone()
+    }
+}
