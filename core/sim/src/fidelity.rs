@@ -1,7 +1,10 @@
-//! The differences between the lab and Apache Kafka 4.3.1. The page displays these lists.
+//! The differences between the lab and Apache Kafka 4.3.1. The page and `docs/reference/differences.md` show these
+//! lists.
 //!
 //! A change that introduces a simplification must add an entry here, and a change that removes one must delete its
 //! entry.
+
+use std::sync::OnceLock;
 
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::seam::Listener;
@@ -57,7 +60,7 @@ const fn of(area: Area, text: &'static str) -> Simplification {
 pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(
         Area::Quorum,
-        "Voters are static, with kraft.version 0: either controller.quorum.voters, or a standalone controller. Kafka can also upgrade kraft.version, and then add and remove them at run time (KIP-853).",
+        "Voters are static, with kraft.version 0: either controller.quorum.voters, or a standalone controller. Kafka can also upgrade kraft.version, and then add and remove voters at run time (KIP-853).",
     ),
     of(
         Area::Quorum,
@@ -81,7 +84,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Controller,
-        "A replica that a reassignment removes leaves the ELR too. Kafka can keep it there where the ISR stays below min.insync.replicas.",
+        "A replica that a reassignment removes leaves the ELR too. Kafka can keep it there while the ISR stays below min.insync.replicas.",
     ),
     of(
         Area::Controller,
@@ -98,10 +101,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(
         Area::Broker,
         "Every request is authorized: each API checks the same permissions as in Kafka, but ACLs cannot be created yet.",
-    ),
-    of(
-        Area::Broker,
-        "A broker has one log directory, and DescribeLogDirs returns -1 for the size of its volume. Kafka reports the size.",
     ),
     of(
         Area::Broker,
@@ -195,11 +194,11 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Clients,
-        "The command-line tools write every error to standard error and exit with 1. Kafka's print some errors to standard output, and its console tools, kafka-consumer-groups and kafka-delete-records exit with 0 after some.",
+        "The command-line tools write every error to standard error and exit with 1. Kafka's print some errors to standard output, and its console tools, kafka-consumer-groups and kafka-delete-records exit with 0 after some errors.",
     ),
     of(
         Area::Clients,
-        "With print.epoch, kafka-console-consumer prints the leader epoch, where Kafka 4.3.1 printed NOT_PRESENT.",
+        "With print.epoch, kafka-console-consumer prints the leader epoch, whereas Kafka's prints NOT_PRESENT.",
     ),
     of(
         Area::Clients,
@@ -213,7 +212,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(Area::Clients, "Assignors are not rack-aware. The Java assignors are, when members have a rack."),
     of(
         Area::Configuration,
-        "Kafka settings that the lab does not implement are stored and shown, but have no effect: the node's log, the events and the documentation in DescribeConfigs say so for each.",
+        "Kafka settings that the lab does not implement are stored and shown, but have no effect: the node's log, the events and the documentation in DescribeConfigs report this for each.",
     ),
     of(
         Area::Configuration,
@@ -242,7 +241,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Configuration,
-        "An AlterConfigs request that names a resource twice is rejected, and a request about brokers fails if its response would be too long to encode. Apache Kafka 4.3.1 never responds to either.",
+        "A request to alter broker configurations fails if its response would be too long to encode. Kafka never responds to it.",
     ),
     of(
         Area::Missing,
@@ -251,16 +250,17 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(Area::Missing, "Cordoning: cordoned.log.dirs is stored and has no effect on the placement of new replicas."),
     of(
         Area::Missing,
-        "The lab's own clients support only transaction version 2. After a transaction times out, an application continues with a new producer ID, whereas a Java application aborts, or creates a new producer if it tried to commit. External clients have full transaction support, except for two-phase commit (KIP-939).",
+        "Transaction versions before 2 in the lab's own clients. After a transaction times out, an application continues with a new producer ID, whereas a Java application aborts, or creates a new producer if it tried to commit. External clients have full transaction support, except for two-phase commit (KIP-939).",
     ),
     of(
         Area::Missing,
         "The consumer group protocol of KIP-848, share groups, and streams groups: their APIs are not advertised and close the connection. Classic groups work.",
     ),
     of(Area::Missing, "Tiered storage."),
+    of(Area::Missing, "Multiple log directories: a broker has exactly one."),
     of(
         Area::Missing,
-        "replica.selector.class: leaders never redirect a consumer to a follower in its rack. Followers do serve consumers that fetch from them (KIP-392).",
+        "Fetching from the closest replica (replica.selector.class): leaders never redirect a consumer to a follower in its rack. Followers do serve consumers that fetch from them (KIP-392).",
     ),
     of(
         Area::Missing,
@@ -270,7 +270,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Missing,
         "Quota enforcement: quotas for users, client IDs and IP addresses are stored, shown and logged by the controller, but no client is throttled.",
     ),
-    of(Area::Missing, "Lesson questions always use a simulated cluster, even when the lesson runs on a real one."),
 ];
 
 /// Returns the entries of one area, in order.
@@ -278,11 +277,25 @@ pub fn of_area(area: Area) -> impl Iterator<Item = &'static str> {
     SIMPLIFICATIONS.iter().filter(move |s| s.area == area).map(|s| s.text)
 }
 
-/// Returns the known differences between the lab's and Kafka's responses, as the affected APIs and the reason. Reads
-/// the same table as `cargo xtask compare`.
+/// Returns the known differences between the lab's and Kafka's responses, as the affected APIs, separated by commas,
+/// and a description. Reads the same table as `cargo xtask compare`.
 pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let lines = KNOWN_DIFFERENCES.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
-    lines.filter_map(|line| Some((line.split_once('|')?.0.trim(), line.rsplit_once('|')?.1.trim())))
+    static MERGED: OnceLock<Vec<(String, &str)>> = OnceLock::new();
+    MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))
+}
+
+/// Merges adjacent rows that have the same description, and drops the conditions after the API names.
+fn merge_rows(table: &str) -> Vec<(String, &str)> {
+    let rows = table.lines().filter(|line| !line.starts_with('#'));
+    let rows: Vec<(&str, &str)> =
+        rows.filter_map(|row| Some((row.split_once('|')?.0, row.rsplit_once('|')?.1.trim()))).collect();
+    let merged = rows.chunk_by(|a, b| a.1 == b.1).map(|same| {
+        let patterns = same.iter().flat_map(|(apis, _)| apis.split_whitespace());
+        let mut apis: Vec<&str> = patterns.filter_map(|pattern| pattern.split(':').next()).collect();
+        apis.dedup();
+        (apis.join(", "), same[0].1)
+    });
+    merged.collect()
 }
 
 const KNOWN_DIFFERENCES: &str = include_str!("known_differences.txt");
@@ -301,12 +314,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_to_be_missing_is_not_served() {
+    fn missing_apis_are_not_served() {
         let missing: String = of_area(Area::Missing).collect();
         let named =
             ApiKey::ALL.iter().filter(|key| missing.split(|c: char| !c.is_alphanumeric()).any(|w| w == key.name()));
         for key in named {
-            assert!(key.advertised(Listener::Broker).is_none(), "{} is served: say so", key.name());
+            assert!(
+                key.advertised(Listener::Broker).is_none(),
+                "{} is served, but is listed as not implemented",
+                key.name()
+            );
         }
     }
 
@@ -317,7 +334,13 @@ mod tests {
     }
 
     #[test]
-    fn every_area_has_something_to_say() {
+    fn rows_with_the_same_description_are_merged() {
+        let table = "# A | B\n\nFetch:no-id | a | One.\nFetch:no-id Produce | b | One.\nFetch | c | Two.\n";
+        assert_eq!(merge_rows(table), [("Fetch, Produce".into(), "One."), ("Fetch".into(), "Two.")]);
+    }
+
+    #[test]
+    fn every_area_has_an_entry() {
         assert!(Area::ALL.iter().all(|area| of_area(*area).next().is_some()));
     }
 }

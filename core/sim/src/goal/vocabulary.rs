@@ -1,4 +1,4 @@
-//! The goal language reference that `kafka-lab lesson words` prints for lesson authors.
+//! The names of the goal language, for `kafka-lab lesson words` and `docs/reference/goals.md`.
 
 use super::{
     facts::EVENTS,
@@ -15,11 +15,11 @@ pub struct Words {
 
 /// Returns every name in the language: properties by object kind, then function usages, then events with their fields.
 pub fn vocabulary() -> Vec<Words> {
-    let of_things =
+    let properties =
         KINDS.iter().map(|&(of, kind)| Words { of, words: property_signatures(kind).map(String::from).collect() });
     let functions = FUNCTIONS.iter().map(|function| function.usage.to_owned()).collect();
     let events = EVENTS.iter().map(|event| format!("{}{{{}}}", event.name, event.fields.join(", "))).collect();
-    of_things.chain([Words { of: "functions", words: functions }, Words { of: "events", words: events }]).collect()
+    properties.chain([Words { of: "functions", words: functions }, Words { of: "events", words: events }]).collect()
 }
 
 const KINDS: [(&str, Kind); 13] = [
@@ -51,17 +51,17 @@ mod tests {
     ];
 
     #[test]
-    fn a_story_asks_for_every_word() {
-        let asked: Vec<&str> =
-            SCRIPTS.iter().flat_map(|story| story.lines()).filter(|line| line.starts_with("goal ")).collect();
-        let is_asked = |word: &str| asked.iter().any(|line| line.contains(word));
-        let things = KINDS.iter().flat_map(|(of, kind)| property_signatures(*kind).map(move |name| (*of, name)));
-        let missing: Vec<_> = things
-            .filter(|(of, name)| !is_asked(&if *of == "the cluster" { (*name).into() } else { format!(".{name}") }))
+    fn every_property_and_function_has_a_scripted_test() {
+        let goals: Vec<&str> =
+            SCRIPTS.iter().flat_map(|script| script.lines()).filter(|line| line.starts_with("goal ")).collect();
+        let is_used = |word: &str| goals.iter().any(|line| line.contains(word));
+        let properties = KINDS.iter().flat_map(|(of, kind)| property_signatures(*kind).map(move |name| (*of, name)));
+        let missing: Vec<_> = properties
+            .filter(|(of, name)| !is_used(&if *of == "the cluster" { (*name).into() } else { format!(".{name}") }))
             .collect();
-        assert!(missing.is_empty(), "no story (testdata/sim/goals*.txt) asks for {missing:?}");
+        assert!(missing.is_empty(), "no test in testdata/sim/goals*.txt uses {missing:?}");
         let functions: Vec<&str> =
-            FUNCTIONS.iter().map(|f| f.name).filter(|name| !is_asked(&format!("{name}("))).collect();
-        assert!(functions.is_empty(), "no story (testdata/sim/goals*.txt) uses {functions:?}");
+            FUNCTIONS.iter().map(|f| f.name).filter(|name| !is_used(&format!("{name}("))).collect();
+        assert!(functions.is_empty(), "no test in testdata/sim/goals*.txt uses {functions:?}");
     }
 }
