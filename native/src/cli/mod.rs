@@ -31,7 +31,7 @@ mod zoo;
 
 use std::{path::PathBuf, process::ExitCode};
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 use lab_core::{id::NodeId, view::Action};
 
 use crate::{
@@ -60,7 +60,7 @@ enum Command {
     Up(up::UpArgs),
     /// Start a disposable cluster for the lessons' exercises, or run a command against it
     Practice(practice::PracticeArgs),
-    /// Start a temporary cluster for tests: kafka-lab dev --port 0 -- pytest
+    /// Start a temporary cluster for tests, as in `kafka-lab dev --port 0 -- pytest`
     Dev(dev::DevArgs),
     /// Format the data directory of a node
     Format(format::FormatArgs),
@@ -70,6 +70,7 @@ enum Command {
     Status {
         #[command(flatten)]
         dir: Dir,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -85,7 +86,9 @@ enum Command {
     Resume(OneNode),
     /// Cut the network link between two nodes
     Cut {
+        /// ID of one node
         a: i32,
+        /// ID of the other node
         b: i32,
         /// Block only the traffic from A to B
         #[arg(long)]
@@ -95,7 +98,9 @@ enum Command {
     },
     /// Add latency to the network link between two nodes
     Slow {
+        /// ID of one node
         a: i32,
+        /// ID of the other node
         b: i32,
         /// Delay to add to each message, in milliseconds
         ms: u64,
@@ -107,7 +112,7 @@ enum Command {
     /// List, create, describe or delete topics
     #[command(subcommand)]
     Topics(topics::TopicsCommand),
-    /// Run a Kafka command-line tool with its usual flags: kafka-lab tool kafka-topics --list
+    /// Run one of Kafka's tools with its usual flags, as in `kafka-lab tool kafka-topics --list`
     Tool(tool::ToolArgs),
     /// Produce records from standard input, one per line
     Produce(produce::ProduceArgs),
@@ -127,11 +132,12 @@ enum Command {
     /// Simulate many seeds with random faults and check every invariant
     Fuzz(fuzz::FuzzArgs),
     /// List the mutations that test the invariant checks
+    #[command(visible_alias = "mutations")]
     Zoo(zoo::ZooArgs),
     /// List and validate lessons
     #[command(subcommand)]
     Lesson(lesson::LessonCommand),
-    /// Replay a recorded session and verify its hash
+    /// Replay a node's recording or a simulator session, and verify its hash
     Replay(replay::ReplayArgs),
     /// List, describe or delete consumer groups, or reset their offsets
     #[command(subcommand)]
@@ -142,9 +148,15 @@ enum Command {
     /// Show an existing cluster, including Apache Kafka, on the web page
     Attach(attach::AttachArgs),
     /// Print a completion script for a shell
-    Completions { shell: clap_complete::Shell },
+    Completions {
+        /// Shell to print the script for
+        shell: clap_complete::Shell,
+    },
     /// Write the manual pages into a directory
-    Manual { dir: PathBuf },
+    Manual {
+        /// Directory to write to, which is created if it is missing
+        dir: PathBuf,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -206,6 +218,12 @@ impl Bootstrap {
         let address = given.or_else(|| running().map(|file| file.bootstrap));
         Ok(address.unwrap_or_else(|| "127.0.0.1:9092".into()))
     }
+}
+
+/// Returns the definition of all commands and options, from which the command reference is generated.
+#[doc(hidden)]
+pub fn command() -> clap::Command {
+    Cli::command()
 }
 
 /// Runs the program. The exit code is 0 on success, 1 on failure and 2 on a usage error. `page` provides the web page's
