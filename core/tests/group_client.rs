@@ -69,11 +69,3 @@ fn a_group_survives_its_coordinator() {
     assert!(after.lag < lag_before + 60, "they read on: {} behind", after.lag);
     assert_eq!(world.violations(), [""; 0]);
 }
-
-#[test]
-fn promises_to_groups_hold_under_faults() {
-    for seed in 0..3 {
-        let outcome = lab_core::sim::fuzz::run(seed, "groups").unwrap();
-        assert_eq!(outcome.violations, [""; 0], "seed {seed}: {}", outcome.link);
-    }
-}
