@@ -2,6 +2,12 @@
 
 use std::fmt;
 
+use base64::{
+    Engine,
+    alphabet::URL_SAFE,
+    display::Base64Display,
+    engine::{GeneralPurpose, general_purpose::NO_PAD},
+};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
@@ -161,29 +167,17 @@ impl Uuid {
 
     /// Parses the 22-character form that `Display` writes.
     pub fn parse(text: &str) -> Option<Self> {
-        let mut bits: u128 = 0;
-        if text.len() != 22 {
-            return None;
-        }
-        for (i, c) in text.bytes().enumerate() {
-            let value = ALPHABET.iter().position(|&a| a == c)? as u128;
-            // 22 characters carry 132 bits; the last four are padding.
-            bits = if i == 21 { (bits << 2) | (value >> 4) } else { (bits << 6) | value };
-        }
-        Some(Self(bits.to_be_bytes()))
+        let mut bytes = [0; 16];
+        (text.len() == 22 && BASE64.decode_slice(text, &mut bytes).is_ok()).then_some(Self(bytes))
     }
 }
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+/// 22 characters carry 132 bits. Java's decoder ignores the last four, so a hand-written cluster ID may have them set.
+const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let bits = u128::from_be_bytes(self.0);
-        for i in 0..21 {
-            let index = (bits >> (122 - 6 * i)) & 63;
-            write!(f, "{}", ALPHABET[index as usize] as char)?;
-        }
-        write!(f, "{}", ALPHABET[((bits & 3) << 4) as usize] as char)
+        Base64Display::new(&self.0, &BASE64).fmt(f)
     }
 }
 
@@ -218,6 +212,15 @@ mod tests {
         for _ in 0..100 {
             let id = Uuid::random(&mut rng);
             assert_eq!(Uuid::parse(&id.to_string()), Some(id));
+        }
+    }
+
+    #[test]
+    fn uuid_text_may_have_trailing_bits_but_no_padding() {
+        assert_eq!(Uuid::parse("AAAAAAAAAAAAAAAAAAAAAf"), Some(Uuid::METADATA_TOPIC));
+        assert_eq!(Uuid::parse("______________________"), Some(Uuid([0xff; 16])));
+        for end in ["", "A", "AAA", "AQ==", "==", "A=", "+A", "/A", "ä"] {
+            assert_eq!(Uuid::parse(&format!("{}{end}", "A".repeat(20))), None, "{end}");
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::Value;
 
 use crate::{
@@ -247,7 +248,7 @@ async fn replays_what_a_real_node_did() {
     std::fs::write(&copy, &recording).expect("room for a copy");
     let out = Command::new(binary()).arg("replay").arg(&copy).arg("--json").output().expect("replay runs");
     let native: Value = serde_json::from_slice(&out.stdout).expect("replay --json prints JSON");
-    let replay = |bytes: &[u8]| format!("window.lab.replay('{}')", base64(bytes));
+    let replay = |bytes: &[u8]| format!("window.lab.replay('{}')", STANDARD.encode(bytes));
     let here = page.eval(&replay(&recording)).await;
     assert_eq!(here["matches"], true, "{here}");
     assert_eq!((&here["hash"], &here["inputs"]), (&native["hash"], &native["inputs"]));
@@ -256,20 +257,7 @@ async fn replays_what_a_real_node_did() {
     damaged[40] ^= 1;
     let refused = format!("(() => {{ try {{ return {}; }} catch (e) {{ return e.message; }} }})()", replay(&damaged));
     let refused = page.eval(&refused).await;
-    assert!(refused.as_str().is_some_and(|why| why.contains("no header that can be read")), "{refused}");
+    assert!(refused.as_str().is_some_and(|why| why.contains("no readable header")), "{refused}");
     assert_eq!(page.console_errors().await, Vec::<String>::new());
     page.close().await;
-}
-
-fn base64(bytes: &[u8]) -> String {
-    const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::new();
-    for three in bytes.chunks(3) {
-        let bits = three.iter().enumerate().fold(0, |bits, (i, &byte)| bits | (u32::from(byte) << (16 - 8 * i)));
-        for i in 0..4 {
-            let sextet = ALPHABET[(bits >> (18 - 6 * i)) as usize & 63];
-            text.push(if i <= three.len() { sextet as char } else { '=' });
-        }
-    }
-    text
 }

@@ -188,22 +188,6 @@ pub(crate) fn closest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> O
     // The distance is at least the difference in length, so a very long name costs no comparisons.
     let length = lower.chars().count();
     let candidates = known.filter(|k| k.chars().count().abs_diff(length) <= most);
-    let close = candidates.map(|k| (distance(&lower, &k.to_lowercase()), k)).min();
+    let close = candidates.map(|k| (strsim::levenshtein(&lower, &k.to_lowercase()), k)).min();
     close.filter(|(d, _)| *d <= most).map(|(_, best)| best)
-}
-
-/// Returns the Levenshtein distance.
-fn distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.chars().enumerate() {
-        let mut corner = row[0];
-        row[0] = i + 1;
-        for (j, y) in b.iter().enumerate() {
-            let change = corner + usize::from(x != *y);
-            corner = row[j + 1];
-            row[j + 1] = change.min(row[j] + 1).min(corner + 1);
-        }
-    }
-    row[b.len()]
 }

@@ -1,6 +1,8 @@
 //! The dates of `--to-datetime` (`org.apache.kafka.common.utils.Utils.getDateTime`).
 
-use std::ops::RangeInclusive;
+use std::{ops::RangeInclusive, str::FromStr};
+
+use time::{Date, Month, Time, UtcOffset};
 
 /// Unix milliseconds of `2026-01-31T12:30:00.000`, in UTC unless an offset such as `+02:00`, `-0500` or `+02` follows. The
 /// milliseconds are optional. `None`: the text is malformed, or there is no such date.
@@ -10,38 +12,32 @@ pub(super) fn unix_ms(text: &str) -> Option<i64> {
     let (time, ms) = time.split_once('.').unwrap_or((time, "0"));
     let [year, month, day]: [&str; 3] = date.split('-').collect::<Vec<_>>().try_into().ok()?;
     let [hours, minutes, seconds]: [&str; 3] = time.split(':').collect::<Vec<_>>().try_into().ok()?;
-    let (year, month) = (number(year, 1970..=9999)?, number(month, 1..=12)?);
-    let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    let last_day = match month {
-        2 => 28 + i64::from(is_leap),
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    };
-    let day = number(day, 1..=last_day)?;
-    // Years that begin in March have their leap day at the end.
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 1 - 719_468;
-    let minutes = (days * 24 + number(hours, 0..=23)?) * 60 + number(minutes, 0..=59)? - zone_minutes(zone)?;
+    let month = Month::try_from(number::<u8>(month)?).ok()?;
+    let date = Date::from_calendar_date(number_in(year, 1970..=9999)?, month, number(day)?).ok()?;
+    let time = Time::from_hms_milli(number(hours)?, number(minutes)?, number(seconds)?, number(ms)?).ok()?;
+    let instant = date.with_time(time).assume_offset(utc_offset(zone)?);
     // Negative timestamps have special meanings in ListOffsets.
-    Some(((minutes * 60 + number(seconds, 0..=59)?) * 1000 + number(ms, 0..=999)?).max(0))
+    Some((instant.unix_timestamp() * 1000 + i64::from(instant.millisecond())).max(0))
 }
 
-fn zone_minutes(zone: &str) -> Option<i64> {
+fn utc_offset(zone: &str) -> Option<UtcOffset> {
     if matches!(zone, "" | "Z") {
-        return Some(0);
+        return Some(UtcOffset::UTC);
     }
     let (sign, digits) =
         zone.strip_prefix('+').map(|digits| (1, digits)).or(zone.strip_prefix('-').map(|d| (-1, d)))?;
     let (hours, minutes) = digits.split_at_checked(2)?;
-    let minutes = if minutes.is_empty() { 0 } else { number(minutes.strip_prefix(':').unwrap_or(minutes), 0..=59)? };
-    Some(sign * (number(hours, 0..=23)? * 60 + minutes))
+    let minutes: i8 = if minutes.is_empty() { 0 } else { number(minutes.strip_prefix(':').unwrap_or(minutes))? };
+    UtcOffset::from_hms(sign * number_in(hours, 0..=23)?, sign * minutes, 0).ok()
 }
 
-fn number(digits: &str, range: RangeInclusive<i64>) -> Option<i64> {
-    digits
-        .parse::<i64>()
-        .ok()
-        .filter(|number| range.contains(number) && digits.bytes().all(|byte| byte.is_ascii_digit()))
+/// Parses a field. As in Java's `SimpleDateFormat`, it may have any number of digits, so `.5` is 5 milliseconds.
+fn number<T: FromStr>(digits: &str) -> Option<T> {
+    digits.parse().ok().filter(|_| digits.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+fn number_in<T: FromStr + PartialOrd>(digits: &str, range: RangeInclusive<T>) -> Option<T> {
+    number(digits).filter(|number| range.contains(number))
 }
 
 #[cfg(test)]
@@ -52,6 +48,9 @@ mod tests {
     fn dates_as_milliseconds() {
         assert_eq!(unix_ms("1970-01-01T00:00:00.000"), Some(0));
         assert_eq!(unix_ms("2026-01-01T00:00:01"), Some(1_767_225_601_000));
+        assert_eq!(unix_ms("2026-1-1T0:0:1.5"), Some(1_767_225_601_005));
+        assert_eq!(unix_ms("1970-01-01T00:00:00+01"), Some(0));
+        assert_eq!(unix_ms("9999-12-31T23:59:59-23:59"), Some(253_402_387_139_000));
         assert_eq!(unix_ms("2024-02-29T12:30:00.250Z"), Some(1_709_209_800_250));
         for text in ["2026-01-01T02:00:00.000+02:00", "2025-12-31T18:30:00.000-0530", "2026-01-01T02:00:00.000+02"] {
             assert_eq!(unix_ms(text), Some(1_767_225_600_000), "{text}");
