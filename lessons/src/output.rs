@@ -2,11 +2,16 @@
 //! the cluster view holds all of its output. For example, a plain `--describe` of a topic is not, because it also
 //! prints the topic ID.
 
-use std::fmt::Write as _;
+use std::collections::BTreeSet;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
+    tool::{
+        admin::{CommittedOffset, Member, PartitionOffsets},
+        format::{self, Table},
+    },
     view::{ClusterView, GroupView, MemberView},
+    wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition,
 };
 
 /// A parsed command line.
@@ -53,98 +58,78 @@ impl Command {
             Query::UnderReplicated(topic) => partitions(view, topic, |isr, replicas, _| isr < replicas),
             Query::UnderMinIsr(topic) => partitions(view, topic, |isr, _, min| isr < min),
             Query::Offsets(group) => with_group(view, group, |group| offsets(view, group)),
-            Query::Members(group) => with_group(view, group, members),
+            Query::Members(group) => {
+                with_group(view, group, |group| Table::members(&group.id, &members(group)).brief().padded().to_string())
+            }
         }
     }
 }
 
-/// Prints partitions like `TopicCommand.PartitionDescription.printDescription`. The filter `wanted` receives the ISR
-/// size, the replica count and `min.insync.replicas`.
+/// Prints the partitions of a topic. The filter `wanted` receives the ISR size, the replica count and
+/// `min.insync.replicas`.
 fn partitions(view: &ClusterView, topic: &str, wanted: fn(usize, usize, usize) -> bool) -> String {
-    let list = |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     let mut printed = String::new();
     for p in view.headline().into_iter().map(|headline| headline.partition).filter(|p| p.name.topic == topic) {
         if !wanted(p.isr.len(), p.replicas.len(), p.min_insync_replicas as usize) {
             continue;
         }
-        let leader = if p.leader < 0 { "none".to_owned() } else { p.leader.to_string() };
-        let (replicas, isr, elr) = (list(&p.replicas), list(&p.isr), list(&p.elr));
-        let _ = write!(printed, "\tTopic: {}\tPartition: {}\t", p.name.topic, p.name.partition);
-        let _ = writeln!(printed, "Leader: {leader}\tReplicas: {replicas}\tIsr: {isr}\tElr: {elr}\tLastKnownElr: ");
+        let partition = DescribeTopicPartitionsResponsePartition {
+            partition_index: p.name.partition,
+            leader_id: p.leader,
+            replica_nodes: ids(&p.replicas),
+            isr_nodes: ids(&p.isr),
+            eligible_leader_replicas: Some(ids(&p.elr)),
+            last_known_elr: Some(Vec::new()),
+            ..Default::default()
+        };
+        printed += &format::partition_line(topic, &partition, None);
     }
     printed
 }
 
 fn with_group(view: &ClusterView, name: &str, print: impl Fn(&GroupView) -> String) -> String {
     match view.groups().into_iter().find(|group| group.id == name) {
-        None => format!("Error: Consumer group '{name}' does not exist.\n"),
-        Some(group) if group.members.is_empty() => {
-            format!("Consumer group '{name}' has no active members.\n{}", print(&group))
-        }
+        None => format!("Error: {}\n", format::group_not_found(name)),
+        Some(group) if group.members.is_empty() => format!("{}\n{}", format::no_active_members(name), print(&group)),
         Some(group) => print(&group),
     }
 }
 
-/// Prints a group's offsets like `ConsumerGroupCommand.ConsumerGroupService.printOffsets`.
+/// Prints a group's offsets, sorted by partition.
 fn offsets(view: &ClusterView, group: &GroupView) -> String {
-    let owner = |partition: &TopicPartition| {
-        group.members.iter().find(|member| member.partitions.iter().any(|position| position.name == *partition))
-    };
-    let mut names: Vec<TopicPartition> = group.committed.iter().map(|(name, _)| name.clone()).collect();
-    names.extend(group.members.iter().flat_map(|member| &member.partitions).map(|position| position.name.clone()));
-    names.sort();
-    names.dedup();
-    let head = ["GROUP", "TOPIC", "PARTITION", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "CONSUMER-ID", "HOST"];
-    let row = |name: &TopicPartition| {
-        let committed = group.committed.iter().find(|(known, _)| known == name).map(|(_, offset)| *offset);
-        let end = view.headline().into_iter().find(|headline| headline.partition.name == *name).and_then(|headline| {
-            let leader = view.node(NodeId(headline.partition.leader))?.broker.as_ref()?;
-            // At the default isolation level, `ListOffsets` returns the high watermark as the end offset.
-            Some(leader.replica(name)?.high_watermark)
-        });
-        let lag = committed.zip(end).map(|(committed, end)| end - committed);
-        let number = |number: Option<i64>| number.map_or_else(|| "-".to_owned(), |number| number.to_string());
-        let [id, host, client] = names_of(owner(name));
-        let cells = [group.id.clone(), name.topic.to_string(), name.partition.to_string()];
-        let numbers = [number(committed), number(end), number(lag)];
-        (cells.into_iter().chain(numbers).chain([id, host]).collect(), client)
-    };
-    table(&head, &[15, 15, 10, 15, 15, 15, 15, 15], "CLIENT-ID", names.iter().map(row).collect())
-}
-
-/// Prints a group's members like `ConsumerGroupCommand.ConsumerGroupService.printMembers`.
-fn members(group: &GroupView) -> String {
-    let row = |member: &MemberView| {
-        let [id, host, client] = names_of(Some(member));
-        (vec![group.id.clone(), id, host, client, member.partitions.len().to_string()], String::new())
-    };
-    let head = ["GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS"];
-    table(&head, &[15; 5], "", group.members.iter().map(row).collect())
-}
-
-/// Member id, host and client id.
-fn names_of(member: Option<&MemberView>) -> [String; 3] {
-    member.map_or_else(
-        || [(); 3].map(|()| "-".to_owned()),
-        |member| [member.id.clone(), member.host.clone(), member.client_id.clone()],
-    )
-}
-
-/// Formats a table. Each column is as wide as its widest cell, and at least as wide as given in `least`. The last
-/// column is not padded.
-fn table(head: &[&str], least: &[usize], last: &str, rows: Vec<(Vec<String>, String)>) -> String {
-    let mut printed = String::from("\n");
-    let all = std::iter::once((head.iter().map(ToString::to_string).collect(), last.to_owned())).chain(rows);
-    let all: Vec<(Vec<String>, String)> = all.collect();
-    for (cells, last) in &all {
-        for (column, cell) in cells.iter().enumerate() {
-            let widest = all.iter().map(|(cells, _)| cells[column].len()).max().unwrap_or_default();
-            let _ = write!(printed, "{cell:<width$} ", width = widest.max(least[column]));
+    let members = members(group);
+    let committed = group.committed.iter().map(|(partition, _)| partition);
+    let partitions: BTreeSet<_> = committed.chain(members.iter().flat_map(|member| &member.partitions)).collect();
+    let row = |partition| {
+        let committed = group.committed.iter().find(|(known, _)| known == partition);
+        PartitionOffsets {
+            partition,
+            member: members.iter().find(|member| member.partitions.contains(partition)),
+            committed: committed.map(|&(_, offset)| CommittedOffset { offset, leader_epoch: None }),
+            end: end_offset(view, partition),
         }
-        printed.push_str(last);
-        printed.push('\n');
-    }
-    printed
+    };
+    Table::offsets(&group.id, &partitions.into_iter().map(row).collect::<Vec<_>>()).brief().to_string()
+}
+
+/// Returns the leader's high watermark, which is the end offset that ListOffsets reports at the default isolation level.
+fn end_offset(view: &ClusterView, partition: &TopicPartition) -> Option<i64> {
+    let headline = view.headline().into_iter().find(|headline| headline.partition.name == *partition)?;
+    let leader = view.node(NodeId(headline.partition.leader))?.broker.as_ref()?;
+    Some(leader.replica(partition)?.high_watermark)
+}
+
+/// Returns a group's members, without the instance IDs that would add a column to their table.
+fn members(group: &GroupView) -> Vec<Member> {
+    let member = |member: &MemberView| Member {
+        id: member.id.clone(),
+        instance_id: None,
+        host: member.host.clone(),
+        client_id: member.client_id.clone(),
+        partitions: member.partitions.iter().map(|position| position.name.clone()).collect(),
+    };
+    group.members.iter().map(member).collect()
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! A simple blocking client for any Kafka cluster, with one request in flight. The CLI's admin commands use it.
 
+mod connections;
+
 use std::{
     io::{self, Read, Write},
     net::{TcpStream, ToSocketAddrs},
@@ -11,11 +13,12 @@ use lab_core::{
     command::{AdminCommand, AdminOutcome, AdminSender},
     id::{Endpoint, TopicPartition},
     seam::Part,
+    tool::admin::{self, OFFSETS_BY_NAME},
     view::Action,
     wire::{
         api::{ApiKey, Request},
         api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
-        create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
+        create_topics::{CreatableTopic, CreatableTopicConfig},
         describe_quorum::DescribeQuorumRequest,
         error::ErrorCode,
         frame,
@@ -24,6 +27,7 @@ use lab_core::{
     },
 };
 
+pub(crate) use self::connections::{Connections, no_result};
 pub use crate::deprecated::admin::*;
 use crate::{
     failure::{Failure, Outcome, While},
@@ -36,8 +40,6 @@ const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(30);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(65);
 /// The maximum response size, well above any legitimate response.
 const MAX_RESPONSE_BYTES: usize = 256 << 20;
-/// The last version of OffsetCommit and OffsetFetch that identifies topics by name (KIP-848).
-pub(crate) const OFFSETS_BY_NAME: i16 = 9;
 
 /// A connection to one broker, with the API versions that the broker supports.
 #[derive(Debug)]
@@ -120,7 +122,7 @@ impl Client {
 
     /// Connects to a broker that accepts requests for the controller, such as CreateTopics. Under KRaft every broker
     /// forwards them (KIP-590); under ZooKeeper only the broker that is the controller handles them.
-    pub(crate) fn connect_to_controller(bootstrap: &str) -> Outcome<Self> {
+    fn connect_to_controller(bootstrap: &str) -> Outcome<Self> {
         let mut client = Self::connect(bootstrap)?;
         if client.has_quorum() {
             return Ok(client);
@@ -306,17 +308,7 @@ pub fn create_topic(
         configs: configs.collect(),
         ..Default::default()
     };
-    let request = CreateTopicsRequest { topics: vec![wanted], timeout_ms: 30_000, ..Default::default() };
-    let answer = Client::connect_to_controller(bootstrap)?.call(&request)?;
-    match answer.topics.first() {
-        Some(result) if result.error_code == 0 => Ok(()),
-        Some(result) => Err(kafka_error(
-            &format!("cannot create topic {topic}"),
-            result.error_code,
-            result.error_message.as_deref(),
-        )),
-        None => Err(Failure::new("the broker's response has no result for the topic")),
-    }
+    Ok(admin::create_topic(&mut Connections::new(bootstrap), wanted)?)
 }
 
 /// Performs a client action that was requested on the page.

@@ -4,25 +4,15 @@ use clap::{Args, Subcommand};
 use lab_core::{
     config::table::Scope,
     metadata::configs::without_effect,
-    wire::{
-        describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
-        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-    },
+    tool::admin::{BROKER, DEFAULT_CONFIG, TOPIC, Transport, alter_configs, describe_configs},
 };
 use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    admin::{Client, kafka_error},
+    admin::Connections,
     failure::{Failure, Outcome},
 };
-
-/// Resource types of the protocol (Kafka: `ConfigResource.Type`).
-const TOPIC: i8 = 2;
-const BROKER: i8 = 4;
-/// Operations of IncrementalAlterConfigs (KIP-339).
-const SET: i8 = 0;
-const DELETE: i8 = 1;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConfigsCommand {
@@ -102,20 +92,8 @@ pub(super) fn run(command: ConfigsCommand) -> Outcome {
 
 fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> Outcome {
     let (resource_type, resource_name) = resource.parts();
-    let wanted = DescribeConfigsResource { resource_type, resource_name, configuration_keys: None };
-    let request = DescribeConfigsRequest { resources: vec![wanted], ..Default::default() };
-    let answer = connect_for(bootstrap, resource)?.call(&request)?;
-    let result =
-        answer.results.into_iter().next().ok_or_else(|| Failure::new("the broker's response has no result"))?;
-    if result.error_code != 0 {
-        return Err(kafka_error(
-            "cannot describe the configuration",
-            result.error_code,
-            result.error_message.as_deref(),
-        ));
-    }
-    let shown = result.configs.into_iter().filter(|config| all || config.config_source != 5);
-    let shown: Vec<_> = shown.collect();
+    let mut shown = describe_configs(&mut connect_for(bootstrap, resource)?, resource_type, &resource_name, false)?;
+    shown.retain(|config| all || config.config_source != DEFAULT_CONFIG);
     if as_json {
         let values: Vec<_> = shown
             .iter()
@@ -131,19 +109,16 @@ fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> O
     Ok(())
 }
 
-/// Connects to the broker that `resource` names, if any, because only that broker knows its static configuration.
-fn connect_for(bootstrap: &str, resource: &Resource) -> Outcome<Client> {
-    let mut client = Client::connect(bootstrap)?;
+/// Connects to the cluster, and fails if `resource` names a broker that is not available.
+fn connect_for(bootstrap: &str, resource: &Resource) -> Outcome<Connections> {
+    let mut cluster = Connections::new(bootstrap);
     if let Some(id) = resource.broker {
-        let brokers = client.metadata(Some(&[]))?.brokers;
-        let broker = brokers.iter().find(|broker| broker.node_id == id);
-        let broker = broker.ok_or_else(|| {
-            let ids = print::ids(&brokers.iter().map(|broker| broker.node_id).collect::<Vec<_>>());
-            Failure::new(format!("broker {id} is not available; available brokers: {ids}"))
-        })?;
-        return Client::connect_to_broker(broker);
+        let ids: Vec<i32> = cluster.metadata("listNodes", Some(&[]))?.brokers.iter().map(|b| b.node_id).collect();
+        if !ids.contains(&id) {
+            return Err(Failure::new(format!("broker {id} is not available; available brokers: {}", print::ids(&ids))));
+        }
     }
-    Ok(client)
+    Ok(cluster)
 }
 
 fn alter(bootstrap: &str, resource: &Resource, changes: Vec<(String, Option<String>)>, as_json: bool) -> Outcome {
@@ -153,30 +128,15 @@ fn alter(bootstrap: &str, resource: &Resource, changes: Vec<(String, Option<Stri
     let set = changes.iter().filter(|(_, value)| value.is_some());
     let warnings: Vec<String> =
         set.filter_map(|(key, _)| Some(format!("{key}: {}", without_effect(scope, key)?))).collect();
-    let configs = changes.into_iter().map(|(name, value)| AlterableConfig {
-        name,
-        config_operation: if value.is_some() { SET } else { DELETE },
-        value,
-    });
-    let wanted = AlterConfigsResource { resource_type, resource_name, configs: configs.collect() };
-    let request = IncrementalAlterConfigsRequest { resources: vec![wanted], validate_only: false };
-    // A broker alters only its own configuration.
-    let answer = connect_for(bootstrap, resource)?.call(&request)?;
-    match answer.responses.first() {
-        Some(result) if result.error_code == 0 => {
-            if as_json {
-                print::json(&json!({ "changed": keys, "without_effect": warnings }));
-            } else {
-                print::line(&format!("changed {}", keys.join(", ")));
-                warnings.iter().for_each(|warning| print::note(warning));
-            }
-            Ok(())
-        }
-        Some(result) => {
-            Err(kafka_error("cannot change the configuration", result.error_code, result.error_message.as_deref()))
-        }
-        None => Err(Failure::new("the broker's response has no result")),
+    let changes = changes.iter().map(|(key, value)| (key.as_str(), value.as_deref()));
+    alter_configs(&mut connect_for(bootstrap, resource)?, resource_type, &resource_name, changes)?;
+    if as_json {
+        print::json(&json!({ "changed": keys, "without_effect": warnings }));
+    } else {
+        print::line(&format!("changed {}", keys.join(", ")));
+        warnings.iter().for_each(|warning| print::note(warning));
     }
+    Ok(())
 }
 
 /// Returns the name of a config source code (KIP-226).

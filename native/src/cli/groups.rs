@@ -4,31 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Subcommand;
 use lab_core::{
-    assign,
     command::OffsetReset,
-    id::{Endpoint, TopicPartition},
-    wire::{
-        consumer_protocol::{self, ConsumerProtocolAssignment},
-        delete_groups::DeleteGroupsRequest,
-        describe_groups::{DescribeGroupsRequest, DescribedGroup},
-        error::ErrorCode,
-        find_coordinator::{FindCoordinatorRequest, GROUP},
-        list_groups::ListGroupsRequest,
-        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-        offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
+    id::TopicPartition,
+    tool::admin::{
+        self, AdminError, GroupDescription, LATEST, Leaders, OnPartitionError, PartitionOffsets, ResetTarget, Transport,
     },
+    wire::{error::ErrorCode, find_coordinator::GROUP, list_groups::ListGroupsRequest},
 };
 use serde_json::json;
 
 use super::{Bootstrap, consume::offset, print};
 use crate::{
-    admin::{Client, OFFSETS_BY_NAME, kafka_error},
+    admin::{Connections, kafka_error, no_result},
     clock::Clock,
     failure::{Failure, Outcome},
 };
 
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
 /// The number of attempts to find a coordinator. On a new cluster, it takes a moment to become available.
 const ATTEMPTS: u32 = 50;
 
@@ -87,102 +78,74 @@ pub(super) fn run(command: GroupsCommand) -> Outcome {
     }
 }
 
-/// Queries every broker, because each lists only the groups that it coordinates.
 fn list(bootstrap: &str, as_json: bool) -> Outcome {
-    let brokers = Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers;
-    let mut groups = BTreeMap::new();
-    for broker in brokers {
-        let response = Client::connect_to_broker(&broker)?.call(&ListGroupsRequest::default())?;
-        if response.error_code != 0 {
-            return Err(kafka_error(
-                &format!("cannot list the groups of broker {}", broker.node_id),
-                response.error_code,
-                None,
-            ));
-        }
-        for mut group in response.groups {
-            // Brokers that do not report the type have only classic groups (KIP-848).
-            if group.group_type.is_empty() {
-                group.group_type = "classic".into();
-            }
-            groups.insert(group.group_id.clone(), (group, broker.node_id));
-        }
-    }
+    // While a group moves, two brokers may list it.
+    let groups = admin::list_groups(&mut Connections::new(bootstrap))?.into_iter();
+    let groups: BTreeMap<_, _> = groups.map(|(g, at)| (g.group_id, (g.group_state, g.group_type, at))).collect();
     if as_json {
-        let group = |(id, (g, coordinator)): (&String, &(lab_core::wire::list_groups::ListedGroup, i32))| json!({ "group": id, "state": g.group_state, "type": g.group_type, "coordinator": coordinator });
-        print::json(&groups.iter().map(group).collect::<Vec<_>>());
+        let values = groups
+            .iter()
+            .map(|(id, (state, kind, at))| json!({ "group": id, "state": state, "type": kind, "coordinator": at }));
+        print::json(&values.collect::<Vec<_>>());
     } else {
-        let row = |(id, (g, coordinator)): (String, (lab_core::wire::list_groups::ListedGroup, i32))| {
-            vec![id, g.group_state, g.group_type, coordinator.to_string()]
-        };
-        print::table(&["GROUP", "STATE", "TYPE", "COORDINATOR"], &groups.into_iter().map(row).collect::<Vec<_>>());
+        let rows = groups.into_iter().map(|(id, (state, kind, at))| vec![id, state, kind, at.to_string()]);
+        print::table(&["GROUP", "STATE", "TYPE", "COORDINATOR"], &rows.collect::<Vec<_>>());
     }
     Ok(())
 }
 
 fn describe(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
-    let (mut coordinator, node_id) = coordinator(bootstrap, group_id)?;
+    let cluster = &mut Connections::new(bootstrap);
+    let coordinator = coordinator(cluster, group_id)?;
     let not_found =
         || kafka_error(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
-    let group = described(&mut coordinator, group_id)?.ok_or_else(not_found)?;
-    let committed = committed(&mut coordinator, group_id)?;
-    let mut owners: BTreeMap<TopicPartition, (String, String, String)> = BTreeMap::new();
-    for member in &group.members {
-        let assignment: ConsumerProtocolAssignment =
-            consumer_protocol::decode(&member.member_assignment).unwrap_or_default();
-        for partition in assign::flat(&assignment.assigned_partitions) {
-            let owner = (member.member_id.clone(), member.client_host.clone(), member.client_id.clone());
-            owners.insert(partition, owner);
-        }
-    }
-    let partitions: BTreeSet<TopicPartition> = committed.keys().chain(owners.keys()).cloned().collect();
-    let ends = offsets_at(bootstrap, &partitions, LATEST)?;
-    let none = || ("-".to_owned(), "-".to_owned(), "-".to_owned());
+    let group = described(cluster, group_id, coordinator)?.ok_or_else(not_found)?;
+    let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
+    let offsets: BTreeMap<_, _> = group.offsets(&committed).into_iter().map(|row| (row.partition, row)).collect();
+    let leaders = leaders(cluster, &offsets.keys().copied().cloned().collect())?;
+    let ends = admin::list_offsets(cluster, &leaders, LATEST, OnPartitionError::Skip)?;
+    let offsets = offsets.into_values().map(|row| PartitionOffsets { end: ends.get(row.partition).copied(), ..row });
     if as_json {
-        let row = |p: &TopicPartition| {
-            let owner = owners.get(p);
-            let (at, end) = (committed.get(p), ends.get(p));
-            let lag = at.zip(end).map(|(at, end)| end - at);
+        let partitions = offsets.map(|row| {
             json!({
-                "topic": p.topic, "partition": p.partition, "committed": at, "log_end": end, "lag": lag,
-                "member": owner.map(|o| &o.0), "client_id": owner.map(|o| &o.2),
+                "topic": row.partition.topic, "partition": row.partition.partition,
+                "committed": row.committed.map(|committed| committed.offset), "log_end": row.end, "lag": row.lag(),
+                "member": row.member.map(|m| &m.id), "client_id": row.member.map(|m| &m.client_id),
             })
-        };
-        let members = group.members.iter().map(|m| json!({ "id": m.member_id, "client_id": m.client_id }));
+        });
+        let members = group.members.iter().map(|m| json!({ "id": m.id, "client_id": m.client_id }));
         print::json(&json!({
-            "group": group_id, "state": group.group_state, "protocol": group.protocol_data, "coordinator": node_id,
-            "members": members.collect::<Vec<_>>(), "partitions": partitions.iter().map(row).collect::<Vec<_>>(),
+            "group": group_id, "state": group.state, "protocol": group.assignor, "coordinator": coordinator,
+            "members": members.collect::<Vec<_>>(), "partitions": partitions.collect::<Vec<_>>(),
         }));
         return Ok(());
     }
     let count = group.members.len();
     print::line(&format!(
-        "group {group_id}: {}, {count} member{}, coordinator broker {node_id}{}",
-        group.group_state,
+        "group {group_id}: {}, {count} member{}, coordinator broker {coordinator}{}",
+        group.state,
         if count == 1 { "" } else { "s" },
-        if group.protocol_data.is_empty() { String::new() } else { format!(", assignor {}", group.protocol_data) }
+        if group.assignor.is_empty() { String::new() } else { format!(", assignor {}", group.assignor) }
     ));
-    let row = |p: &TopicPartition| {
-        let (member, host, client) = owners.get(p).cloned().unwrap_or_else(none);
-        let (at, end) = (committed.get(p), ends.get(p));
-        let number = |n: Option<i64>| n.map_or("-".into(), |n| n.to_string());
-        let lag = at.zip(end).map(|(at, end)| end - at);
-        let cells = [p.topic.clone(), p.partition.to_string(), number(at.copied()), number(end.copied()), number(lag)];
-        cells.into_iter().chain([member, host, client]).collect()
-    };
+    let rows = offsets.map(|row| {
+        let partition = [row.partition.topic.clone(), row.partition.partition.to_string()];
+        let numbers = [row.committed.map(|committed| committed.offset), row.end, row.lag()].map(number);
+        let member = row.member.map_or(["-"; 3], |m| [&m.id, &m.host, &m.client_id].map(String::as_str));
+        partition.into_iter().chain(numbers).chain(member.map(str::to_owned)).collect()
+    });
     let headings = ["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "MEMBER", "HOST", "CLIENT"];
-    print::table(&headings, &partitions.iter().map(row).collect::<Vec<Vec<String>>>());
+    print::table(&headings, &rows.collect::<Vec<Vec<String>>>());
     Ok(())
 }
 
 fn delete(bootstrap: &str, group_id: &str, as_json: bool) -> Outcome {
-    let (mut coordinator, _) = coordinator(bootstrap, group_id)?;
-    let response = coordinator.call(&DeleteGroupsRequest { groups_names: vec![group_id.to_owned()] })?;
-    match response.results.first().map(|r| r.error_code) {
-        Some(0) if as_json => print::json(&json!({ "deleted": group_id })),
-        Some(0) => print::line(&format!("deleted group {group_id}")),
-        Some(code) => return Err(kafka_error(&format!("cannot delete group {group_id}"), code, None)),
-        None => return Err(Failure::new("the broker's response has no result for the group")),
+    let cluster = &mut Connections::new(bootstrap);
+    let coordinator = coordinator(cluster, group_id)?;
+    admin::delete_group(cluster, group_id, coordinator)?;
+    if as_json {
+        print::json(&json!({ "deleted": group_id }));
+    } else {
+        print::line(&format!("deleted group {group_id}"));
     }
     Ok(())
 }
@@ -195,112 +158,75 @@ fn reset(
     dry_run: bool,
     as_json: bool,
 ) -> Outcome {
-    let (mut coordinator, _) = coordinator(bootstrap, group_id)?;
-    let before = committed(&mut coordinator, group_id)?;
+    let cluster = &mut Connections::new(bootstrap);
+    let coordinator = coordinator(cluster, group_id)?;
+    let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
     let partitions: BTreeSet<TopicPartition> = match topic {
-        Some(topic) => partitions_of(bootstrap, topic)?,
-        None => before.keys().cloned().collect(),
+        Some(topic) => partitions_of(cluster, topic)?,
+        None => committed.keys().cloned().collect(),
     };
     if partitions.is_empty() {
         return Err(
             Failure::new(format!("group {group_id} has no committed offsets")).next("Name a topic with --topic.")
         );
     }
-    let (starts, ends) = (offsets_at(bootstrap, &partitions, EARLIEST)?, offsets_at(bootstrap, &partitions, LATEST)?);
-    // A timestamp after the newest record resolves to the end offset.
-    let since = |at| -> Outcome<BTreeMap<TopicPartition, i64>> {
-        let found = offsets_at(bootstrap, &partitions, at)?;
-        let found = |p| found.get(p).filter(|o| **o >= 0).copied();
-        Ok(ends.iter().map(|(p, end)| (p.clone(), found(p).unwrap_or(*end))).collect())
-    };
-    let wanted: BTreeMap<TopicPartition, i64> = match to {
-        OffsetReset::Earliest => starts.clone(),
-        OffsetReset::Latest => ends.clone(),
-        OffsetReset::Offset(offset) => partitions.iter().map(|p| (p.clone(), offset)).collect(),
-        OffsetReset::None => return Err(Failure::new("cannot reset offsets to none")),
-        OffsetReset::Timestamp(at) => since(at)?,
-        OffsetReset::ByDuration(ms) => since(Clock::start().now().wall_ms.saturating_sub_unsigned(ms))?,
-    };
-    // Clamp each offset to the log's range, as Kafka's tool does.
-    let within = |(p, offset): (TopicPartition, i64)| {
-        let (start, end) = (starts.get(&p).copied().unwrap_or(0), ends.get(&p).copied().unwrap_or(offset));
-        (p, offset.clamp(start, end.max(start)))
-    };
-    let wanted: BTreeMap<TopicPartition, i64> = wanted.into_iter().map(within).collect();
-    let state = described(&mut coordinator, group_id)?.map_or_else(|| "Dead".into(), |g| g.group_state);
-    if !matches!(state.as_str(), "Empty" | "Dead") {
+    let leaders = leaders(cluster, &partitions)?;
+    let offsets = admin::plan_reset(cluster, &partitions, &leaders, &committed, target(to)?, OnPartitionError::Skip)?;
+    if let Some(active) = described(cluster, group_id, coordinator)?.filter(|group| !group.is_inactive()) {
         return Err(Failure::new(format!(
-            "group {group_id} is {state}: offsets can be reset only while it has no members"
+            "group {group_id} is {}: offsets can be reset only while it has no members",
+            active.state
         ))
         .next("Stop its consumers first; a killed consumer remains a member until its session times out."));
     }
     if !dry_run {
-        commit(&mut coordinator, group_id, &wanted)?;
+        admin::commit_offsets(cluster, group_id, coordinator, &offsets)?;
     }
+    let changes = offsets.iter().map(|(p, to)| (p, committed.get(p).map(|committed| committed.offset), to));
     if as_json {
-        let row = |(p, offset): (&TopicPartition, &i64)| json!({ "topic": p.topic, "partition": p.partition, "from": before.get(p), "to": offset });
-        print::json(
-            &json!({ "group": group_id, "dry_run": dry_run, "offsets": wanted.iter().map(row).collect::<Vec<_>>() }),
-        );
+        let values =
+            changes.map(|(p, from, to)| json!({ "topic": p.topic, "partition": p.partition, "from": from, "to": to }));
+        print::json(&json!({ "group": group_id, "dry_run": dry_run, "offsets": values.collect::<Vec<_>>() }));
     } else {
-        let from = |p: &TopicPartition| before.get(p).map_or("-".into(), ToString::to_string);
-        let row = |(p, offset): (&TopicPartition, &i64)| {
-            vec![p.topic.clone(), p.partition.to_string(), from(p), offset.to_string()]
-        };
+        let rows =
+            changes.map(|(p, from, to)| vec![p.topic.clone(), p.partition.to_string(), number(from), to.to_string()]);
         let to = if dry_run { "WOULD BE" } else { "NOW" };
-        print::table(&["TOPIC", "PARTITION", "BEFORE", to], &wanted.iter().map(row).collect::<Vec<_>>());
+        print::table(&["TOPIC", "PARTITION", "BEFORE", to], &rows.collect::<Vec<_>>());
     }
     Ok(())
 }
 
-/// Commits offsets from outside the group, with generation -1.
-fn commit(coordinator: &mut Client, group_id: &str, offsets: &BTreeMap<TopicPartition, i64>) -> Outcome {
-    let mut topics: BTreeMap<&str, OffsetCommitRequestTopic> = BTreeMap::new();
-    for (p, &committed_offset) in offsets {
-        let topic = topics
-            .entry(&p.topic)
-            .or_insert_with(|| OffsetCommitRequestTopic { name: p.topic.clone(), ..Default::default() });
-        topic.partitions.push(OffsetCommitRequestPartition {
-            partition_index: p.partition,
-            committed_offset,
-            committed_leader_epoch: -1,
-            committed_metadata: Some(String::new()),
-        });
-    }
-    let request = OffsetCommitRequest {
-        group_id: group_id.to_owned(),
-        generation_id_or_member_epoch: -1,
-        retention_time_ms: -1,
-        topics: topics.into_values().collect(),
-        ..Default::default()
-    };
-    let response = coordinator.call_up_to(OFFSETS_BY_NAME, &request)?;
-    for topic in &response.topics {
-        if let Some(part) = topic.partitions.iter().find(|p| p.error_code != 0) {
-            let what = format!("cannot commit the offset of {}-{}", topic.name, part.partition_index);
-            return Err(kafka_error(&what, part.error_code, None));
-        }
-    }
-    Ok(())
+fn target(to: OffsetReset) -> Outcome<ResetTarget> {
+    Ok(match to {
+        OffsetReset::Earliest => ResetTarget::Earliest,
+        OffsetReset::Latest => ResetTarget::Latest,
+        OffsetReset::Offset(offset) => ResetTarget::Offset(offset),
+        OffsetReset::Timestamp(at) => ResetTarget::Time(at),
+        OffsetReset::ByDuration(ms) => ResetTarget::Time(Clock::start().now().wall_ms.saturating_sub_unsigned(ms)),
+        OffsetReset::None => return Err(Failure::new("cannot reset offsets to none")),
+    })
 }
 
-/// Connects to the group's coordinator, and returns the connection and its node ID.
-fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
-    let mut any = Client::connect(bootstrap)?;
+fn number(number: Option<i64>) -> String {
+    number.map_or("-".into(), |number| number.to_string())
+}
+
+/// Waits until the group's coordinator accepts requests, and returns its node ID.
+fn coordinator(cluster: &mut Connections, group_id: &str) -> Outcome<i32> {
+    let is_retriable = |code| ErrorCode::from_code(code).is_retriable();
     let mut last = 0;
     for _ in 0..ATTEMPTS {
-        let found =
-            any.call_with(|version| FindCoordinatorRequest::for_key(version, GROUP, group_id))?.into_coordinator();
-        last = found.error_code;
-        if last == 0 {
-            let mut client = Client::connect_to(&Endpoint { host: found.host, port: found.port as u16 })?;
+        last = match admin::find_coordinator(cluster, GROUP, group_id) {
             // A new coordinator rejects requests until it has loaded its partition of __consumer_offsets.
-            last = describe_classic(&mut client, group_id)?.error_code;
-            if !ErrorCode::from_code(last).is_retriable() {
-                return Ok((client, found.node_id));
-            }
-        }
-        if !ErrorCode::from_code(last).is_retriable() {
+            Ok(found) => match admin::describe_group(cluster, group_id, found.node_id) {
+                Err(AdminError::Rejected { code, .. }) if is_retriable(code) => code,
+                Err(AdminError::Transport(failure)) => return Err(failure),
+                _ => return Ok(found.node_id),
+            },
+            Err(AdminError::Rejected { code, .. }) => code,
+            Err(AdminError::Transport(failure)) => return Err(failure),
+        };
+        if !is_retriable(last) {
             break;
         }
         std::thread::sleep(std::time::Duration::from_millis(200));
@@ -308,98 +234,35 @@ fn coordinator(bootstrap: &str, group_id: &str) -> Outcome<(Client, i32)> {
     Err(kafka_error(&format!("cannot find the coordinator of group {group_id}"), last, None))
 }
 
-fn describe_classic(coordinator: &mut Client, group_id: &str) -> Outcome<DescribedGroup> {
-    let request = DescribeGroupsRequest { groups: vec![group_id.to_owned()], ..Default::default() };
-    let group = coordinator.call(&request)?.groups.into_iter().next();
-    group.ok_or_else(|| Failure::new("the broker's response has no result for the group"))
-}
-
 /// The group, or `None` if it does not exist.
-fn described(coordinator: &mut Client, group_id: &str) -> Outcome<Option<DescribedGroup>> {
-    let group = describe_classic(coordinator, group_id)?;
-    match ErrorCode::from_code(group.error_code) {
-        // Before version 6, a missing group is reported as Dead without an error (KIP-1043).
-        ErrorCode::None if group.group_state != "Dead" => return Ok(Some(group)),
-        ErrorCode::None | ErrorCode::GroupIdNotFound => {}
-        _ => {
-            let text = group.error_message.as_deref();
-            return Err(kafka_error(&format!("cannot describe group {group_id}"), group.error_code, text));
-        }
+fn described(cluster: &mut Connections, group_id: &str, coordinator: i32) -> Outcome<Option<GroupDescription>> {
+    match admin::describe_group(cluster, group_id, coordinator) {
+        Ok(group) if group.state == "Dead" => {}
+        Err(AdminError::Rejected { code, .. }) if code == ErrorCode::GroupIdNotFound.code() => {}
+        group => return Ok(Some(group?)),
     }
     // DescribeGroups does not find groups of newer protocols (KIP-848), but ListGroups has their state.
-    let listed = coordinator.call(&ListGroupsRequest::default())?.groups.into_iter().find(|g| g.group_id == group_id);
-    Ok(listed.map(|listed| {
+    let listed = cluster.broker(coordinator)?.call(&ListGroupsRequest::default())?.groups;
+    Ok(listed.into_iter().find(|group| group.group_id == group_id).map(|listed| {
         print::note(&format!("group {group_id} has type {}: its members are not shown", listed.group_type));
-        DescribedGroup { group_id: listed.group_id, group_state: listed.group_state, ..Default::default() }
+        GroupDescription { state: listed.group_state, ..Default::default() }
     }))
 }
 
-fn committed(coordinator: &mut Client, group_id: &str) -> Outcome<BTreeMap<TopicPartition, i64>> {
-    let mut offsets = BTreeMap::new();
-    for group in coordinator.committed_offsets(&[group_id.to_owned()])? {
-        if group.error_code != 0 {
-            return Err(kafka_error(&format!("cannot read the offsets of group {group_id}"), group.error_code, None));
-        }
-        for topic in group.topics {
-            let of = |p: i32| TopicPartition::new(topic.name.as_str(), p);
-            let known = topic.partitions.iter().filter(|p| p.committed_offset >= 0);
-            offsets.extend(known.map(|p| (of(p.partition_index), p.committed_offset)));
-        }
-    }
-    Ok(offsets)
-}
-
-fn partitions_of(bootstrap: &str, topic: &str) -> Outcome<BTreeSet<TopicPartition>> {
-    let metadata = Client::connect(bootstrap)?.metadata(Some(&[topic.to_owned()]))?;
-    let found =
-        metadata.topics.first().ok_or_else(|| Failure::new("the broker's response has no result for the topic"))?;
+fn partitions_of(cluster: &mut Connections, topic: &str) -> Outcome<BTreeSet<TopicPartition>> {
+    let found = admin::describe_topics(cluster, Some(&[topic]))?.pop().ok_or_else(|| no_result(Some("topic")))?;
     if found.error_code != 0 {
         return Err(kafka_error(&format!("cannot read topic {topic}"), found.error_code, None));
     }
     Ok(found.partitions.iter().map(|p| TopicPartition::new(topic, p.partition_index)).collect())
 }
 
-/// Queries each partition's leader for the offset at `timestamp`.
-fn offsets_at(
-    bootstrap: &str,
-    partitions: &BTreeSet<TopicPartition>,
-    timestamp: i64,
-) -> Outcome<BTreeMap<TopicPartition, i64>> {
-    let topics: BTreeSet<String> = partitions.iter().map(|p| p.topic.clone()).collect();
-    let mut offsets = BTreeMap::new();
-    if topics.is_empty() {
-        return Ok(offsets);
-    }
-    let names: Vec<String> = topics.into_iter().collect();
-    let metadata = Client::connect(bootstrap)?.metadata(Some(&names))?;
-    let mut by_leader: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
-    for topic in &metadata.topics {
-        let name = topic.name.clone().unwrap_or_default();
-        for p in &topic.partitions {
-            let partition = TopicPartition::new(name.as_str(), p.partition_index);
-            if partitions.contains(&partition) {
-                by_leader.entry(p.leader_id).or_default().push(partition);
-            }
-        }
-    }
-    for (leader, partitions) in by_leader {
-        // Skip partitions without a leader; the table shows a dash for them.
-        let Some(broker) = metadata.brokers.iter().find(|b| b.node_id == leader) else { continue };
-        let mut client = Client::connect_to_broker(broker)?;
-        let topic = |t: consumer_protocol::TopicPartitions| ListOffsetsTopic {
-            name: t.topic,
-            partitions: t
-                .partitions
-                .into_iter()
-                .map(|partition_index| ListOffsetsPartition { partition_index, current_leader_epoch: -1, timestamp })
-                .collect(),
-        };
-        let topics = assign::by_topic(&partitions).into_iter().map(topic).collect();
-        let response = client.call(&ListOffsetsRequest { replica_id: -1, topics, ..Default::default() })?;
-        for topic in response.topics {
-            let good = topic.partitions.iter().filter(|p| p.error_code == 0);
-            offsets.extend(good.map(|p| (TopicPartition::new(topic.name.as_str(), p.partition_index), p.offset)));
-        }
-    }
-    Ok(offsets)
+/// The leaders of those `partitions` whose leader is a live broker.
+fn leaders(cluster: &mut Connections, partitions: &BTreeSet<TopicPartition>) -> Outcome<Leaders> {
+    let mut topics: Vec<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
+    topics.dedup();
+    let metadata = cluster.metadata("listOffsets", Some(&topics))?;
+    let mut leaders = admin::leaders(&metadata, partitions);
+    leaders.retain(|_, leader| metadata.brokers.iter().any(|broker| broker.node_id == *leader));
+    Ok(leaders)
 }

@@ -5,11 +5,11 @@ use std::{
     time::Duration,
 };
 
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
+use lab_core::tool::{Line, LineSplitter};
 use tokio::sync::mpsc;
 
 const CHUNK_BYTES: usize = 64 << 10;
-const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
 
 /// Reads standard input on a thread, which stays at most two chunks ahead. The channel closes at the end of the input.
 pub(super) fn read_stdin() -> mpsc::Receiver<io::Result<Bytes>> {
@@ -43,57 +43,42 @@ pub(super) enum LineError {
     Utf16,
 }
 
-/// Splits chunks at LF, CRLF and CR, like the `BufferedReader` of Kafka's console producer, and drops a leading UTF-8 byte
-/// order mark.
-pub(super) struct LineSplitter {
+/// The lines of the input, split as by `kafka-console-producer`. A line that is too long, or UTF-16 text, is an error.
+pub(super) struct InputLines {
+    splitter: LineSplitter,
     max_bytes: usize,
-    /// The start of a line whose end has not arrived.
-    partial: Vec<u8>,
-    /// The last line ended with CR, so an LF that follows belongs to it.
-    after_cr: bool,
-    is_first: bool,
 }
 
-impl LineSplitter {
+impl InputLines {
     pub(super) fn new(max_bytes: usize) -> Self {
-        Self { max_bytes, partial: Vec::new(), after_cr: false, is_first: true }
+        Self { splitter: LineSplitter::new(max_bytes), max_bytes }
     }
 
-    /// Takes the next complete line off `chunk`. `None` means that the chunk is used up.
-    pub(super) fn next(&mut self, chunk: &mut Bytes) -> Result<Option<Bytes>, LineError> {
-        if !chunk.is_empty() && std::mem::take(&mut self.after_cr) && chunk[0] == b'\n' {
-            chunk.advance(1);
+    pub(super) fn push(&mut self, chunk: &[u8]) {
+        self.splitter.push(chunk);
+    }
+
+    /// Takes the next complete line.
+    pub(super) fn next(&mut self) -> Result<Option<Bytes>, LineError> {
+        match self.splitter.next_line() {
+            Some(Line::Text(line)) if self.splitter.number == 1 && is_utf16(&line) => Err(LineError::Utf16),
+            Some(Line::Text(line)) => Ok(Some(line)),
+            None if !self.splitter.is_too_long() => Ok(None),
+            // The end of such a line may never arrive.
+            Some(Line::TooLong) | None => Err(LineError::TooLong(self.max_bytes)),
         }
-        let end = chunk.iter().position(|byte| matches!(byte, b'\n' | b'\r'));
-        let text = chunk.split_to(end.unwrap_or(chunk.len()));
-        if self.partial.len() + text.len() > self.max_bytes {
-            return Err(LineError::TooLong(self.max_bytes));
-        }
-        self.partial.extend_from_slice(&text);
-        if end.is_none() {
-            return Ok(None);
-        }
-        self.after_cr = chunk.get_u8() == b'\r';
-        self.take_line().map(Some)
     }
 
     /// The last line, if the input ended without a line break.
     pub(super) fn finish(mut self) -> Result<Option<Bytes>, LineError> {
-        Ok(Some(self.take_line()?).filter(|line| !line.is_empty()))
+        self.splitter.finish();
+        self.next()
     }
+}
 
-    fn take_line(&mut self) -> Result<Bytes, LineError> {
-        let line = Bytes::from(std::mem::take(&mut self.partial));
-        if !std::mem::take(&mut self.is_first) {
-            return Ok(line);
-        }
-        match line[..] {
-            // A byte order mark and an ASCII character. Splitting such text at single bytes would garble every record.
-            [0xff, 0xfe, b' '..=b'~', 0, ..] | [0xfe, 0xff, 0, b' '..=b'~', ..] => Err(LineError::Utf16),
-            _ if line.starts_with(UTF8_BOM) => Ok(line.slice(UTF8_BOM.len()..)),
-            _ => Ok(line),
-        }
-    }
+/// Detects a byte order mark and an ASCII character. Splitting such text at single bytes would garble every record.
+fn is_utf16(first_line: &[u8]) -> bool {
+    matches!(first_line, [0xff, 0xfe, b' '..=b'~', 0, ..] | [0xfe, 0xff, 0, b' '..=b'~', ..])
 }
 
 #[cfg(test)]
@@ -101,10 +86,10 @@ mod tests {
     use super::*;
 
     fn split(input: &[u8], chunk_bytes: usize) -> Result<Vec<Bytes>, LineError> {
-        let (mut splitter, mut lines) = (LineSplitter::new(8), Vec::new());
+        let (mut splitter, mut lines) = (InputLines::new(8), Vec::new());
         for chunk in input.chunks(chunk_bytes) {
-            let mut chunk = Bytes::copy_from_slice(chunk);
-            while let Some(line) = splitter.next(&mut chunk)? {
+            splitter.push(chunk);
+            while let Some(line) = splitter.next()? {
                 lines.push(line);
             }
         }
@@ -121,7 +106,7 @@ mod tests {
             assert_eq!(split(b"a\n123456789\n", chunk_bytes), Err(LineError::TooLong(8)));
             assert_eq!(split(b"\xff\xfea\0\r\0\n\0", chunk_bytes), Err(LineError::Utf16));
             assert_eq!(split(b"\xff\xfe\0\x01\n", chunk_bytes).unwrap(), [&b"\xff\xfe\0\x01"[..]]);
-            assert!(split(UTF8_BOM, chunk_bytes).unwrap().is_empty());
+            assert!(split(b"\xef\xbb\xbf", chunk_bytes).unwrap().is_empty());
         }
     }
 }

@@ -367,7 +367,7 @@ async fn end_to_end(bootstrap: &str, args: &E2eArgs) -> Outcome {
             while !consumer.poll().await.iter().any(|record| record.value.as_ref() == Some(&value)) {
                 clients::check(&producer.deliveries())?;
             }
-            Ok(())
+            Outcome::Ok(())
         };
         match timeout(IDLE_TIMEOUT, read).await {
             Ok(read) => read?,

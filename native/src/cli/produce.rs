@@ -15,7 +15,7 @@ use tokio::{
 
 use super::{
     Bootstrap, duration_ms,
-    lines::{self, LineSplitter},
+    lines::{self, InputLines},
     output::{self, Lines},
     print,
     signals::Signals,
@@ -157,7 +157,7 @@ impl<'a> Session<'a> {
         if self.interactive {
             print::note("enter one record per line; press Ctrl-D to finish");
         }
-        let (mut chunks, mut splitter) = (lines::read_stdin(), LineSplitter::new(self.max_line_bytes));
+        let (mut chunks, mut splitter) = (lines::read_stdin(), InputLines::new(self.max_line_bytes));
         while interrupt.get().is_none_or(|interrupt| Instant::now() < interrupt.drain_until) {
             self.report(self.producer.deliveries()).await;
             if self.failed > 0 || self.producer.fatal_error().is_some() {
@@ -168,11 +168,12 @@ impl<'a> Session<'a> {
                 () = self.producer.wait_for_activity() => continue,
             };
             let Some(chunk) = chunk else { break };
-            let mut chunk = chunk.doing(|| "cannot read standard input".into())?;
-            while self.failed == 0
-                && let Some(line) = splitter.next(&mut chunk).map_err(|error| self.bad_line(self.lines + 1, error))?
-            {
+            splitter.push(&chunk.doing(|| "cannot read standard input".into())?);
+            while let Some(line) = splitter.next().map_err(|error| self.bad_line(self.lines + 1, error))? {
                 self.send_line(line).await?;
+                if self.failed > 0 {
+                    return Ok(());
+                }
             }
             // The sockets and the signal handler run on this thread too.
             tokio::task::yield_now().await;

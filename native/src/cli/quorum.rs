@@ -1,12 +1,12 @@
 //! `quorum describe`: shows the metadata quorum's leader and each replica's progress.
 
 use clap::Subcommand;
-use lab_core::wire::describe_quorum::{DescribeQuorumRequest, PartitionData, ReplicaState, TopicData};
+use lab_core::{tool::admin::describe_quorum, wire::describe_quorum::ReplicaState};
 use serde_json::json;
 
 use super::{Bootstrap, print};
 use crate::{
-    admin::{Client, kafka_error},
+    admin::{Connections, no_result},
     failure::{Failure, Outcome},
 };
 
@@ -23,23 +23,12 @@ pub(super) enum QuorumCommand {
 
 pub(super) fn run(command: QuorumCommand) -> Outcome {
     let QuorumCommand::Describe { bootstrap, json: as_json } = command;
-    let partition = PartitionData { partition_index: 0 };
-    let topic = TopicData { topic_name: "__cluster_metadata".into(), partitions: vec![partition] };
-    let what = "cannot describe the quorum";
-    let mut client = Client::connect(&bootstrap.address()?)?;
-    if !client.has_quorum() {
-        return Err(Failure::new(format!("{what}: the broker does not support DescribeQuorum"))
+    let mut cluster = Connections::new(&bootstrap.address()?);
+    if !cluster.any()?.has_quorum() {
+        return Err(Failure::new("cannot describe the quorum: the broker does not support DescribeQuorum")
             .next("Only KRaft clusters have a metadata quorum; this one probably uses ZooKeeper."));
     }
-    let answer = client.call(&DescribeQuorumRequest { topics: vec![topic] })?;
-    if answer.error_code != 0 {
-        return Err(kafka_error(what, answer.error_code, answer.error_message.as_deref()));
-    }
-    let quorum = answer.topics.into_iter().next().and_then(|topic| topic.partitions.into_iter().next());
-    let quorum = quorum.ok_or_else(|| Failure::new("the broker's response has no result"))?;
-    if quorum.error_code != 0 {
-        return Err(kafka_error(what, quorum.error_code, quorum.error_message.as_deref()));
-    }
+    let quorum = describe_quorum(&mut cluster)?.ok_or_else(|| no_result(None))?.partition;
     let newest = quorum.current_voters.iter().chain(&quorum.observers).map(|replica| replica.log_end_offset).max();
     let newest = newest.unwrap_or_default();
     let kinds = [("voter", &quorum.current_voters), ("observer", &quorum.observers)];

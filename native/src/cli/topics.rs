@@ -1,13 +1,13 @@
 //! `topics list|create|describe|delete`.
 
 use clap::Subcommand;
-use lab_core::wire::delete_topics::{DeleteTopicState, DeleteTopicsRequest};
+use lab_core::tool::admin::{delete_topic, describe_topics, list_topics};
 use serde_json::json;
 
 use super::{Bootstrap, pair, print};
 use crate::{
-    admin::{self, Client, kafka_error},
-    failure::{Failure, Outcome},
+    admin::{self, Connections, kafka_error},
+    failure::Outcome,
 };
 
 #[derive(Debug, Subcommand)]
@@ -73,9 +73,7 @@ pub(super) fn run(command: TopicsCommand) -> Outcome {
 }
 
 fn list(bootstrap: &str, as_json: bool) -> Outcome {
-    let metadata = Client::connect(bootstrap)?.metadata(None)?;
-    let mut names: Vec<String> = metadata.topics.into_iter().filter_map(|topic| topic.name).collect();
-    names.sort();
+    let names = list_topics(&mut Connections::new(bootstrap), true)?;
     if as_json {
         print::json(&names);
     } else {
@@ -85,18 +83,14 @@ fn list(bootstrap: &str, as_json: bool) -> Outcome {
 }
 
 fn describe(bootstrap: &str, topics: &[String], as_json: bool) -> Outcome {
-    let wanted = (!topics.is_empty()).then_some(topics);
-    let metadata = Client::connect(bootstrap)?.metadata(wanted)?;
+    let names: Vec<&str> = topics.iter().map(String::as_str).collect();
     let mut rows = Vec::new();
     let mut values = Vec::new();
-    let mut topics = metadata.topics;
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
-    for mut topic in topics {
+    for topic in describe_topics(&mut Connections::new(bootstrap), (!names.is_empty()).then_some(&names))? {
         let name = topic.name.unwrap_or_default();
         if topic.error_code != 0 {
             return Err(kafka_error(&format!("cannot describe topic {name}"), topic.error_code, None));
         }
-        topic.partitions.sort_by_key(|partition| partition.partition_index);
         for partition in topic.partitions {
             values.push(json!({
                 "topic": name, "topic_id": topic.topic_id, "partition": partition.partition_index,
@@ -122,25 +116,7 @@ fn describe(bootstrap: &str, topics: &[String], as_json: bool) -> Outcome {
 }
 
 fn delete(bootstrap: &str, topic: &str, as_json: bool) -> Outcome {
-    let answer = Client::connect_to_controller(bootstrap)?.call_with(|version| {
-        let request = DeleteTopicsRequest { timeout_ms: 30_000, ..Default::default() };
-        // Version 6 identifies a topic by name or by id (KIP-516).
-        if version >= 6 {
-            let topics = vec![DeleteTopicState { name: Some(topic.into()), ..Default::default() }];
-            DeleteTopicsRequest { topics, ..request }
-        } else {
-            DeleteTopicsRequest { topic_names: vec![topic.into()], ..request }
-        }
-    })?;
-    let result =
-        answer.responses.first().ok_or_else(|| Failure::new("the broker's response has no result for the topic"))?;
-    if result.error_code != 0 {
-        return Err(kafka_error(
-            &format!("cannot delete topic {topic}"),
-            result.error_code,
-            result.error_message.as_deref(),
-        ));
-    }
+    delete_topic(&mut Connections::new(bootstrap), topic)?;
     if as_json {
         print::json(&json!({ "deleted": topic }));
     } else {

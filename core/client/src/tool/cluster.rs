@@ -8,7 +8,10 @@ use std::{collections::BTreeMap, fmt};
 
 use bytes::Bytes;
 
-use super::streams::Out;
+use super::{
+    admin::{AdminError, Destination, Transport},
+    streams::Out,
+};
 use crate::client::{AdminConfig, Links};
 use lab_common::{id::Endpoint, printable::printable};
 use lab_protocol::wire::{
@@ -57,6 +60,15 @@ impl From<fmt::Error> for Stop {
     }
 }
 
+impl From<AdminError<Self>> for Stop {
+    fn from(error: AdminError<Self>) -> Self {
+        match error {
+            AdminError::Transport(stop) => stop,
+            AdminError::Rejected { code, message, .. } => Self::Failed(ToolError::new(code, message.as_deref())),
+        }
+    }
+}
+
 /// Fails the run if the server returned an error code.
 pub(super) fn check(code: i16, text: Option<&str>) -> Result<(), Stop> {
     if code == 0 { Ok(()) } else { Err(Stop::Failed(ToolError::new(code, text))) }
@@ -84,16 +96,6 @@ impl AdminSettings {
     pub fn of(client: &AdminConfig) -> Self {
         Self { network: client.network(), api_timeout_ms: API_TIMEOUT_MS, retry_backoff_ms: client.retry_backoff_ms }
     }
-}
-
-/// The destination of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Destination {
-    /// Any broker, which handles the request or forwards it to the controller.
-    Any,
-    /// With KRaft any broker forwards the request. With ZooKeeper only the broker that is the controller accepts it.
-    Controller,
-    Broker(i32),
 }
 
 #[derive(Clone, Debug)]
@@ -196,26 +198,12 @@ pub(super) struct Cluster<'a, 'b> {
     next: usize,
 }
 
-impl<'a, 'b> Cluster<'a, 'b> {
-    pub fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
-        Self { ctx, memory, next: 0 }
-    }
+impl Transport for Cluster<'_, '_> {
+    type Error = Stop;
 
-    /// Sends a request, or returns its cached response. `call` is the operation's name in Kafka's admin client. `error`
-    /// extracts the error code that decides on a retry, as when a leader or coordinator has moved.
-    pub fn request<R: Request + Clone>(
-        &mut self,
-        call: &str,
-        to: Destination,
-        request: &R,
-        error: fn(&R::Response) -> i16,
-    ) -> Result<R::Response, Stop> {
-        self.request_with(i16::MAX, call, to, |_| request.clone(), error)
-    }
-
-    /// As [`Self::request`], with a request that is built for the negotiated version, which is at most `limit`. If the broker
-    /// lacks the API or the version cannot carry the request, the error is UNSUPPORTED_VERSION.
-    pub fn request_with<R: Request>(
+    /// Sends the request, or returns its cached response. If the broker lacks the API or the version cannot carry the
+    /// request, the error is UNSUPPORTED_VERSION.
+    fn request_with<R: Request>(
         &mut self,
         limit: i16,
         call: &str,
@@ -253,8 +241,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(response)
     }
 
-    /// Fetches the metadata of `topics`, or of all topics, and updates the broker addresses.
-    pub fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Stop> {
+    fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Stop> {
         let topic = |name: &&str| MetadataRequestTopic { name: Some((*name).into()), ..Default::default() };
         let topics = topics.map(|names| names.iter().map(topic).collect());
         let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
@@ -269,16 +256,25 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(metadata)
     }
 
+    fn add_broker(&mut self, id: i32, host: &str, port: i32) {
+        self.memory.links.add_broker(id, Endpoint { host: host.into(), port: port as u16 });
+    }
+
+    fn missing_result(_: Option<&str>) -> Result<(), Stop> {
+        Ok(())
+    }
+}
+
+impl<'a, 'b> Cluster<'a, 'b> {
+    pub fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
+        Self { ctx, memory, next: 0 }
+    }
+
     /// Marks the work so far as done, so that a restart does not repeat a change such as `--shift-by`.
     pub fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
         }
-    }
-
-    /// Registers the address of a broker that the last metadata may not have listed.
-    pub fn add_broker(&mut self, id: i32, host: &str, port: i32) {
-        self.memory.links.add_broker(id, Endpoint { host: host.into(), port: port as u16 });
     }
 
     fn send<R: Request>(&mut self, peer: i32, limit: i16, request: impl FnOnce(i16) -> R) -> Result<(), String> {

@@ -4,18 +4,14 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check, failed},
+    admin::{self, BROKER, TOPIC, Transport},
+    cluster::{Cluster, Stop, failed},
     errors::exception,
     flags::Flags,
     streams::Out,
-    topics::first,
 };
 use lab_common::printable::printable;
-use lab_protocol::wire::{
-    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult as Config},
-    error::ErrorCode,
-    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
-};
+use lab_protocol::wire::{describe_configs::DescribeConfigsResourceResult as Config, error::ErrorCode};
 
 pub(super) const CONFIGS: Spec = Spec {
     name: "kafka-configs",
@@ -38,13 +34,6 @@ pub(super) const CONFIGS: Spec = Spec {
 type EntityType = (&'static str, &'static str, i8);
 const KINDS: [EntityType; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
 const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];
-
-pub(super) const TOPIC: i8 = 2;
-pub(super) const BROKER: i8 = 4;
-
-/// Operations of IncrementalAlterConfigs.
-const SET: i8 = 0;
-pub(super) const DELETE: i8 = 1;
 
 /// The sources of a value, indexed by their DescribeConfigs code (`ConfigEntry.ConfigSource`).
 const SOURCES: [&str; 10] = [
@@ -140,42 +129,18 @@ fn alter(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mu
         added.retain(|(earlier, _)| *earlier != key.trim());
         added.push((key.trim(), value.strip_prefix('[').and_then(|list| list.strip_suffix(']')).unwrap_or(value)));
     }
-    let config = |key: &str, config_operation, value: Option<&str>| AlterableConfig {
-        name: key.trim().into(),
-        config_operation,
-        value: value.map(str::to_owned),
-    };
-    let mut configs: Vec<_> = added.into_iter().map(|(key, value)| config(key, SET, Some(value))).collect();
-    configs.extend(flags.values("delete-config").flat_map(|keys| keys.split(',')).map(|key| config(key, DELETE, None)));
+    let added = added.into_iter().map(|(key, value)| (key.trim(), Some(value)));
+    let deleted = flags.values("delete-config").flat_map(|keys| keys.split(',')).map(|key| (key.trim(), None));
     let (_, word, resource_type) = entity.kind;
-    if recipient(resource_type, name) != Destination::Any {
+    if resource_type == BROKER && !name.is_empty() {
         cluster.metadata("listNodes", Some(&[]))?;
     }
-    change(resource_type, name, configs, cluster)?;
+    admin::alter_configs(cluster, resource_type, name, added.chain(deleted))?;
     match name.as_str() {
         "" => writeln!(out, "Completed updating default config for brokers in the cluster.")?,
         name => writeln!(out, "Completed updating config for {word} {}.", printable(name))?,
     }
     Ok(())
-}
-
-/// Alters the configuration of one resource. For a broker, the caller has fetched metadata.
-pub(super) fn change(
-    resource_type: i8,
-    name: &str,
-    configs: Vec<AlterableConfig>,
-    cluster: &mut Cluster<'_, '_>,
-) -> Result<(), Stop> {
-    let resources = vec![AlterConfigsResource { resource_type, resource_name: name.into(), configs }];
-    let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
-    let to = recipient(resource_type, name);
-    let answer = cluster.request("incrementalAlterConfigs", to, &request, |a| first(&a.responses, |r| r.error_code))?;
-    answer.responses.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))
-}
-
-/// Requests about one broker's configuration go to that broker.
-fn recipient(resource_type: i8, name: &str) -> Destination {
-    name.parse().ok().filter(|_| resource_type == BROKER).map_or(Destination::Any, Destination::Broker)
 }
 
 /// Splits at commas, except those within brackets such as `[a,b]`.
@@ -202,33 +167,25 @@ fn describe(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: 
         }
         Some(name) => vec![name.clone()],
         None if word == "topic" => topics().collect(),
-        None if word == "group" => super::groups::all(cluster)?.into_iter().map(|group| group.group_id).collect(),
+        None if word == "group" => admin::list_groups(cluster)?.into_iter().map(|(group, _)| group.group_id).collect(),
         None => metadata.brokers.iter().map(|broker| broker.node_id.to_string()).chain([String::new()]).collect(),
     };
     for name in names {
-        let resources =
-            vec![DescribeConfigsResource { resource_type, resource_name: name.clone(), configuration_keys: None }];
-        let request = DescribeConfigsRequest { resources, include_synonyms: true, include_documentation: false };
-        let to = recipient(resource_type, &name);
-        let answer = cluster.request("describeConfigs", to, &request, |a| first(&a.results, |r| r.error_code))?;
-        answer.results.iter().try_for_each(|r| check(r.error_code, r.error_message.as_deref()))?;
+        let mut configs = admin::describe_configs(cluster, resource_type, &name, true)?;
         let which = if flags.has("all") { "All" } else { "Dynamic" };
         match name.as_str() {
             "" => writeln!(out, "Default configs for brokers in the cluster are:")?,
             name => writeln!(out, "{which} configs for {word} {} are:", printable(name))?,
         }
-        for result in answer.results {
-            let mut configs = result.configs;
-            configs.sort_by(|a, b| a.name.cmp(&b.name));
-            let is_own = |config: &&Config| match (word, name.as_str()) {
-                ("topic", _) => config.config_source == 1,
-                ("broker", "") => config.config_source == 3,
-                ("broker", _) => config.config_source == 2,
-                _ => config.config_source == 8,
-            };
-            for config in configs.iter().filter(|config| flags.has("all") || is_own(config)) {
-                print(config, out)?;
-            }
+        configs.sort_by(|a, b| a.name.cmp(&b.name));
+        let is_own = |config: &&Config| match (word, name.as_str()) {
+            ("topic", _) => config.config_source == 1,
+            ("broker", "") => config.config_source == 3,
+            ("broker", _) => config.config_source == 2,
+            _ => config.config_source == 8,
+        };
+        for config in configs.iter().filter(|config| flags.has("all") || is_own(config)) {
+            print(config, out)?;
         }
     }
     Ok(())

@@ -1,7 +1,10 @@
 //! Finds the coordinator of a group or a transactional ID.
 
-use super::cluster::{Cluster, Destination, Stop, check};
-use lab_protocol::wire::find_coordinator::{Coordinator, FindCoordinatorRequest, GROUP, TRANSACTION};
+use super::{
+    admin::{self, Transport},
+    cluster::{Cluster, Stop},
+};
+use lab_protocol::wire::find_coordinator::{Coordinator, GROUP, TRANSACTION};
 
 pub(super) fn coordinator_of_group(group: &str, cluster: &mut Cluster<'_, '_>) -> Result<Coordinator, Stop> {
     find(GROUP, group, cluster)
@@ -13,12 +16,5 @@ pub(super) fn coordinator_of_transactions(id: &str, cluster: &mut Cluster<'_, '_
 
 fn find(key_type: i8, key: &str, cluster: &mut Cluster<'_, '_>) -> Result<Coordinator, Stop> {
     cluster.metadata("listNodes", Some(&[]))?;
-    let request = |version| FindCoordinatorRequest::for_key(version, key_type, key);
-    let answer = cluster.request_with(i16::MAX, "findCoordinator", Destination::Any, request, |answer| {
-        answer.clone().into_coordinator().error_code
-    })?;
-    let coordinator = answer.into_coordinator();
-    check(coordinator.error_code, coordinator.error_message.as_deref())?;
-    cluster.add_broker(coordinator.node_id, &coordinator.host, coordinator.port);
-    Ok(coordinator)
+    Ok(admin::find_coordinator(cluster, key_type, key)?)
 }

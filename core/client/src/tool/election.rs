@@ -7,12 +7,12 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, ToolError, check, failed},
+    admin::{Destination, Transport, first},
+    cluster::{Cluster, Stop, ToolError, check, failed},
     errors::exception,
     flags::Flags,
     json::Entry,
     streams::Out,
-    topics::first,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode};

@@ -4,7 +4,8 @@ use std::{collections::BTreeMap, fmt::Write};
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, ToolError, failed, misused},
+    admin::{Destination, Transport},
+    cluster::{Cluster, Stop, ToolError, failed, misused},
     flags::Flags,
     streams::Out,
     versions::api_versions_of,

@@ -7,28 +7,20 @@ mod reset;
 
 use std::{collections::BTreeSet, fmt::Write};
 
-use bytes::Bytes;
-
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, ToolError, check, misused},
+    admin::{self, AdminError, CommittedOffsets, Destination, Transport},
+    cluster::{Cluster, Stop, ToolError, check, misused},
     coordinator::coordinator_of_group,
     errors::exception,
     flags::Flags,
-    offsets::{LATEST, offset},
-    streams::MAX_WIDTH,
-    streams::Out,
-    topics::first,
+    streams::{MAX_WIDTH, Out},
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{
-    consumer_protocol::{self, ConsumerProtocolAssignment},
-    delete_groups::DeleteGroupsRequest,
-    describe_groups::{DescribeGroupsRequest, DescribedGroup},
     error::ErrorCode,
-    list_groups::{ListGroupsRequest, ListedGroup},
+    list_groups::ListedGroup,
     offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
-    offset_fetch::OffsetFetchRequest,
 };
 
 pub(super) const CONSUMER_GROUPS: Spec = Spec {
@@ -48,9 +40,6 @@ pub(super) const CONSUMER_GROUPS: Spec = Spec {
 const STATES: [&str; 7] =
     ["PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty", "Assigning", "Reconciling"];
 const TYPES: [&str; 2] = ["Classic", "Consumer"];
-
-/// A committed offset and its leader epoch.
-type Committed = (i64, i32);
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let action =
@@ -92,28 +81,12 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     }
 }
 
-/// Lists all groups by querying every broker, because each knows only the groups that it coordinates.
-pub(super) fn all(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
-    let mut groups = Vec::new();
-    for broker in cluster.metadata("listGroups", Some(&[]))?.brokers {
-        let request = ListGroupsRequest { states_filter: Vec::new(), types_filter: Vec::new() };
-        let answer =
-            cluster.request("listGroups", Destination::Broker(broker.node_id), &request, |answer| answer.error_code)?;
-        check(answer.error_code, None)?;
-        groups.extend(answer.groups);
-    }
-    groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
-    Ok(groups)
-}
-
 /// Leaves out share and streams groups, and classic groups of other protocols such as Connect's
 /// (`ListGroupsOptions.forConsumerGroups`).
 fn consumer_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
-    let mut groups = all(cluster)?;
-    for group in &mut groups {
-        // Brokers that report no type have only classic groups.
-        group.group_type = capitalize(if group.group_type.is_empty() { TYPES[0] } else { &group.group_type });
-    }
+    let capitalized =
+        |(group, _): (ListedGroup, i32)| ListedGroup { group_type: capitalize(&group.group_type), ..group };
+    let mut groups: Vec<ListedGroup> = admin::list_groups(cluster)?.into_iter().map(capitalized).collect();
     groups.retain(|g| matches!(g.protocol_type.as_str(), "" | "consumer") && TYPES.contains(&g.group_type.as_str()));
     Ok(groups)
 }
@@ -156,81 +129,20 @@ pub(super) fn capitalize(word: &str) -> String {
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
-fn describe_group(group: &str, coordinator: i32, cluster: &mut Cluster<'_, '_>) -> Result<DescribedGroup, Stop> {
-    let request = DescribeGroupsRequest { groups: vec![group.into()], include_authorized_operations: false };
-    let answer = cluster.request("describeConsumerGroups", Destination::Broker(coordinator), &request, |answer| {
-        first(&answer.groups, |group| group.error_code)
-    })?;
-    let group = answer.groups.into_iter().next().unwrap_or_default();
-    check(group.error_code, group.error_message.as_deref())?;
-    Ok(group)
-}
-
-/// Decodes a member's assignment.
-fn assignment(bytes: &Bytes) -> Vec<TopicPartition> {
-    let assignment: ConsumerProtocolAssignment = consumer_protocol::decode(bytes).unwrap_or_default();
-    let topics = assignment.assigned_partitions.into_iter();
-    topics.flat_map(|t| t.partitions.into_iter().map(move |p| TopicPartition::new(&t.topic, p))).collect()
-}
-
-fn committed(
-    group: &str,
-    coordinator: i32,
-    cluster: &mut Cluster<'_, '_>,
-) -> Result<Vec<(TopicPartition, Committed)>, Stop> {
-    let request = |version| OffsetFetchRequest::for_group(version, group);
-    // Version 10 identifies topics by ID, but the output needs their names.
-    let answer =
-        cluster.request_with(9, "listConsumerGroupOffsets", Destination::Broker(coordinator), request, |answer| {
-            answer.groups.first().map_or(answer.error_code, |group| group.error_code)
-        })?;
-    let answer = answer.into_group();
-    check(answer.error_code, None)?;
-    let mut offsets = Vec::new();
-    for topic in answer.topics {
-        for p in topic.partitions.iter().filter(|p| p.committed_offset >= 0) {
-            let partition = TopicPartition::new(&topic.name, p.partition_index);
-            offsets.push((partition, (p.committed_offset, p.committed_leader_epoch)));
-        }
-    }
-    offsets.sort();
-    Ok(offsets)
-}
-
-/// Returns the end offset of each partition, or `None` for a partition without a leader.
-fn end_offsets(partitions: &[&TopicPartition], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Option<i64>>, Stop> {
-    let metadata = cluster.metadata("listOffsets", None)?;
-    let leader = |partition: &TopicPartition| {
-        let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
-        let found = topic.partitions.iter().find(|p| p.partition_index == partition.partition)?;
-        Some(found.leader_id).filter(|&leader| leader >= 0)
-    };
-    let mut ends = Vec::new();
-    for partition in partitions {
-        ends.push(match leader(partition) {
-            Some(leader) => Some(offset(cluster, partition, leader, LATEST)?),
-            None => None,
-        });
-    }
-    Ok(ends)
-}
-
 fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
         let coordinator = coordinator_of_group(group, cluster)?.node_id;
-        let request = DeleteGroupsRequest { groups_names: vec![group.clone()] };
-        let answer = cluster.request("deleteConsumerGroups", Destination::Broker(coordinator), &request, |answer| {
-            first(&answer.results, |result| result.error_code)
-        })?;
-        cluster.checkpoint();
-        let group = printable(group);
-        match check(first(&answer.results, |result| result.error_code), None) {
-            Err(Stop::Failed(why)) => {
-                write!(failed, "\n* Group '{group}' could not be deleted due to: {}", exception(&why))?;
+        let name = printable(group);
+        match admin::delete_group(cluster, group, coordinator) {
+            Ok(()) => deleted.push(format!("'{name}'")),
+            Err(AdminError::Rejected { code, .. }) => {
+                let why = exception(&ToolError::new(code, None));
+                write!(failed, "\n* Group '{name}' could not be deleted due to: {why}")?;
             }
-            _ => deleted.push(format!("'{group}'")),
+            Err(AdminError::Transport(stop)) => return Err(stop),
         }
+        cluster.checkpoint();
     }
     if failed.is_empty() {
         writeln!(out, "Deletion of requested consumer groups ({}) was successful.", deleted.join(", "))?;
@@ -244,7 +156,7 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
 }
 
 fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
-    let partitions = reset::selected_partitions(flags, &[], cluster)?;
+    let partitions = reset::selected_partitions(flags, &CommittedOffsets::new(), cluster)?;
     let coordinator = coordinator_of_group(group, cluster)?.node_id;
     let topic = |partition: &TopicPartition| OffsetDeleteRequestTopic {
         name: partition.topic.clone(),

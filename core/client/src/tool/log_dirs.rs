@@ -5,7 +5,8 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, ToolError, check, failed},
+    admin::{Destination, Transport},
+    cluster::{Cluster, Stop, ToolError, check, failed},
     errors::exception,
     flags::Flags,
     json::quoted,

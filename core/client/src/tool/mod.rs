@@ -1,10 +1,14 @@
 //! Kafka's command-line tools. Each parses its flags, queries the cluster, and prints the same output as the original.
 //!
 //! A tool is an ordinary client and runs wherever clients do: in a simulated world for the duration of its command, or
-//! over sockets. `cluster` sends its requests; `topics` and its sibling modules implement one tool each.
+//! over sockets. `cluster` sends its requests; `topics` and its sibling modules implement one tool each. The operations
+//! in [`admin`] also serve the native commands, and the output in [`mod@format`] also serves the lessons.
 //!
 //! In the page's console ([`Tool::start`]) a tool takes typed lines and prints to a screen. As a program
 //! ([`Tool::start_program`]) it has files, byte streams with back-pressure, and an exit status.
+
+pub mod admin;
+pub mod format;
 
 mod cluster;
 mod complete;
@@ -14,6 +18,7 @@ mod flags;
 mod help;
 mod host;
 mod input;
+mod lines;
 mod pattern;
 mod properties;
 mod streams;
@@ -42,6 +47,7 @@ mod versions;
 pub use complete::complete;
 pub use help::catalog;
 pub use host::Host;
+pub use lines::{Line, LineSplitter};
 use serde::{Deserialize, Serialize};
 pub use streams::Stream;
 

@@ -5,19 +5,15 @@ use std::{fmt::Write, ops::Range};
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check, failed},
+    admin::{self, EARLIEST, LATEST, Leaders, OnPartitionError, Transport},
+    cluster::{Cluster, Stop, failed},
     errors::default_message,
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
-    topics::first,
 };
 use lab_common::{id::TopicPartition, pattern::Pattern, printable::printable};
-use lab_protocol::wire::{
-    api::ApiKey,
-    error::ErrorCode,
-    list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
-};
+use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
 
 pub(super) const GET_OFFSETS: Spec = Spec {
     name: "kafka-get-offsets",
@@ -27,9 +23,6 @@ pub(super) const GET_OFFSETS: Spec = Spec {
     run: Run::Asks(run),
     refused: |refusal, _| format!("Error occurred: {}", refusal.text),
 };
-
-pub(super) const LATEST: i64 = -1;
-pub(super) const EARLIEST: i64 = -2;
 
 /// The special timestamps of ListOffsets, each with its name and the first version that has it.
 const TIMES: [(i64, &str, i16); 6] = [
@@ -138,16 +131,8 @@ pub(super) fn offset(
     {
         return failed(format!("The node does not support --time {name}, which needs ListOffsets version {since}"));
     }
-    let asked = ListOffsetsPartition { partition_index: partition.partition, timestamp, ..Default::default() };
-    let topics = vec![ListOffsetsTopic { name: partition.topic.clone(), partitions: vec![asked] }];
-    let request = ListOffsetsRequest { replica_id: -1, topics, ..Default::default() };
-    let answer = cluster.request("listOffsets", Destination::Broker(leader), &request, |answer| {
-        first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
-    })?;
-    let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next();
-    let (code, offset) = partition.map_or((0, -1), |p| (p.error_code, p.offset));
-    check(code, None)?;
-    Ok(offset)
+    let leaders = Leaders::from([(partition.clone(), leader)]);
+    Ok(admin::list_offsets(cluster, &leaders, timestamp, OnPartitionError::Fail)?.into_values().next().unwrap_or(-1))
 }
 
 fn newest_version(cluster: &mut Cluster<'_, '_>, broker: i32) -> Result<i16, Stop> {

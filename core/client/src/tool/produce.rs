@@ -1,19 +1,16 @@
 //! `kafka-console-producer`: each line of standard input becomes a record (`org.apache.kafka.tools.ConsoleProducer`).
 
-mod lines;
 mod reader;
 
 use std::collections::BTreeMap;
 
-use self::{
-    lines::{Line, Lines},
-    reader::Reader,
-};
+use self::reader::Reader;
 use super::{
     END_OF_INPUT, INTERRUPT, Run, Spec,
     cluster::{Stop, ToolError, failed},
     errors::exception,
     flags::Flags,
+    lines::{Line, LineSplitter},
     properties::{self, Configurable},
     streams::Out,
 };
@@ -61,7 +58,7 @@ const MAX_UNACKNOWLEDGED: u64 = 50_000;
 pub(super) struct ConsoleProducer {
     producer: Producer,
     topic: String,
-    lines: Lines,
+    lines: LineSplitter,
     reader: Reader,
     /// `--sync`: one record at a time, and the first failure ends the input.
     is_sync: bool,
@@ -104,7 +101,7 @@ impl ConsoleProducer {
                 "Warning: --{old} is deprecated and will be removed in a future version. Use --{new} instead."
             ));
         }
-        let (lines, expects_aborts) = (Lines::new(config.max_request_size), config.aborts > 0);
+        let (lines, expects_aborts) = (LineSplitter::new(config.max_request_size), config.aborts > 0);
         let mut producer = Producer::start(config, ctx);
         if is_piped {
             producer.confirm_writes();
@@ -227,7 +224,7 @@ impl ConsoleProducer {
     /// A line that cannot be parsed ends the input, and the records before it are flushed.
     fn next_record(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<Record> {
         while self.phase != Phase::Closing {
-            let Line::Text(line) = self.lines.next()? else {
+            let Line::Text(line) = self.lines.next_line()? else {
                 self.skip(ctx, &SendError::RecordTooLarge.to_string(), out);
                 continue;
             };

@@ -5,16 +5,15 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check, failed, misused},
+    admin::{self, Quorum, Transport},
+    cluster::{Cluster, Stop, failed, misused},
     errors::exception,
     flags::Flags,
     streams::Out,
 };
 use lab_common::printable::printable;
 use lab_protocol::wire::{
-    describe_quorum::{
-        DescribeQuorumRequest, DescribeQuorumResponse, PartitionData, ReplicaState, ResponsePartitionData, TopicData,
-    },
+    describe_quorum::{Node, ReplicaState, ResponsePartitionData},
     error::ErrorCode,
 };
 
@@ -47,30 +46,19 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     if !flags.has("status") && !flags.has("replication") {
         return failed("One of --status or --replication must be specified with describe sub-command");
     }
-    let partitions = vec![PartitionData { partition_index: 0 }];
-    let topics = vec![TopicData { topic_name: "__cluster_metadata".into(), partitions }];
-    let request = DescribeQuorumRequest { topics };
-    let answer = cluster.request("describeMetadataQuorum", Destination::Any, &request, |answer| answer.error_code)?;
-    check(answer.error_code, answer.error_message.as_deref())?;
-    let Some(quorum) = answer.topics.first().and_then(|topic| topic.partitions.first()) else { return Ok(()) };
-    check(quorum.error_code, quorum.error_message.as_deref())?;
+    let Some(Quorum { partition: quorum, nodes }) = admin::describe_quorum(cluster)? else { return Ok(()) };
     if flags.has("status") {
         let metadata = cluster.metadata("describeCluster", Some(&[]))?;
-        return status(&metadata.cluster_id.unwrap_or_default(), &answer, quorum, out);
+        return status(&metadata.cluster_id.unwrap_or_default(), &nodes, &quorum, out);
     }
-    replication(flags, quorum, cluster.ctx.now.wall_ms, out)
+    replication(flags, &quorum, cluster.ctx.now.wall_ms, out)
 }
 
 fn leader(quorum: &ResponsePartitionData) -> Option<&ReplicaState> {
     quorum.current_voters.iter().find(|voter| voter.replica_id == quorum.leader_id)
 }
 
-fn status(
-    cluster_id: &str,
-    answer: &DescribeQuorumResponse,
-    quorum: &ResponsePartitionData,
-    out: &mut Out,
-) -> Result<(), Stop> {
+fn status(cluster_id: &str, nodes: &[Node], quorum: &ResponsePartitionData, out: &mut Out) -> Result<(), Stop> {
     // Kafka's tool reports the voter that is furthest behind, and ignores observers.
     let last = quorum.current_voters.iter().min_by_key(|voter| voter.log_end_offset);
     let (lag, lag_ms) = match (leader(quorum), last) {
@@ -84,8 +72,7 @@ fn status(
         _ => (0, 0),
     };
     let who = |replica: &ReplicaState| {
-        let listeners =
-            answer.nodes.iter().filter(|node| node.node_id == replica.replica_id).flat_map(|n| &n.listeners);
+        let listeners = nodes.iter().filter(|node| node.node_id == replica.replica_id).flat_map(|n| &n.listeners);
         let endpoints: Vec<String> = listeners.map(|l| format!("\"{}://{}:{}\"", l.name, l.host, l.port)).collect();
         let endpoints = match endpoints.len() {
             0 => String::new(),

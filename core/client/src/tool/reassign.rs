@@ -11,7 +11,8 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check, failed},
+    admin::{Destination, Transport},
+    cluster::{Cluster, Stop, check, failed},
     flags::Flags,
     json::{Entry, quoted},
     log_dirs,

@@ -6,12 +6,12 @@ use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, ToolError},
+    admin::{Destination, Transport, first},
+    cluster::{Cluster, Stop, ToolError},
     errors::exception,
     flags::Flags,
     json::Entry,
     streams::Out,
-    topics::first,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::error::ErrorCode;

@@ -4,7 +4,8 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check, failed, misused},
+    admin::{Destination, Transport},
+    cluster::{Cluster, Stop, check, failed, misused},
     errors::exception,
     flags::Flags,
     streams::{MAX_WIDTH, Out},

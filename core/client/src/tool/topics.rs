@@ -6,7 +6,8 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check, failed},
+    admin::{self, AdminError, Destination, Transport, first},
+    cluster::{Cluster, Stop, check, failed},
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
@@ -14,11 +15,9 @@ use super::{
 use lab_common::printable::printable;
 use lab_protocol::wire::{
     create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
-    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
-    delete_topics::DeleteTopicsRequest,
+    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig},
     error::ErrorCode,
 };
-use lab_runtime::command::admin::delete_topic;
 
 pub(super) const TOPICS: Spec = Spec {
     name: "kafka-topics",
@@ -65,14 +64,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
 
 fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     for topic in existing(flags, cluster)? {
-        let request = |version: i16| match version {
-            ..6 => DeleteTopicsRequest { topics: Vec::new(), topic_names: vec![topic], timeout_ms: TIMEOUT_MS },
-            _ => delete_topic(topic),
-        };
-        let answer = cluster.request_with(i16::MAX, "deleteTopics", Destination::Controller, request, |a| {
-            first(&a.responses, |t| t.error_code)
-        })?;
-        answer.responses.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
+        admin::delete_topic(cluster, &topic)?;
     }
     Ok(())
 }
@@ -80,11 +72,8 @@ fn delete(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
 /// Returns the sorted names of all topics that match `--topic`.
 fn topics(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
     let wanted = flags.value("topic").map(topic_filter).transpose()?;
-    let metadata = cluster.metadata("listTopics", None)?;
-    let topics = metadata.topics.into_iter().filter(|topic| !(topic.is_internal && flags.has("exclude-internal")));
-    let mut names: Vec<String> = topics.filter_map(|topic| topic.name).collect();
+    let mut names = admin::list_topics(cluster, !flags.has("exclude-internal"))?;
     names.retain(|name| wanted.as_ref().is_none_or(|wanted| wanted.matches(name)));
-    names.sort();
     Ok(names)
 }
 
@@ -133,15 +122,13 @@ fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result
         assignments: assignment(flags)?.into_iter().zip(0..).map(assigned).collect(),
         configs: flags.properties(&["config"]).into_iter().map(config).collect(),
     };
-    let request = CreateTopicsRequest { topics: vec![topic], timeout_ms: TIMEOUT_MS, validate_only: false };
-    let answer = cluster
-        .request("createTopics", Destination::Controller, &request, |answer| first(&answer.topics, |t| t.error_code))?;
-    for topic in &answer.topics {
-        let exists = topic.error_code == ErrorCode::TopicAlreadyExists.code();
-        if exists && flags.has("if-not-exists") {
+    match admin::create_topic(cluster, topic) {
+        Err(AdminError::Rejected { code, .. })
+            if code == ErrorCode::TopicAlreadyExists.code() && flags.has("if-not-exists") =>
+        {
             return Ok(());
         }
-        check(topic.error_code, topic.error_message.as_deref())?;
+        result => result?,
     }
     writeln!(out, "Created topic {name}.")?;
     Ok(())
@@ -187,11 +174,6 @@ fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
         answer.results.iter().try_for_each(|t| check(t.error_code, t.error_message.as_deref()))?;
     }
     Ok(())
-}
-
-/// Maps the first element with `of`, or returns the default if there is none.
-pub(super) fn first<T, U: Default>(all: &[T], of: impl FnOnce(&T) -> U) -> U {
-    all.first().map(of).unwrap_or_default()
 }
 
 /// Formats IDs as `1,2,3`.

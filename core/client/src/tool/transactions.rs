@@ -7,11 +7,11 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, ToolError, check, failed, misused},
+    admin::{Destination, Transport, first},
+    cluster::{Cluster, Stop, ToolError, check, failed, misused},
     coordinator::coordinator_of_transactions,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
-    topics::first,
 };
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{

@@ -5,7 +5,8 @@ use std::fmt::Write;
 
 use super::{
     Run, Spec,
-    cluster::{Cluster, Destination, Stop, check},
+    admin::{Destination, Transport},
+    cluster::{Cluster, Stop, check},
     flags::Flags,
     streams::Out,
 };

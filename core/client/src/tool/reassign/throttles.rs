@@ -4,13 +4,13 @@ use std::{collections::BTreeSet, fmt::Write};
 
 use super::Move;
 use crate::tool::{
+    admin::{BROKER, TOPIC, alter_configs},
     cluster::{Cluster, Stop},
-    configs::{BROKER, DELETE, TOPIC, change},
     streams::Out,
     topics::ids,
 };
 use lab_common::printable::printable;
-use lab_protocol::wire::{incremental_alter_configs::AlterableConfig, metadata::MetadataResponse};
+use lab_protocol::wire::metadata::MetadataResponse;
 
 const BROKER_THROTTLES: [&str; 3] = [
     "leader.replication.throttled.rate",
@@ -25,17 +25,17 @@ pub(super) fn clear(
     cluster: &mut Cluster<'_, '_>,
     out: &mut Out,
 ) -> Result<(), Stop> {
-    let delete = |keys: &[&str]| -> Vec<AlterableConfig> {
-        keys.iter().map(|key| AlterableConfig { name: (*key).into(), config_operation: DELETE, value: None }).collect()
-    };
     let plural = |count: usize| if count == 1 { "" } else { "s" };
     let mut brokers: Vec<i32> = metadata.brokers.iter().map(|broker| broker.node_id).collect();
     brokers.sort_unstable();
     writeln!(out, "Clearing broker-level throttles on broker{} {}", plural(brokers.len()), ids(&brokers))?;
     for broker in brokers {
-        change(BROKER, &broker.to_string(), delete(&BROKER_THROTTLES), cluster)?;
+        alter_configs(cluster, BROKER, &broker.to_string(), BROKER_THROTTLES.map(|key| (key, None)))?;
     }
     let topics = Vec::from_iter(moves.iter().map(|one| one.topic.as_str()).collect::<BTreeSet<_>>());
     writeln!(out, "Clearing topic-level throttles on topic{} {}", plural(topics.len()), printable(&topics.join(",")))?;
-    topics.iter().try_for_each(|topic| change(TOPIC, topic, delete(&TOPIC_THROTTLES), cluster))
+    for topic in topics {
+        alter_configs(cluster, TOPIC, topic, TOPIC_THROTTLES.map(|key| (key, None)))?;
+    }
+    Ok(())
 }

@@ -2,10 +2,12 @@
 
 use std::fmt::Write;
 
-use super::{existing, first, ids};
+use super::existing;
 use crate::tool::{
-    cluster::{Cluster, Destination, Stop, check, failed},
+    admin::{self, DEFAULT_CONFIG, Destination, TOPIC, Transport, first},
+    cluster::{Cluster, Stop, check, failed},
     flags::Flags,
+    format::partition_line,
     streams::Out,
 };
 use lab_common::{id::Uuid, printable::printable};
@@ -19,9 +21,6 @@ use lab_protocol::wire::{
     list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment as Moving},
     metadata::{MetadataResponsePartition, MetadataResponseTopic},
 };
-
-/// The DescribeConfigs source of a value that is at its default.
-const DEFAULT_CONFIG: i8 = 5;
 
 /// The flags that `--describe` uses.
 pub(super) const FLAGS: &str = "topic topic-id if-exists exclude-internal topics-with-overrides under-replicated-partitions \
@@ -50,7 +49,7 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
         topics => topics?,
     };
     let resource = |name: &String| DescribeConfigsResource {
-        resource_type: 2,
+        resource_type: TOPIC,
         resource_name: name.clone(),
         configuration_keys: None,
     };
@@ -70,7 +69,7 @@ pub(super) fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut O
         configs.map_or(Ok(()), |r| check(r.error_code, r.error_message.as_deref()))?;
         let configs = configs.map_or(&[][..], |r| &r.configs);
         let moving = moving.topics.iter().find(|t| t.name == name).map_or(&[][..], |t| &t.partitions);
-        TopicDescription { flags, name: &printable(name), topic, configs, moving, live: &live }.print(out)?;
+        TopicDescription { flags, name, topic, configs, moving, live: &live }.print(out)?;
     }
     Ok(())
 }
@@ -104,16 +103,12 @@ fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<
         last_known_elr: None,
         ..Default::default()
     };
-    let topic = |mut t: MetadataResponseTopic| {
-        t.partitions.sort_by_key(|p| p.partition_index);
+    let topic = |t: MetadataResponseTopic| {
         let partitions = t.partitions.into_iter().map(partition).collect();
         Topic { error_code: t.error_code, name: t.name, topic_id: t.topic_id, partitions, ..Default::default() }
     };
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    let mut topics: Vec<Topic> =
-        cluster.metadata("describeTopics", Some(&names))?.topics.into_iter().map(topic).collect();
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok(topics)
+    Ok(admin::describe_topics(cluster, Some(&names))?.into_iter().map(topic).collect())
 }
 
 /// Fetches topic details with DescribeTopicPartitions, `limit` partitions per page (KIP-966).
@@ -159,14 +154,14 @@ impl TopicDescription<'_> {
             writeln!(
                 out,
                 "Topic: {}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {replication_factor}\tConfigs: {}",
-                self.name,
+                printable(self.name),
                 self.topic.topic_id,
                 partitions.len(),
                 printable(&own.join(","))
             )?;
         }
         for partition in partitions.iter().filter(|p| !overrides && (all || self.is_wanted(p))) {
-            self.print_partition(partition, out)?;
+            out.push_str(&partition_line(self.name, partition, self.moves(partition)));
         }
         Ok(())
     }
@@ -190,25 +185,5 @@ impl TopicDescription<'_> {
             || is("unavailable-partitions", !self.live.contains(&leader))
             || is("under-min-isr-partitions", leader < 0 || in_sync < min)
             || is("at-min-isr-partitions", in_sync == min)
-    }
-
-    fn print_partition(&self, partition: &Partition, out: &mut Out) -> Result<(), Stop> {
-        let leader = if partition.leader_id < 0 { "none".into() } else { partition.leader_id.to_string() };
-        let eligible = |nodes: &Option<Vec<i32>>| nodes.as_deref().map_or("N/A".into(), ids);
-        write!(
-            out,
-            "\tTopic: {}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}",
-            self.name,
-            partition.partition_index,
-            ids(&partition.replica_nodes),
-            ids(&partition.isr_nodes)
-        )?;
-        if let Some(moving) = self.moves(partition) {
-            let (adding, removing) = (ids(&moving.adding_replicas), ids(&moving.removing_replicas));
-            write!(out, "\tAdding Replicas: {adding}\tRemoving Replicas: {removing}")?;
-        }
-        let (elr, last_known) = (eligible(&partition.eligible_leader_replicas), eligible(&partition.last_known_elr));
-        writeln!(out, "\tElr: {elr}\tLastKnownElr: {last_known}")?;
-        Ok(())
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{broker_id, describe_transaction, list_transactions, partitions, print, producers, row, with_context};
 use crate::tool::{
+    admin::Transport,
     cluster::{Cluster, Stop, ToolError, failed},
     flags::Flags,
     streams::Out,

@@ -4,15 +4,17 @@ use bytes::{Buf, Bytes, BytesMut};
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
+/// A line without its line break.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Line {
+pub enum Line {
     Text(Bytes),
     /// Its bytes were discarded, so that input without line breaks cannot exhaust memory.
     TooLong,
 }
 
+/// Splits chunks of input into lines, and drops a leading UTF-8 byte order mark.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Lines {
+pub struct LineSplitter {
     buffer: BytesMut,
     /// The start of the buffer that is known to have no line break.
     scanned: usize,
@@ -23,12 +25,13 @@ pub(super) struct Lines {
     pub number: u64,
 }
 
-impl Lines {
+impl LineSplitter {
     /// `limit`: the length in bytes of the longest line.
     pub fn new(limit: usize) -> Self {
         Self { limit, ..Self::default() }
     }
 
+    /// Appends a chunk of input.
     pub fn push(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
     }
@@ -41,12 +44,18 @@ impl Lines {
         }
     }
 
-    /// Whether a part of a line remains after [`Self::next`] has returned `None`.
+    /// Whether a part of a line remains after [`Self::next_line`] has returned `None`.
     pub fn has_partial_line(&self) -> bool {
         self.is_too_long || !self.buffer.is_empty() && self.buffer != BYTE_ORDER_MARK
     }
 
-    pub fn next(&mut self) -> Option<Line> {
+    /// Whether the incomplete line already exceeds the limit, after [`Self::next_line`] has returned `None`.
+    pub fn is_too_long(&self) -> bool {
+        self.is_too_long
+    }
+
+    /// Takes the next complete line.
+    pub fn next_line(&mut self) -> Option<Line> {
         if !self.buffer.is_empty() && std::mem::take(&mut self.after_cr) && self.buffer[0] == b'\n' {
             self.buffer.advance(1);
         }
@@ -71,7 +80,7 @@ impl Lines {
 
 #[cfg(test)]
 mod tests {
-    use super::{Line, Lines};
+    use super::{Line, LineSplitter};
 
     #[test]
     fn lines_do_not_depend_on_how_the_input_is_chunked() {
@@ -79,14 +88,14 @@ mod tests {
         let text = |bytes: &'static [u8]| Line::Text(bytes.into());
         let expected = [text(b"a"), text(b""), text(b"b\xe4"), text(b"c"), Line::TooLong, text(b"last")];
         for size in 1..=input.len() {
-            let (mut lines, mut found) = (Lines::new(8), Vec::new());
+            let (mut lines, mut found) = (LineSplitter::new(8), Vec::new());
             for chunk in input.chunks(size) {
                 lines.push(chunk);
-                found.extend(std::iter::from_fn(|| lines.next()));
+                found.extend(std::iter::from_fn(|| lines.next_line()));
             }
             assert!(lines.has_partial_line());
             lines.finish();
-            found.extend(lines.next());
+            found.extend(lines.next_line());
             assert_eq!(found, expected, "chunks of {size}");
         }
     }

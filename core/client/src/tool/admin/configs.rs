@@ -1,0 +1,63 @@
+//! Describes and alters the configuration of one resource. For a single broker, the caller has fetched metadata.
+
+use super::{AdminResult, Destination, Transport, check, first, single};
+use lab_protocol::wire::{
+    describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
+    incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+};
+
+/// The resource type of a topic (Kafka: `ConfigResource.Type`).
+pub const TOPIC: i8 = 2;
+/// The resource type of a broker. An empty name selects the cluster-wide defaults.
+pub const BROKER: i8 = 4;
+
+/// The source of a value that is at its default (KIP-226).
+pub const DEFAULT_CONFIG: i8 = 5;
+
+/// Operations of IncrementalAlterConfigs (KIP-339).
+const SET: i8 = 0;
+const DELETE: i8 = 1;
+
+/// Returns every setting of a resource, in the broker's order.
+pub fn describe_configs<C: Transport>(
+    cluster: &mut C,
+    resource_type: i8,
+    name: &str,
+    include_synonyms: bool,
+) -> AdminResult<Vec<DescribeConfigsResourceResult>, C> {
+    let resources =
+        vec![DescribeConfigsResource { resource_type, resource_name: name.into(), configuration_keys: None }];
+    let request = DescribeConfigsRequest { resources, include_synonyms, include_documentation: false };
+    let to = destination(resource_type, name);
+    let response = cluster.request("describeConfigs", to, &request, |r| first(&r.results, |r| r.error_code))?;
+    let result = single::<C, _>(response.results, None)?;
+    check(result.error_code, result.error_message, || "cannot describe the configuration".into())?;
+    Ok(result.configs)
+}
+
+/// Sets each key to its value, or resets it to its default if the value is `None`.
+pub fn alter_configs<'a, C: Transport>(
+    cluster: &mut C,
+    resource_type: i8,
+    name: &str,
+    changes: impl IntoIterator<Item = (&'a str, Option<&'a str>)>,
+) -> AdminResult<(), C> {
+    let configs = changes.into_iter().map(|(key, value)| AlterableConfig {
+        name: key.into(),
+        config_operation: if value.is_some() { SET } else { DELETE },
+        value: value.map(str::to_owned),
+    });
+    let resources =
+        vec![AlterConfigsResource { resource_type, resource_name: name.into(), configs: configs.collect() }];
+    let request = IncrementalAlterConfigsRequest { resources, validate_only: false };
+    let to = destination(resource_type, name);
+    let response =
+        cluster.request("incrementalAlterConfigs", to, &request, |r| first(&r.responses, |r| r.error_code))?;
+    let result = single::<C, _>(response.responses, None)?;
+    check(result.error_code, result.error_message, || "cannot change the configuration".into())
+}
+
+/// Requests about one broker go to that broker, because no other knows its static configuration.
+fn destination(resource_type: i8, name: &str) -> Destination {
+    name.parse().ok().filter(|_| resource_type == BROKER).map_or(Destination::Any, Destination::Broker)
+}

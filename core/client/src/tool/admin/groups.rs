@@ -1,0 +1,188 @@
+//! Lists, describes and deletes groups, and reads their committed offsets.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
+
+use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, single};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
+    assign,
+    wire::{
+        consumer_protocol::{self, ConsumerProtocolAssignment},
+        delete_groups::DeleteGroupsRequest,
+        describe_groups::{DescribeGroupsRequest, DescribedGroupMember},
+        find_coordinator::{Coordinator, FindCoordinatorRequest},
+        list_groups::{ListGroupsRequest, ListedGroup},
+        offset_fetch::OffsetFetchRequest,
+    },
+};
+
+/// A classic group, as its coordinator describes it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GroupDescription {
+    /// Such as `Stable`. Before version 6 of DescribeGroups, a missing group is `Dead` rather than an error (KIP-1043).
+    pub state: String,
+    /// Empty if the group has none.
+    pub assignor: String,
+    pub members: Vec<Member>,
+}
+
+/// A group member and its assignment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Member {
+    pub id: String,
+    pub instance_id: Option<String>,
+    pub host: String,
+    pub client_id: String,
+    pub partitions: Vec<TopicPartition>,
+}
+
+/// A committed offset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CommittedOffset {
+    pub offset: i64,
+    pub leader_epoch: Option<i32>,
+}
+
+/// A group's committed offset for each partition that has one.
+pub type CommittedOffsets = BTreeMap<TopicPartition, CommittedOffset>;
+
+/// A group's progress in one partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PartitionOffsets<'a> {
+    pub partition: &'a TopicPartition,
+    /// The member to which the partition is assigned.
+    pub member: Option<&'a Member>,
+    pub committed: Option<CommittedOffset>,
+    /// The partition's end offset, if it is known.
+    pub end: Option<i64>,
+}
+
+impl GroupDescription {
+    /// Whether the group has no members, so that its offsets can be reset.
+    pub fn is_inactive(&self) -> bool {
+        matches!(self.state.as_str(), "Empty" | "Dead")
+    }
+
+    /// Joins the assignment with the committed offsets, and leaves the end offsets to the caller. Assigned partitions come
+    /// first, starting with the member that has the most.
+    pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
+        let mut members: Vec<&Member> = self.members.iter().collect();
+        members.sort_by_key(|member| Reverse(member.partitions.len()));
+        let assigned: BTreeSet<&TopicPartition> = self.members.iter().flat_map(|member| &member.partitions).collect();
+        let unassigned = committed.keys().filter(|partition| !assigned.contains(partition));
+        members
+            .into_iter()
+            .flat_map(|member| member.partitions.iter().map(move |partition| (partition, Some(member))))
+            .chain(unassigned.map(|partition| (partition, None)))
+            .map(|(partition, member)| PartitionOffsets {
+                partition,
+                member,
+                committed: committed.get(partition).copied(),
+                end: None,
+            })
+            .collect()
+    }
+}
+
+impl PartitionOffsets<'_> {
+    /// The distance from the committed offset to the end offset.
+    pub fn lag(&self) -> Option<i64> {
+        Some(self.end?.saturating_sub(self.committed?.offset))
+    }
+}
+
+/// Returns all groups sorted by ID, each with its coordinator. Queries every broker, because each knows only the groups
+/// that it coordinates.
+pub fn list_groups<C: Transport>(cluster: &mut C) -> AdminResult<Vec<(ListedGroup, i32)>, C> {
+    let mut groups = Vec::new();
+    for id in cluster.metadata("listGroups", Some(&[]))?.brokers.iter().map(|broker| broker.node_id) {
+        let request = ListGroupsRequest::default();
+        let response = cluster.request("listGroups", Destination::Broker(id), &request, |r| r.error_code)?;
+        check(response.error_code, None, || format!("cannot list the groups of broker {id}"))?;
+        for mut group in response.groups {
+            // Brokers that report no type have only classic groups (KIP-848).
+            if group.group_type.is_empty() {
+                group.group_type = "classic".into();
+            }
+            groups.push((group, id));
+        }
+    }
+    groups.sort_by(|(a, _), (b, _)| a.group_id.cmp(&b.group_id));
+    Ok(groups)
+}
+
+/// Finds the coordinator of a group or a transactional ID, and registers its address with the transport.
+pub fn find_coordinator<C: Transport>(cluster: &mut C, key_type: i8, key: &str) -> AdminResult<Coordinator, C> {
+    let request = |version| FindCoordinatorRequest::for_key(version, key_type, key);
+    let response = cluster.request_with(i16::MAX, "findCoordinator", Destination::Any, request, |response| {
+        response.clone().into_coordinator().error_code
+    })?;
+    let found = response.into_coordinator();
+    check(found.error_code, found.error_message.clone(), || format!("cannot find the coordinator of {key}"))?;
+    cluster.add_broker(found.node_id, &found.host, found.port);
+    Ok(found)
+}
+
+/// Returns a group's state and members.
+pub fn describe_group<C: Transport>(
+    cluster: &mut C,
+    group: &str,
+    coordinator: i32,
+) -> AdminResult<GroupDescription, C> {
+    let request = DescribeGroupsRequest { groups: vec![group.into()], include_authorized_operations: false };
+    let response = cluster.request("describeConsumerGroups", Destination::Broker(coordinator), &request, |r| {
+        first(&r.groups, |group| group.error_code)
+    })?;
+    let result = single::<C, _>(response.groups, Some("group"))?;
+    check(result.error_code, result.error_message, || format!("cannot describe group {group}"))?;
+    let members = result.members.into_iter().map(member).collect();
+    Ok(GroupDescription { state: result.group_state, assignor: result.protocol_data, members })
+}
+
+/// Returns all of a group's committed offsets.
+pub fn committed_offsets<C: Transport>(
+    cluster: &mut C,
+    group: &str,
+    coordinator: i32,
+) -> AdminResult<CommittedOffsets, C> {
+    let (to, request) = (Destination::Broker(coordinator), |version| OffsetFetchRequest::for_group(version, group));
+    let response = cluster.request_with(OFFSETS_BY_NAME, "listConsumerGroupOffsets", to, request, |response| {
+        response.groups.first().map_or(response.error_code, |group| group.error_code)
+    })?;
+    let result = response.into_group();
+    check(result.error_code, None, || format!("cannot read the offsets of group {group}"))?;
+    let mut offsets = CommittedOffsets::new();
+    for topic in result.topics {
+        for p in topic.partitions.iter().filter(|p| p.committed_offset >= 0) {
+            let leader_epoch = Some(p.committed_leader_epoch).filter(|epoch| *epoch >= 0);
+            let committed = CommittedOffset { offset: p.committed_offset, leader_epoch };
+            offsets.insert(TopicPartition::new(&topic.name, p.partition_index), committed);
+        }
+    }
+    Ok(offsets)
+}
+
+/// Deletes a group that has no members, with its offsets.
+pub fn delete_group<C: Transport>(cluster: &mut C, group: &str, coordinator: i32) -> AdminResult<(), C> {
+    let request = DeleteGroupsRequest { groups_names: vec![group.into()] };
+    let response = cluster.request("deleteConsumerGroups", Destination::Broker(coordinator), &request, |response| {
+        first(&response.results, |result| result.error_code)
+    })?;
+    let result = single::<C, _>(response.results, Some("group"))?;
+    check(result.error_code, None, || format!("cannot delete group {group}"))
+}
+
+fn member(member: DescribedGroupMember) -> Member {
+    let assignment: ConsumerProtocolAssignment =
+        consumer_protocol::decode(&member.member_assignment).unwrap_or_default();
+    Member {
+        id: member.member_id,
+        instance_id: member.group_instance_id,
+        host: member.client_host,
+        client_id: member.client_id,
+        partitions: assign::flat(&assignment.assigned_partitions),
+    }
+}

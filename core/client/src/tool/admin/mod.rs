@@ -1,0 +1,113 @@
+//! Admin operations as typed functions that return data (Kafka: `KafkaAdminClient`).
+//!
+//! Kafka's tools and the native commands such as `kafka-lab groups` both call them, and keep only their flags and output.
+//! Each supplies a [`Transport`], which owns the connections, retries and timeouts.
+
+mod configs;
+mod groups;
+mod offsets;
+mod quorum;
+mod reset;
+mod topics;
+
+pub use configs::{BROKER, DEFAULT_CONFIG, TOPIC, alter_configs, describe_configs};
+pub use groups::{
+    CommittedOffset, CommittedOffsets, GroupDescription, Member, PartitionOffsets, committed_offsets, delete_group,
+    describe_group, find_coordinator, list_groups,
+};
+pub use offsets::{EARLIEST, LATEST, Leaders, Offsets, OnPartitionError, leaders, list_offsets};
+pub use quorum::{Quorum, describe_quorum};
+pub use reset::{ResetTarget, commit_offsets, plan_reset};
+pub use topics::{create_topic, delete_topic, describe_topics, list_topics};
+
+use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
+
+/// Sends the requests of admin operations to a cluster.
+pub trait Transport {
+    /// Why a request has no response.
+    type Error;
+
+    /// Sends a request that is built for the negotiated version, which is at most `limit`. `call` is the operation's name
+    /// in Kafka's admin client. `error` extracts the error code that may cause a retry, as when a leader has moved.
+    fn request_with<R: Request>(
+        &mut self,
+        limit: i16,
+        call: &str,
+        to: Destination,
+        request: impl FnOnce(i16) -> R,
+        error: fn(&R::Response) -> i16,
+    ) -> Result<R::Response, Self::Error>;
+
+    /// As [`Self::request_with`], for a request that is the same in every version.
+    fn request<R: Request + Clone>(
+        &mut self,
+        call: &str,
+        to: Destination,
+        request: &R,
+        error: fn(&R::Response) -> i16,
+    ) -> Result<R::Response, Self::Error> {
+        self.request_with(i16::MAX, call, to, |_| request.clone(), error)
+    }
+
+    /// Fetches the metadata of `topics`, or of all topics, and updates the broker addresses.
+    fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Self::Error>;
+
+    /// Registers the address of a broker that the last metadata may not have listed.
+    fn add_broker(&mut self, id: i32, host: &str, port: i32);
+
+    /// Handles a response without a result for the requested topic or group, which `subject` names. After `Ok`, the
+    /// operation continues with an empty result.
+    fn missing_result(subject: Option<&str>) -> Result<(), Self::Error>;
+}
+
+/// The destination of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// Any broker, which handles the request or forwards it to the controller.
+    Any,
+    /// With KRaft any broker forwards the request. With ZooKeeper only the broker that is the controller accepts it.
+    Controller,
+    Broker(i32),
+}
+
+/// The result of an operation over the transport `C`.
+pub type AdminResult<T, C> = Result<T, AdminError<<C as Transport>::Error>>;
+
+/// Why an operation failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AdminError<E> {
+    Transport(E),
+    /// The broker responded with an error code.
+    Rejected {
+        /// What failed, such as `cannot delete topic orders`.
+        context: String,
+        code: i16,
+        message: Option<String>,
+    },
+}
+
+impl<E> From<E> for AdminError<E> {
+    fn from(error: E) -> Self {
+        Self::Transport(error)
+    }
+}
+
+/// The last version of OffsetCommit and OffsetFetch that identifies topics by name (KIP-848).
+pub const OFFSETS_BY_NAME: i16 = 9;
+
+fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String) -> Result<(), AdminError<E>> {
+    if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
+}
+
+/// Takes the result of a request for one topic, group or other resource.
+fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
+    match results.into_iter().next() {
+        Some(result) => Ok(result),
+        None => C::missing_result(subject).map(|()| T::default()),
+    }
+}
+
+/// Maps the first element with `of`, or returns the default if there is none.
+pub(super) fn first<T, U: Default>(all: &[T], of: impl FnOnce(&T) -> U) -> U {
+    all.first().map(of).unwrap_or_default()
+}

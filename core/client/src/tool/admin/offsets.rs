@@ -1,0 +1,73 @@
+//! Queries the leaders of partitions for offsets.
+
+use std::collections::BTreeMap;
+
+use super::{AdminResult, Destination, Transport, check, first};
+use lab_common::id::TopicPartition;
+use lab_protocol::{
+    assign::by_topic,
+    wire::{
+        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+        metadata::MetadataResponse,
+    },
+};
+
+/// The timestamp that selects the end offset.
+pub const LATEST: i64 = -1;
+/// The timestamp that selects the log start offset.
+pub const EARLIEST: i64 = -2;
+
+/// The leader's broker ID for each partition.
+pub type Leaders = BTreeMap<TopicPartition, i32>;
+/// An offset for each partition.
+pub type Offsets = BTreeMap<TopicPartition, i64>;
+
+/// What an operation does when a leader reports an error for one partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OnPartitionError {
+    Fail,
+    /// Leaves the partition out of the result.
+    Skip,
+}
+
+/// Returns the leaders of those `partitions` that have one.
+pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Leaders {
+    let leader = |partition: &TopicPartition| {
+        let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
+        let found = topic.partitions.iter().find(|p| p.partition_index == partition.partition)?;
+        (found.leader_id >= 0).then(|| (partition.clone(), found.leader_id))
+    };
+    partitions.into_iter().filter_map(leader).collect()
+}
+
+/// Returns each partition's offset at `timestamp`, which is -1 if no record is that new. Sends one request per leader.
+pub fn list_offsets<C: Transport>(
+    cluster: &mut C,
+    leaders: &Leaders,
+    timestamp: i64,
+    on_error: OnPartitionError,
+) -> AdminResult<Offsets, C> {
+    let mut by_leader: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
+    for (partition, leader) in leaders {
+        by_leader.entry(*leader).or_default().push(partition.clone());
+    }
+    let mut offsets = Offsets::new();
+    for (leader, partitions) in by_leader {
+        let partition = |partition_index| ListOffsetsPartition { partition_index, timestamp, ..Default::default() };
+        let topics = by_topic(&partitions)
+            .into_iter()
+            .map(|t| ListOffsetsTopic { name: t.topic, partitions: t.partitions.into_iter().map(partition).collect() });
+        let request = ListOffsetsRequest { replica_id: -1, topics: topics.collect(), ..Default::default() };
+        let response = cluster.request("listOffsets", Destination::Broker(leader), &request, |response| {
+            first(&response.topics, |topic| first(&topic.partitions, |p| p.error_code))
+        })?;
+        for topic in response.topics {
+            for p in topic.partitions.iter().filter(|p| p.error_code == 0 || on_error == OnPartitionError::Fail) {
+                let partition = TopicPartition::new(&topic.name, p.partition_index);
+                check(p.error_code, None, || format!("cannot list the offsets of {partition}"))?;
+                offsets.insert(partition, p.offset);
+            }
+        }
+    }
+    Ok(offsets)
+}

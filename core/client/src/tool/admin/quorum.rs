@@ -1,0 +1,30 @@
+//! Describes the metadata quorum.
+
+use super::{AdminResult, Destination, Transport, check};
+use lab_protocol::wire::describe_quorum::{
+    DescribeQuorumRequest, Node, PartitionData, ResponsePartitionData, TopicData,
+};
+
+/// The state of the metadata quorum.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Quorum {
+    /// The leader, and the progress of each voter and observer.
+    pub partition: ResponsePartitionData,
+    /// The listeners of the voters.
+    pub nodes: Vec<Node>,
+}
+
+/// Returns the state of the quorum, or `None` if the response does not have it.
+pub fn describe_quorum<C: Transport>(cluster: &mut C) -> AdminResult<Option<Quorum>, C> {
+    let context = || "cannot describe the quorum".into();
+    let partitions = vec![PartitionData { partition_index: 0 }];
+    let request =
+        DescribeQuorumRequest { topics: vec![TopicData { topic_name: "__cluster_metadata".into(), partitions }] };
+    let response = cluster.request("describeMetadataQuorum", Destination::Any, &request, |r| r.error_code)?;
+    check(response.error_code, response.error_message, context)?;
+    let Some(partition) = response.topics.into_iter().flat_map(|topic| topic.partitions).next() else {
+        return Ok(None);
+    };
+    check(partition.error_code, partition.error_message.clone(), context)?;
+    Ok(Some(Quorum { partition, nodes: response.nodes }))
+}

@@ -1,0 +1,213 @@
+//! The `--describe` output of `kafka-topics` and `kafka-consumer-groups`. Lessons print it too, from a cluster view.
+
+use std::fmt;
+
+use super::{
+    admin::{GroupDescription, Member, PartitionOffsets},
+    streams::MAX_WIDTH,
+    topics::ids,
+};
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    describe_topic_partitions::DescribeTopicPartitionsResponsePartition, find_coordinator::Coordinator,
+    list_partition_reassignments::OngoingPartitionReassignment,
+};
+
+const NOTHING: &str = "-";
+
+/// A heading and the column's minimum width.
+type Column = (&'static str, usize);
+
+const OFFSETS: [Column; 10] = [
+    ("GROUP", 15),
+    ("TOPIC", 15),
+    ("PARTITION", 10),
+    ("LEADER-EPOCH", 15),
+    ("CURRENT-OFFSET", 15),
+    ("LOG-END-OFFSET", 15),
+    ("LAG", 15),
+    ("CONSUMER-ID", 15),
+    ("HOST", 15),
+    ("CLIENT-ID", 0),
+];
+const MEMBERS: [Column; 10] = [
+    ("GROUP", 15),
+    ("CONSUMER-ID", 15),
+    ("GROUP-INSTANCE-ID", 17),
+    ("HOST", 15),
+    ("CLIENT-ID", 15),
+    ("#PARTITIONS", 15),
+    ("CURRENT-EPOCH", 15),
+    ("CURRENT-ASSIGNMENT", 20),
+    ("TARGET-EPOCH", 15),
+    ("TARGET-ASSIGNMENT", 0),
+];
+const STATE: [Column; 7] = [
+    ("GROUP", 15),
+    ("COORDINATOR (ID)", 25),
+    ("ASSIGNMENT-STRATEGY", 20),
+    ("STATE", 20),
+    ("GROUP-EPOCH", 15),
+    ("TARGET-ASSIGNMENT-EPOCH", 25),
+    ("#MEMBERS", 0),
+];
+
+/// The columns that `--verbose` adds (KIP-1099). Classic groups have no epochs and no target assignment.
+const VERBOSE: [&str; 7] = [
+    "LEADER-EPOCH",
+    "CURRENT-EPOCH",
+    "CURRENT-ASSIGNMENT",
+    "TARGET-EPOCH",
+    "TARGET-ASSIGNMENT",
+    "GROUP-EPOCH",
+    "TARGET-ASSIGNMENT-EPOCH",
+];
+
+/// A table of `kafka-consumer-groups`. It prints after an empty line, and its last column is not padded.
+#[derive(Clone, Debug)]
+pub struct Table {
+    columns: Vec<Column>,
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    /// A group's offsets (`ConsumerGroupService.printOffsets`).
+    pub fn offsets(group: &str, offsets: &[PartitionOffsets<'_>]) -> Self {
+        let number = |number: Option<i64>| number.map_or(NOTHING.into(), |number| number.to_string());
+        let mut table = Self::new(&OFFSETS);
+        for row in offsets {
+            table.push(&[
+                group,
+                &row.partition.topic,
+                &row.partition.partition.to_string(),
+                &number(row.committed.and_then(|committed| committed.leader_epoch).map(i64::from)),
+                &number(row.committed.map(|committed| committed.offset)),
+                &number(row.end),
+                &number(row.lag()),
+                row.member.map_or(NOTHING, |member| &member.id),
+                row.member.map_or(NOTHING, |member| &member.host),
+                row.member.map_or(NOTHING, |member| &member.client_id),
+            ]);
+        }
+        table
+    }
+
+    /// A group's members (`ConsumerGroupService.printMembers`).
+    pub fn members(group: &str, members: &[Member]) -> Self {
+        let mut table = Self::new(&MEMBERS);
+        for member in members {
+            table.push(&[
+                group,
+                &member.id,
+                member.instance_id.as_deref().unwrap_or(NOTHING),
+                &member.host,
+                &member.client_id,
+                &member.partitions.len().to_string(),
+                NOTHING,
+                &assignment(member.partitions.clone()),
+                NOTHING,
+                NOTHING,
+            ]);
+        }
+        let has_static_members = members.iter().any(|member| member.instance_id.is_some());
+        if has_static_members { table } else { table.without(&["GROUP-INSTANCE-ID"]) }
+    }
+
+    /// Drops the columns that only `--verbose` shows.
+    #[must_use]
+    pub fn brief(self) -> Self {
+        self.without(&VERBOSE)
+    }
+
+    /// Pads the last column too, as Apache Kafka does in the table of members.
+    #[must_use]
+    pub fn padded(mut self) -> Self {
+        self.columns.push(("", 0));
+        self.rows.iter_mut().for_each(|row| row.push(String::new()));
+        self
+    }
+
+    /// A group's state (`ConsumerGroupService.printStates`).
+    pub(super) fn state(group: &str, description: &GroupDescription, at: &Coordinator) -> Self {
+        let assignor = if description.assignor.is_empty() { NOTHING } else { &description.assignor };
+        let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);
+        let members = description.members.len().to_string();
+        let mut table = Self::new(&STATE);
+        table.push(&[group, &at, assignor, &description.state, NOTHING, NOTHING, &members]);
+        table
+    }
+
+    pub(super) fn new(columns: &[Column]) -> Self {
+        Self { columns: columns.to_vec(), rows: vec![columns.iter().map(|(heading, _)| (*heading).into()).collect()] }
+    }
+
+    pub(super) fn push(&mut self, row: &[&str]) {
+        self.rows.push(row.iter().map(|cell| printable(cell).into()).collect());
+    }
+
+    fn without(mut self, headings: &[&str]) -> Self {
+        while let Some(column) = self.columns.iter().position(|(heading, _)| headings.contains(heading)) {
+            self.columns.remove(column);
+            self.rows.iter_mut().for_each(|row| _ = row.remove(column));
+        }
+        self
+    }
+}
+
+impl fmt::Display for Table {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let width = |(column, (_, least)): (usize, &Column)| {
+            let widest = self.rows.iter().map(|row| row[column].chars().count()).max();
+            widest.unwrap_or_default().clamp(*least, MAX_WIDTH)
+        };
+        let widths: Vec<usize> = self.columns.iter().enumerate().map(width).collect();
+        writeln!(f)?;
+        for (last, cells) in self.rows.iter().filter_map(|row| row.split_last()) {
+            cells.iter().zip(&widths).try_for_each(|(cell, &width)| write!(f, "{cell:width$} "))?;
+            writeln!(f, "{last}")?;
+        }
+        Ok(())
+    }
+}
+
+/// The error for a group that does not exist.
+pub fn group_not_found(group: &str) -> String {
+    format!("Consumer group '{}' does not exist.", printable(group))
+}
+
+/// The warning for an empty group.
+pub fn no_active_members(group: &str) -> String {
+    format!("Consumer group '{}' has no active members.", printable(group))
+}
+
+/// One partition of a topic, with its line break (`TopicCommand.PartitionDescription.printDescription`).
+pub fn partition_line(
+    topic: &str,
+    partition: &DescribeTopicPartitionsResponsePartition,
+    reassignment: Option<&OngoingPartitionReassignment>,
+) -> String {
+    let leader = if partition.leader_id < 0 { "none".into() } else { partition.leader_id.to_string() };
+    let eligible = |nodes: &Option<Vec<i32>>| nodes.as_deref().map_or("N/A".into(), ids);
+    let reassignment = reassignment.map_or_else(String::new, |r| {
+        format!("\tAdding Replicas: {}\tRemoving Replicas: {}", ids(&r.adding_replicas), ids(&r.removing_replicas))
+    });
+    format!(
+        "\tTopic: {}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}{reassignment}\tElr: {}\tLastKnownElr: {}\n",
+        printable(topic),
+        partition.partition_index,
+        ids(&partition.replica_nodes),
+        ids(&partition.isr_nodes),
+        eligible(&partition.eligible_leader_replicas),
+        eligible(&partition.last_known_elr),
+    )
+}
+
+/// Formats partitions as `orders:0,1;payments:2`.
+fn assignment(mut partitions: Vec<TopicPartition>) -> String {
+    partitions.sort();
+    let of_topic = |all: &[TopicPartition]| {
+        format!("{}:{}", all[0].topic, ids(&all.iter().map(|p| p.partition).collect::<Vec<_>>()))
+    };
+    let topics: Vec<String> = partitions.chunk_by(|a, b| a.topic == b.topic).map(of_topic).collect();
+    if topics.is_empty() { NOTHING.into() } else { topics.join(";") }
+}
