@@ -7,7 +7,6 @@ use std::{
 
 use lab_core::{seam::Time, trace::Event, view::ClusterView};
 
-use super::{Lab, run_until::RunTarget};
 use crate::backend::Backend;
 
 /// The longest that a rerun may block the page.
@@ -65,41 +64,4 @@ impl BaselineCache {
 pub(super) fn check_setting(text: &str) -> Result<(), String> {
     let says = "Enter a setting and its value, as in min.insync.replicas=1.";
     if text.contains('=') { Ok(()) } else { Err(says.into()) }
-}
-
-impl Lab {
-    /// Reruns the same seed with another setting (`min.insync.replicas=1`) up to the current time, and shows that run.
-    pub fn vary(&self, setting: &str) -> Result<(), String> {
-        check_setting(setting)?;
-        self.run_beside(|backend| backend.vary(setting))
-    }
-
-    /// Replays the same actions on another cluster, given as scenario text, and shows that run.
-    pub fn rebuild(&self, text: &str) -> Result<(), String> {
-        self.run_beside(|backend| backend.rebuild(text))
-    }
-
-    /// Returns the current branch's name, which lists how it differs from the first run.
-    pub fn shown_run(&self) -> String {
-        let branches = self.0.state.borrow().backend.branches();
-        branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
-    }
-
-    fn run_beside(&self, begin: impl FnOnce(&mut Backend) -> Result<Time, String>) -> Result<(), String> {
-        self.change(|state| {
-            let to = begin(&mut state.backend)?;
-            state.timeline.note_other_run();
-            state.playback.run_to(RunTarget::at(to));
-            Ok::<(), String>(())
-        })?;
-        // Most runs finish within this budget. Longer ones continue on screen.
-        self.fast_forward(MAX_BLOCKING_MS);
-        Ok(())
-    }
-
-    /// Returns the current session in link form if it can be rerun with this setting.
-    pub fn can_vary(&self, setting: &str) -> Result<String, String> {
-        check_setting(setting)?;
-        self.0.state.borrow().backend.can_vary(setting)
-    }
 }

@@ -12,7 +12,6 @@ use lab_core::{
 use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables};
 
 use super::{
-    Lab,
     question::{ActiveQuestion, Offered},
     steps::{StepView, Stepper},
 };
@@ -318,27 +317,4 @@ fn events_before_first_fork(backend: &Backend) -> u64 {
 
 pub(super) fn current(backend: &Backend) -> usize {
     backend.branches().iter().position(|branch| branch.current).unwrap_or_default()
-}
-
-impl Lab {
-    /// Returns the current lesson, if there is one.
-    pub fn lesson(&self) -> Option<Rc<Lesson>> {
-        self.read(|state| state.course.as_ref().map(|course| course.lesson().clone()))
-    }
-
-    pub(super) fn change_course(&self, change: impl FnOnce(&mut Course)) {
-        self.change(|state| state.course.as_mut().map(change));
-    }
-
-    pub fn go_to_step(&self, step: usize) {
-        // Actions on a demonstration branch do not count.
-        self.back_to_my_run();
-        self.change(|state| {
-            if let Some(course) = &mut state.course {
-                course.go_to_step(&state.backend, step);
-                // Pause so that the learner can read the step first.
-                state.playback.pause();
-            }
-        });
-    }
 }

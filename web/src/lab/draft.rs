@@ -2,8 +2,6 @@
 
 use lab_lessons::{Kind, Reply, quiz::Question};
 
-use super::Lab;
-
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Draft {
     /// Indexes of the chosen options. For an ordering question, all options in the learner's order.
@@ -48,12 +46,5 @@ impl Draft {
         if let Some(other) = other.filter(|other| *other < self.chosen.len()) {
             self.chosen.swap(place, other);
         }
-    }
-}
-
-impl Lab {
-    /// Edits the answer to the question on screen, unless it is locked in.
-    pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
-        self.change_course(|course| course.edit_draft(change));
     }
 }

@@ -9,9 +9,8 @@ use lab_lessons::{
     interview::{self, InterviewOptions, Item, Turn},
     lessons,
 };
-use wasm_bindgen_futures::spawn_local;
 
-use super::{ActiveQuestion, Lab, course::Course};
+use super::{ActiveQuestion, course::Course};
 use crate::{
     backend::{Backend, Sim},
     library, luck,
@@ -277,70 +276,4 @@ fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
         step: step.map(|step| step.name.clone()),
         ..Outcome::default()
     })
-}
-
-impl Lab {
-    /// Downloads the questions of the chosen modules, then begins.
-    pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
-        let lab = self.clone();
-        spawn_local(async move {
-            match Interview::select(wish, has_clock).await {
-                Some(interview) => lab.start_interview(interview),
-                None => lab.edit_interview(Interview::report_no_questions),
-            }
-        });
-    }
-
-    pub(super) fn start_interview(&self, interview: Interview) {
-        self.change(|state| {
-            state.interview = Some(interview);
-            state.open_interview_turn();
-        });
-    }
-
-    /// Changes the interview and stores it.
-    fn edit_interview(&self, edit: impl FnOnce(&mut Interview)) {
-        self.change(|state| {
-            if let Some(interview) = &mut state.interview {
-                edit(interview);
-                interview.save();
-            }
-        });
-    }
-
-    pub fn set_confidence(&self, sure: bool) {
-        self.edit_interview(|interview| interview.set_confidence(sure));
-    }
-
-    pub(crate) fn reveal_model_answer(&self, given: String) {
-        self.edit_interview(|interview| interview.reveal_model_answer(given));
-    }
-
-    pub(crate) fn toggle_key_point(&self, index: usize) {
-        self.edit_interview(|interview| interview.toggle_key_point(index));
-    }
-
-    pub(crate) fn toggle_interview_clock(&self) {
-        self.edit_interview(Interview::toggle_clock);
-    }
-
-    pub(crate) fn show_interview_setup(&self, is_shown: bool) {
-        self.edit_interview(|interview| interview.show_setup(is_shown));
-    }
-
-    pub(crate) fn next_question(&self, wants_follow_up: bool) {
-        self.change(|state| {
-            let Some(interview) = &mut state.interview else { return };
-            interview.advance(state.course.as_ref(), wants_follow_up);
-            state.open_interview_turn();
-        });
-    }
-
-    pub(crate) fn end_interview(&self) {
-        self.change(|state| {
-            let Some(interview) = &mut state.interview else { return };
-            interview.end();
-            state.open_interview_turn();
-        });
-    }
 }

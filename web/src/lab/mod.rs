@@ -5,6 +5,7 @@
 
 mod autosave;
 mod baseline;
+mod commands;
 mod course;
 mod draft;
 mod interview;

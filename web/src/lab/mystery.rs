@@ -7,7 +7,6 @@ use lab_core::{
     view::{Action, ClusterView, ProcessState},
 };
 
-use super::Lab;
 use crate::{backend::Backend, luck::random_index};
 
 /// The latency that a slow network adds in each direction.
@@ -118,32 +117,5 @@ impl Mystery {
         if let Some(node) = hung.filter(|node| node.process == ProcessState::Paused) {
             node.process = ProcessState::Alive;
         }
-    }
-}
-
-impl Lab {
-    /// Replaces the hidden fault with a new one and resumes playback.
-    pub fn break_something(&self) {
-        self.try_change(|state| {
-            if let Some(mystery) = state.mystery.take() {
-                mystery.remove(&mut state.backend);
-                state.timeline.invalidate();
-            }
-            state.mystery = Some(Mystery::inject(&mut state.backend)?);
-            state.timeline.note_other_run();
-            state.playback.set_playing(true);
-            state.playback.note_activity(state.backend.now());
-            Ok(())
-        });
-    }
-
-    /// Submits the user's guess, and pauses if it reveals the fault.
-    pub fn name_fault(&self, broker: NodeId, fault: Fault) {
-        self.change(|state| {
-            if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {
-                state.timeline.invalidate();
-                state.playback.pause();
-            }
-        });
     }
 }

@@ -1,7 +1,6 @@
 //! The question on screen. It is about the cluster at the moment it was asked, so the simulation pauses for it. If the
 //! cluster changes anyway, the question is withdrawn and can be asked again.
 
-use gloo::timers::callback::Timeout;
 use lab_core::{id::TopicPartition, seam::Time};
 use lab_lessons::{
     Reply, Template,
@@ -10,7 +9,6 @@ use lab_lessons::{
 };
 
 use super::{
-    Lab,
     course::{Course, current},
     draft::Draft,
 };
@@ -276,65 +274,5 @@ fn run_until(backend: &mut Backend, to: Time) {
     while backend.now() < to && before != Some(backend.now()) {
         before = Some(backend.now());
         backend.run_until(to);
-    }
-}
-
-impl Lab {
-    /// Pauses the simulation and asks a question about the cluster's current state.
-    pub fn ask(&self, quiz: &str) {
-        // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
-        self.back_to_my_run();
-        self.change(|state| {
-            if state.course.as_mut().is_some_and(|course| course.ask_by_name(&state.backend, quiz)) {
-                state.playback.pause();
-            }
-        });
-    }
-
-    pub fn lock_in(&self) {
-        self.change(|state| {
-            let may_lock = state.interview.as_ref().is_none_or(|interview| interview.may_lock());
-            if let Some(course) = state.course.as_mut().filter(|_| may_lock)
-                && let Some((text, right)) = course.lock_in()
-                && let Some(interview) = &mut state.interview
-            {
-                interview.answered(course, text, right);
-            }
-        });
-        // The search takes a moment, so render the verdict first.
-        let lab = self.clone();
-        Timeout::new(100, move || lab.find_cause()).forget();
-    }
-
-    fn find_cause(&self) {
-        self.change(|state| {
-            if let Some(course) = &mut state.course {
-                course.find_cause(&state.backend);
-            }
-        });
-    }
-
-    /// Plays the answer to the question on screen on a branch of its own.
-    pub fn show_me(&self) {
-        self.try_change(|state| {
-            if let Some(course) = &mut state.course
-                && course.demonstrate(&mut state.backend)?
-            {
-                state.timeline.note_other_run();
-                state.playback.set_playing(true);
-                state.playback.draw_attention(state.backend.now());
-            }
-            Ok(())
-        });
-    }
-
-    /// Returns from a demonstrated answer or a what-if run to the learner's own run.
-    pub fn back_to_my_run(&self) {
-        self.stop_watching();
-        let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);
-        if let Some((branch, at)) = back {
-            self.switch(branch);
-            self.seek(at);
-        }
     }
 }

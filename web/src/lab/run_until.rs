@@ -10,7 +10,7 @@ use lab_core::{
 };
 use lab_lessons::{Line, Variables, read_line};
 
-use super::{Lab, course::Course};
+use super::course::Course;
 use crate::backend::Backend;
 
 /// The interval between checks of the condition, in simulated time.
@@ -102,29 +102,4 @@ impl RunTarget {
 /// Whether a line is an `until` or `wait` command.
 pub fn is_wait(line: &str) -> bool {
     matches!(line.split_whitespace().next(), Some("until" | "wait"))
-}
-
-impl Lab {
-    /// Starts fast-forwarding as `line` specifies (`until EXPRESSION` or `wait 5s`), and pauses at the target.
-    pub fn run_on(&self, line: &str) -> Result<(), String> {
-        if self.is_live() {
-            return Err("a real cluster runs in real time, so the page cannot advance its clock".into());
-        }
-        self.change(|state| {
-            state.backend.halted().map_or(Ok(()), Err)?;
-            if let Some(target) = RunTarget::parse(line, &state.backend, state.course.as_ref())? {
-                state.playback.run_to(target);
-            }
-            Ok(())
-        })
-    }
-
-    /// Fast-forwards towards the target for at most `most_ms` of wall-clock time. Returns whether there was a target.
-    pub(super) fn fast_forward(&self, most_ms: f64) -> bool {
-        let has_target = self.read(|state| state.playback.is_fast_forwarding());
-        if has_target {
-            self.try_change(|state| state.playback.fast_forward(&mut state.backend, most_ms));
-        }
-        has_target
-    }
 }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, VecDeque};
 use lab_core::{id::NodeId, seam::Time, view::Action};
 use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables};
 
-use super::{Lab, course::Course, what_if::WhatIf};
-use crate::backend::{Backend, Session, Sim};
+use super::course::Course;
+use crate::backend::Backend;
 
 /// After a step's goal is met, time runs for at least the first duration, and up to the second while records are in
 /// flight.
@@ -191,85 +191,5 @@ impl Course {
         self.stepper.completed = step;
         self.stepper.open(step, start);
         Ok(true)
-    }
-}
-
-impl Lab {
-    /// Handles the primary button: starts the step's action, unless the learner has to perform it, and plays until the
-    /// step's goal is met.
-    pub(crate) fn run_step(&self) {
-        self.start_step(|kind| *kind == StepKind::Observe);
-    }
-
-    /// Performs the action that a hint describes.
-    pub(crate) fn solve_step(&self) {
-        self.start_step(|_| true);
-    }
-
-    fn start_step(&self, performs: impl Fn(&StepKind) -> bool) {
-        self.try_change(|state| {
-            if let Some(course) = &mut state.course {
-                course.start_step(performs);
-            }
-            state.playback.resume(&state.backend);
-            state.run_due_actions()
-        });
-    }
-
-    /// Performs an offer's semicolon-separated lines and resumes playback.
-    pub(crate) fn take_offer(&self, lines: &str) {
-        self.change_course(|course| course.queue_offer(lines));
-        self.start_step(|_| false);
-    }
-
-    /// Handles a button on a scene: performs the action and resumes playback to show its effect.
-    pub(crate) fn act_on_scene(&self, action: &Action) {
-        // Resume first. On a paused cluster the action would complete its step immediately, and nothing would pause
-        // playback again.
-        let was_playing = self.read(|state| state.playback.is_playing());
-        self.change(|state| state.playback.resume(&state.backend));
-        if let Err(why) = self.act(action) {
-            self.change(|state| state.playback.set_playing(was_playing));
-            self.notify_error(why);
-        }
-    }
-
-    /// Returns the cluster to the start of the current step, discarding what happened since.
-    pub(crate) fn replay_step(&self) {
-        self.try_change(|state| {
-            if let Some(course) = &mut state.course
-                && course.replay_step(&mut state.backend)?
-            {
-                state.playback.pause();
-                state.timeline.note_other_run();
-            }
-            Ok(())
-        });
-    }
-
-    /// Plays a run of the what-if comparison on the scene, from the lesson's start.
-    pub(crate) fn watch(&self, run: usize, session: &Session) {
-        self.back_to_my_run();
-        let Some(lesson) = self.lesson() else { return };
-        match Sim::session(&Session { cursor: lesson.begins_at, ..session.clone() }) {
-            Err(why) => self.notify_error(format!("This run cannot be shown: {why}")),
-            Ok(sim) => self.change(|state| {
-                state.what_if = Some(WhatIf::begin(&mut state.backend, sim, run, session.cursor));
-                state.timeline.invalidate();
-                state.playback.resume(&state.backend);
-            }),
-        }
-    }
-
-    /// Returns from a what-if run to the learner's own cluster.
-    pub(super) fn stop_watching(&self) {
-        let what_if = self.0.state.borrow_mut().what_if.take();
-        if let Some(what_if) = what_if {
-            self.change(|state| {
-                state.backend = what_if.end();
-                state.playback.pause();
-                state.timeline.invalidate();
-            });
-        }
     }
 }

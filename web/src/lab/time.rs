@@ -3,15 +3,11 @@
 use lab_core::{
     seam::Time,
     trace::{Event, EventKind},
-    view::Action,
 };
 
-use super::{
-    Lab,
-    run_until::{self, RunOutcome, RunTarget},
-};
+use super::run_until::{RunOutcome, RunTarget};
 use crate::{
-    backend::{Backend, Step},
+    backend::Backend,
     model,
     pace::{self, Pace},
     scene::Subject,
@@ -224,96 +220,4 @@ impl Playback {
 
 fn is_tool_running(backend: &Backend) -> bool {
     backend.typed().is_some_and(|typed| typed.runs)
-}
-
-impl Lab {
-    /// Advances playback by one animation frame.
-    pub fn tick(&self, elapsed_ms: f64) {
-        // An animation frame that was requested before a pause can fire after it.
-        if !self.read(|state| state.playback.is_playing()) {
-            return;
-        }
-        let is_replaying = self.read(|state| state.playback.is_replaying(&state.backend));
-        if !self.fast_forward(if is_replaying { run_until::REPLAY_FRAME_MS } else { run_until::FRAME_MS }) {
-            self.try_change(|state| state.play_frame(elapsed_ms));
-        }
-    }
-
-    /// Sets the scene whose hops slow time down, or returns to the pace of the Sandbox's stage.
-    pub(crate) fn pace_for(&self, scene: Option<Subject>) {
-        self.0.state.borrow_mut().playback.set_scene(scene);
-    }
-
-    /// Sends a line to a Kafka tool. Time advances until the tool finishes, even if playback was paused.
-    pub fn type_line(&self, line: &str) -> Result<(), String> {
-        self.act(&Action::Type { line: line.into() })?;
-        self.change(|state| state.playback.wait_for_tool(&mut state.backend));
-        Ok(())
-    }
-
-    pub fn play(&self, playing: bool) {
-        if let Some(why) = self.no_rewind() {
-            return self.notify_error(why);
-        }
-        if playing {
-            // Play cannot resume a halted simulation, so the reason is shown again.
-            self.0.listeners.reset_halt();
-        }
-        self.change(|state| state.playback.press(playing, state.backend.now()));
-    }
-
-    pub fn toggle(&self) {
-        self.play(!self.read(|state| state.playback.is_playing()));
-    }
-
-    pub fn seek(&self, to: Time) {
-        if let Some(why) = self.no_rewind() {
-            return self.notify_error(why);
-        }
-        self.change(|state| {
-            state.playback.seek(&mut state.backend, to);
-            state.timeline.note_jump();
-        });
-    }
-
-    pub fn step(&self, step: Step) {
-        if let Some(why) = self.no_rewind() {
-            return self.notify_error(why);
-        }
-        let stepped = self.change(|state| {
-            state.playback.pause();
-            if let Some(course) = &mut state.course {
-                course.note_event_step();
-            }
-            state.timeline.step(&mut state.backend, step)
-        });
-        if let Some(why) = self.read(|state| state.backend.halted()).or(stepped.err()) {
-            self.notify_error(why);
-        }
-    }
-
-    pub fn set_speed(&self, speed: f64) {
-        self.change(|state| state.playback.set_speed(speed));
-    }
-
-    /// Selects the next faster (1) or slower (-1) speed.
-    pub fn shift_speed(&self, by: isize) {
-        self.change(|state| state.playback.shift_speed(by));
-    }
-
-    pub fn set_background(&self, background: bool) {
-        self.change(|state| state.timeline.set_background(background));
-    }
-
-    pub fn fork(&self) {
-        self.try_change(|state| state.backend.fork().map(|_| state.timeline.invalidate()));
-    }
-
-    pub fn switch(&self, branch: usize) {
-        self.try_change(|state| {
-            state.playback.pause();
-            state.timeline.note_other_run();
-            state.backend.switch(branch)
-        });
-    }
 }
