@@ -1,4 +1,4 @@
-//! The commands that components send to [`Lab`]. Each is routed to the jobs that it concerns, and the result is published.
+//! The commands that components send to [`Lab`], each routed to the jobs that it concerns.
 
 use std::rc::Rc;
 

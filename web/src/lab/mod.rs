@@ -1,7 +1,7 @@
 //! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
 //!
-//! Each job, such as playback or an interview, is a struct in its own module. [`State`] composes them, and [`Lab`] routes
-//! commands to them.
+//! Each job, such as playback or an interview, is a struct in its own module. [`State`] composes them, and [`Lab`]
+//! routes commands to them in `commands.rs`.
 
 mod autosave;
 mod baseline;

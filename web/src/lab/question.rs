@@ -235,8 +235,8 @@ impl Course {
         }
     }
 
-    /// Forks at the point where the question was asked and performs its actions on the new branch. Returns whether there
-    /// was a question to demonstrate.
+    /// Forks at the point where the question was asked and performs its actions on the new branch. Returns whether
+    /// there was a question to demonstrate.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
         let here = (current(backend), backend.now());
