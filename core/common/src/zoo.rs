@@ -1,16 +1,22 @@
 //! Injectable bugs for mutation testing, each derived from a rule of Kafka or from its history. `cargo xtask zoo`
-//! enables them one at a time to see which tests detect them (docs/zoo.md). Each is one short expression next to the
-//! rule that it breaks: `Some(_) if bug!(SecondVote) => ...`.
+//! enables them one at a time to see which tests detect them (docs/testing.md). Each has its own line next to the rule
+//! that it breaks: an early return, a match arm, or a replaced value.
 //!
 //! Only a build with the `zoo` feature contains them, and it enables the one named in the `LAB_BUG` environment
 //! variable. In all other builds, including the page and releases, `bug!` is a constant `false` and the code is
 //! compiled out.
 
-/// Whether the named bug is enabled in this process.
+/// `bug!(Name)` is whether the named bug is enabled in this process.
+///
+/// The statement `bug!(Name => variable = value);` shadows `variable` with `value` if the bug is enabled. Without that
+/// line, the surrounding code is the correct rule.
 #[macro_export]
 macro_rules! bug {
     ($bug:ident) => {
         $crate::zoo::has($crate::zoo::Bug::$bug)
+    };
+    ($bug:ident => $variable:ident = $value:expr) => {
+        let $variable = if $crate::bug!($bug) { $value } else { $variable };
     };
 }
 
@@ -156,6 +162,20 @@ bugs! {
         RecoveryWithoutChecksum,
         /// A flush that started before a truncation also counts for records written after it.
         FlushOutlivesTruncation,
+        /// Retention measures a segment's age from its oldest record instead of its newest.
+        RetentionByOldestRecord,
+        /// Retention deletes a segment although the rest of the log is smaller than `retention.bytes`.
+        RetentionBelowSizeLimit,
+        /// Truncation leaves the entries of the truncated batches in the time index.
+        TimeIndexNotTruncated,
+        /// Recovery rebuilds the offset index with the position of the following batch.
+        RecoveredIndexOneLate,
+        /// A follower that restarts at its leader's log start offset keeps its producer state.
+        RestartKeepsProducers,
+        /// A follower that restarts at its leader's log start offset keeps its leader epochs.
+        RestartKeepsEpochs,
+        /// A cleaning pass marks the whole dirty range as clean although its key map filled up.
+        FullKeyMapIgnored,
     }
     "compaction" {
         /// Compaction removes the newest value of a key along with the older ones.
