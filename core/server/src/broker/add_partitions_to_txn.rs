@@ -56,13 +56,13 @@ impl Api for AddPartitionsToTxnRequest {
             results.push(result);
             adds.extend(add.map(|add| (at, add)));
         }
-        broker.last_adding += 1;
-        let gather = broker.last_adding;
+        broker.transactions.last_adding += 1;
+        let gather = broker.transactions.last_adding;
         // The extra count keeps the response from being sent before every transaction has been submitted.
-        broker.adding.insert(gather, PendingAddPartitions { reply, results, left: adds.len() + 1 });
+        broker.transactions.adding.insert(gather, PendingAddPartitions { reply, results, left: adds.len() + 1 });
         for (transaction, add) in adds {
             let asker = Requester::Gathered { gather, transaction };
-            broker.transactions.add_partitions(ctx, &broker.image, asker, add);
+            broker.transactions.coordinator.add_partitions(ctx, &broker.image, asker, add);
         }
         broker.maybe_complete_add_partitions(ctx, gather);
     }
@@ -112,7 +112,7 @@ impl Broker {
             topic.partitions.iter().map(|&partition| TopicPartition::new(topic.name.as_str(), partition))
         });
         if asked.verify_only {
-            let coordinator = &self.transactions.runtime;
+            let coordinator = &self.transactions.coordinator.runtime;
             let shard = if id.is_empty() {
                 Err(ErrorCode::InvalidRequest)
             } else {
@@ -143,7 +143,7 @@ impl Broker {
         transaction: usize,
         result: Result<(), ErrorCode>,
     ) {
-        let Some(adding) = self.adding.get_mut(&gather) else { return };
+        let Some(adding) = self.transactions.adding.get_mut(&gather) else { return };
         if let Err(error) = result {
             let error = downgrade_fenced_error(error, adding.reply.version < FENCED_SINCE);
             parts(&mut adding.results[transaction]).for_each(|part| part.partition_error_code = error.code());
@@ -152,12 +152,14 @@ impl Broker {
     }
 
     fn maybe_complete_add_partitions(&mut self, ctx: &mut Ctx, gather: u64) {
-        let Some(adding) = self.adding.get_mut(&gather) else { return };
+        let Some(adding) = self.transactions.adding.get_mut(&gather) else { return };
         adding.left -= 1;
         if adding.left > 0 {
             return;
         }
-        let Some(PendingAddPartitions { reply, mut results, .. }) = self.adding.remove(&gather) else { return };
+        let Some(PendingAddPartitions { reply, mut results, .. }) = self.transactions.adding.remove(&gather) else {
+            return;
+        };
         let response = if reply.version < FIRST_BROKER_VERSION {
             let topics = results.pop().map(|result| result.topic_results).unwrap_or_default();
             AddPartitionsToTxnResponse { results_by_topic_v3_and_below: topics, ..Default::default() }

@@ -64,20 +64,13 @@ impl<T> BrokerChannel<T> {
         self.waiting.entry(node).or_default().push(item);
     }
 
-    /// Handles a connection event. Returns whether the connection belongs to this channel.
-    pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
-        let (Input::Opened { conn, .. } | Input::Frame { conn, .. } | Input::Closed { conn }) = input else {
-            return false;
-        };
-        let is_ours = self.owns(*conn);
-        if is_ours {
-            self.network.handle(ctx, input);
-            self.take_events();
-        }
-        is_ours
+    /// Handles an event on one of this channel's connections, and ignores all others.
+    pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+        self.network.handle(ctx, input);
+        self.take_events();
     }
 
-    fn owns(&self, conn: ConnId) -> bool {
+    pub fn owns(&self, conn: ConnId) -> bool {
         self.network.owns(conn)
     }
 

@@ -1,4 +1,6 @@
 //! Fetch: serves consumers and follower replicas.
+//!
+//! Reading the log, and delaying the response until there is enough data, are in `replica/fetch.rs`.
 
 use bytes::Bytes;
 

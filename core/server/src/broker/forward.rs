@@ -4,10 +4,11 @@
 use bytes::{Bytes, BytesMut};
 
 use super::{
-    Broker, Purpose,
+    Broker,
     alter_configs::{LocalResults, merged},
     api::RawRequest,
     controller_channel::ControllerRequest,
+    controller_requests::Purpose,
 };
 use crate::{
     controller,
@@ -60,7 +61,7 @@ impl Broker {
             let (version, request) = (reply.version, body.clone());
             let make = |correlation_id| relayed(version, correlation_id, request);
             let purpose = Purpose::Relay(Forwarded { reply, body, answered });
-            self.forwarding.send_raw(ctx, version, make, purpose, deadline);
+            self.channels.forwarding.send_raw(ctx, version, make, purpose, deadline);
             return;
         }
         let connection = self.conns.get(reply.conn);
@@ -70,7 +71,7 @@ impl Broker {
             request_principal: Some(principal_bytes(principal)),
             client_host_address: host_bytes(connection.map_or("", |c| c.peer.as_str())),
         };
-        self.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
+        self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
     /// Handles the controller's response to an Envelope request.
@@ -81,7 +82,7 @@ impl Broker {
         forwarded: Forwarded,
         envelope: Option<EnvelopeResponse>,
     ) {
-        let Some(envelope) = envelope else { return self.forwarding.retry(ctx, question) };
+        let Some(envelope) = envelope else { return self.channels.forwarding.retry(ctx, question) };
         match (ErrorCode::from_code(envelope.error_code), envelope.response_data) {
             // The envelope holds the complete response, with the client's correlation ID.
             (ErrorCode::None, Some(data)) if !forwarded.answered.is_empty() => {
@@ -96,7 +97,7 @@ impl Broker {
             (ErrorCode::None, Some(data)) => {
                 self.conns.respond_with_frame(ctx, &forwarded.reply, vec![Part::Bytes(data)])
             }
-            (ErrorCode::NotController, _) => self.forwarding.retry(ctx, question),
+            (ErrorCode::NotController, _) => self.channels.forwarding.retry(ctx, question),
             (error, _) => self.reject_forwarded(ctx, forwarded, error),
         }
     }
@@ -141,7 +142,7 @@ impl Broker {
             |code| matches!(ErrorCode::from_code(code), ErrorCode::NotLeaderOrFollower | ErrorCode::NotController);
         let parts = response.topics.iter().flat_map(|t| &t.partitions);
         if not_leader(response.error_code) || parts.into_iter().any(|p| not_leader(p.error_code)) {
-            return self.forwarding.retry(ctx, question);
+            return self.channels.forwarding.retry(ctx, question);
         }
         self.conns.respond::<DescribeQuorumRequest>(ctx, &forwarded.reply, &response);
     }

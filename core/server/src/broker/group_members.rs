@@ -55,7 +55,7 @@ impl Api for SyncGroupRequest {
 impl Guarded for SyncGroupRequest {
     /// Kafka validates the protocol before authorizing the request.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
-        names_its_protocol(&self, version).then_some(Resource::Group(&self.group_id))
+        names_its_protocol(self, version).then_some(Resource::Group(&self.group_id))
     }
 
     fn refuse(&self, _version: i16, error: ErrorCode) -> SyncGroupResponse {

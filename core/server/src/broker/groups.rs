@@ -1,6 +1,6 @@
 //! Connects the group coordinator to the broker, and sends its responses.
 
-use super::{Broker, coordinators::Coordinator};
+use super::{Broker, component::Component, coordinators::Coordinator, observer::Delta};
 use crate::{
     coordinator::CoordinatorRuntime,
     group::{Caller, Effect, GroupResponse, Shard, multi_group::Gathered},
@@ -10,7 +10,34 @@ use lab_protocol::wire::{
     delete_groups::DeleteGroupsRequest, heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest,
     offset_fetch::OffsetFetchRequest, sync_group::SyncGroupRequest, txn_offset_commit::TxnOffsetCommitRequest,
 };
-use lab_runtime::{reply::Reply, seam::Ctx};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Time},
+};
+
+pub(super) struct GroupsComponent;
+
+impl Component for GroupsComponent {
+    fn leadership_changed(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.update_coordinator::<Shard>(ctx);
+    }
+
+    fn metadata_changed(&self, broker: &mut Broker, ctx: &mut Ctx, delta: &Delta) {
+        broker.groups.topics_deleted(ctx, &broker.image, &delta.deleted);
+    }
+
+    fn tick(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.groups.tick(ctx, &broker.image);
+    }
+
+    fn poll(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.drive_coordinator::<Shard>(ctx);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        broker.groups.deadline()
+    }
+}
 
 impl Coordinator for Shard {
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage) {

@@ -4,7 +4,9 @@
 
 use std::collections::VecDeque;
 
-use super::{Broker, Purpose, api::Api, controller_channel::ControllerRequest};
+use super::{
+    Broker, api::Api, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose,
+};
 use crate::transaction::{Producer, init_producer_id::Init};
 use lab_protocol::{
     authorize::Resource,
@@ -47,9 +49,18 @@ impl ProducerIds {
         self.left -= 1;
         Some(id)
     }
+}
 
-    pub fn deadline(&self) -> Option<Time> {
-        self.waiting.front().map(|&(_, deadline)| deadline).into_iter().chain(self.retry_at).min()
+pub(super) struct ProducerIdsComponent;
+
+impl Component for ProducerIdsComponent {
+    fn tick(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.drive_producer_ids(ctx);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        let ids = &broker.producer_ids;
+        ids.waiting.front().map(|&(_, deadline)| deadline).into_iter().chain(ids.retry_at).min()
     }
 }
 
@@ -114,7 +125,7 @@ impl Broker {
                 broker_id: self.config.node_id.0,
                 broker_epoch: self.lifecycle.broker_epoch,
             };
-            self.forwarding.send(ctx, &request, Purpose::ProducerIds, None);
+            self.channels.forwarding.send(ctx, &request, Purpose::ProducerIds, None);
         }
     }
 
@@ -125,7 +136,7 @@ impl Broker {
         response: &AllocateProducerIdsResponse,
     ) {
         if response.error_code == ErrorCode::NotController.code() {
-            return self.forwarding.retry(ctx, question);
+            return self.channels.forwarding.retry(ctx, question);
         }
         self.producer_ids.asked = false;
         if response.error_code == 0 && response.producer_id_len > 0 {

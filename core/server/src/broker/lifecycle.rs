@@ -1,7 +1,7 @@
 //! The broker lifecycle: register, catch up with the metadata log, get unfenced, send heartbeats, and hand over
 //! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
-use super::{Broker, Purpose, controller_channel::ControllerRequest};
+use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
 use crate::metadata::features;
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
@@ -68,15 +68,24 @@ impl Lifecycle {
     pub fn schedule_immediately(&mut self, now: Time) {
         self.next_at = now;
     }
+}
 
-    pub fn deadline(&self) -> Time {
-        self.next_at
+pub(super) struct LifecycleComponent;
+
+impl Component for LifecycleComponent {
+    fn poll_transmit(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.drive_lifecycle(ctx);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        // A due heartbeat waits for the previous one, whose completion arrives as an input.
+        broker.channels.heartbeats.is_idle().then_some(broker.lifecycle.next_at)
     }
 }
 
 impl Broker {
     /// Sends a registration or a heartbeat if one is due.
-    pub(super) fn drive_lifecycle(&mut self, ctx: &mut Ctx) {
+    fn drive_lifecycle(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         let caught_up =
             self.image.broker(self.config.node_id).is_some_and(|me| me.epoch == self.lifecycle.broker_epoch);
@@ -93,7 +102,7 @@ impl Broker {
             self.lifecycle.reports_full_disk = self.replicas.wants_handover();
             self.lifecycle.schedule_immediately(now);
         }
-        if now < self.lifecycle.next_at || !self.heartbeats.is_idle() {
+        if now < self.lifecycle.next_at || !self.channels.heartbeats.is_idle() {
             return;
         }
         // A timer triggered this, so no event is its cause.
@@ -101,10 +110,10 @@ impl Broker {
         self.lifecycle.next_at = now.plus_ms(self.config.broker_heartbeat_interval_ms);
         if self.lifecycle.is_registered() {
             let request = self.heartbeat();
-            self.heartbeats.send(ctx, &request, Purpose::Heartbeat, None);
+            self.channels.heartbeats.send(ctx, &request, Purpose::Heartbeat, None);
         } else if !self.lifecycle.wants_shutdown {
             let request = self.registration();
-            self.heartbeats.send(ctx, &request, Purpose::Register, None);
+            self.channels.heartbeats.send(ctx, &request, Purpose::Register, None);
         }
     }
 
@@ -175,7 +184,7 @@ impl Broker {
                 self.lifecycle.retry_ms = *RETRY_MS.start();
                 self.lifecycle.schedule_immediately(now);
             }
-            ErrorCode::NotController => self.heartbeats.retry(ctx, question),
+            ErrorCode::NotController => self.channels.heartbeats.retry(ctx, question),
             error => {
                 // Usually the previous incarnation's broker session has yet to expire. Kafka waits up to half a session
                 // here; a shorter backoff only speeds up the restart.
@@ -206,7 +215,7 @@ impl Broker {
                     self.lifecycle.next_at = now.plus_ms(SHUTDOWN_POLL_MS);
                 }
             }
-            ErrorCode::NotController => self.heartbeats.retry(ctx, question),
+            ErrorCode::NotController => self.channels.heartbeats.retry(ctx, question),
             // The broker was unregistered, or a newer incarnation has registered. Kafka's broker keeps sending
             // heartbeats, and registers again only after a restart.
             error @ (ErrorCode::StaleBrokerEpoch | ErrorCode::BrokerIdNotRegistered) => {

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Broker, Purpose, api::Api};
+use super::{Broker, api::Api, controller_requests::Purpose};
 use crate::metadata::{
     image::{MetadataImage, TopicImage},
     registration::{NO_LEADER, PartitionRegistration, numbers},
@@ -154,7 +154,7 @@ impl Broker {
         };
         self.creating.extend(names.iter().cloned());
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
-        self.forwarding.send(ctx, &request, Purpose::AutoCreate(names), deadline);
+        self.channels.forwarding.send(ctx, &request, Purpose::AutoCreate(names), deadline);
     }
 
     /// Returns the ID to report as the controller's. Every broker forwards admin requests, so any unfenced one will do,

@@ -5,31 +5,68 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use super::Broker;
+use super::{Broker, COMPONENTS, component::Component};
 use crate::{
-    group,
     metadata::{
         image::{Change, MetadataImage, ResourceType},
         record::MetadataRecord,
     },
     raft::RaftEvent,
     replica::PartitionKey,
-    transaction,
 };
 use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
-use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_common::id::{ConnId, NodeId, Uuid};
+use lab_runtime::{
+    seam::{Ctx, Input, Time},
+    trace::EventKind,
+};
+
+/// The progress of replaying the metadata log.
+#[derive(Clone, Debug)]
+pub(super) struct MetadataLoader {
+    /// Quorum epoch of the last batch replayed.
+    epoch: i32,
+    /// Whether metadata changes are published to the replica manager.
+    publishing: bool,
+    bytes_since_snapshot: u64,
+    /// Set if a metadata record could not be replayed, which indicates a bug or corruption.
+    pub fault: Option<String>,
+}
+
+impl MetadataLoader {
+    pub fn new() -> Self {
+        let publishing = false;
+        bug!(OldOrdersFollowed => publishing = true);
+        Self { epoch: 0, publishing, bytes_since_snapshot: 0, fault: None }
+    }
+}
+
+pub(super) struct ObserverComponent;
+
+impl Component for ObserverComponent {
+    fn owns(&self, broker: &Broker, conn: ConnId) -> bool {
+        broker.raft.owns(conn)
+    }
+
+    fn handle_connection(&self, broker: &mut Broker, ctx: &mut Ctx, _conn: ConnId, input: &Input) {
+        broker.raft.handle_input(ctx, input);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        broker.raft.deadline()
+    }
+}
 
 /// The parts of the metadata that replayed records changed.
 #[derive(Debug, Default)]
-struct Delta {
+pub(super) struct Delta {
     partitions: BTreeSet<PartitionKey>,
     brokers: BTreeSet<NodeId>,
     /// Topics whose configuration changed.
     configured: BTreeSet<String>,
     /// Whether a broker config changed, which may change the defaults that topics inherit.
     brokers_configured: bool,
-    deleted: Vec<(String, Uuid)>,
+    pub deleted: Vec<(String, Uuid)>,
 }
 
 impl Delta {
@@ -97,12 +134,15 @@ impl Broker {
         for event in self.raft.take_events() {
             match event {
                 RaftEvent::Committed { base_offset, last_offset, epoch, records, .. } => {
-                    self.bytes_since_snapshot += records.iter().map(Bytes::len).sum::<usize>() as u64;
-                    for (offset, value) in (base_offset..).zip(&records).skip(usize::from(bug!(RecordLeftOut))) {
+                    self.loader.bytes_since_snapshot += records.iter().map(Bytes::len).sum::<usize>() as u64;
+                    for (offset, value) in (base_offset..).zip(&records) {
+                        if bug!(RecordLeftOut) && offset == base_offset {
+                            continue;
+                        }
                         self.replay(offset, value, &mut delta);
                     }
                     self.image.advance(last_offset);
-                    self.metadata_epoch = epoch;
+                    self.loader.epoch = epoch;
                 }
                 RaftEvent::Snapshot { end_offset, epoch, records } => {
                     self.publish(ctx, &std::mem::take(&mut delta));
@@ -110,8 +150,8 @@ impl Broker {
                     let mut ignored = Delta::default();
                     records.iter().for_each(|value| self.replay(end_offset - 1, value, &mut ignored));
                     self.image.advance(end_offset - 1);
-                    self.metadata_epoch = epoch;
-                    self.bytes_since_snapshot = 0;
+                    self.loader.epoch = epoch;
+                    self.loader.bytes_since_snapshot = 0;
                     delta = Delta::between(&old, &self.image);
                 }
                 // An observer never leads, and reads the current leader from `raft.leader()` when needed.
@@ -130,7 +170,7 @@ impl Broker {
         match applied {
             Ok(change) => delta.add(change),
             // As in Kafka, the broker skips the record and reports the fault.
-            Err(why) => self.metadata_fault = Some(format!("offset {offset}: {why}")),
+            Err(why) => self.loader.fault = Some(format!("offset {offset}: {why}")),
         }
     }
 
@@ -138,15 +178,15 @@ impl Broker {
     /// refer to its previous incarnation, which may have led with data that has since been lost (Kafka: `BrokerServer`
     /// installs its publishers after the initial catch-up).
     pub(super) fn begin_publishing(&mut self, ctx: &mut Ctx) {
-        if !self.publishing {
-            self.publishing = true;
+        if !self.loader.publishing {
+            self.loader.publishing = true;
             let delta = Delta::between(&MetadataImage::default(), &self.image);
             self.publish(ctx, &delta);
         }
     }
 
     fn publish(&mut self, ctx: &mut Ctx, delta: &Delta) {
-        if delta.is_empty() || !self.publishing {
+        if delta.is_empty() || !self.loader.publishing {
             return;
         }
         let offset = self.image.offset();
@@ -162,8 +202,10 @@ impl Broker {
         }
         self.replicas.enqueue_changes(ctx, &self.image, delta.partitions.iter().copied());
         self.catch_up(ctx);
-        ctx.out.because(cause);
-        self.groups.topics_deleted(ctx, &self.image, &delta.deleted);
+        for component in COMPONENTS {
+            ctx.out.because(cause);
+            component.metadata_changed(self, ctx, delta);
+        }
         ctx.out.because(cause);
     }
 
@@ -172,18 +214,17 @@ impl Broker {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);
         ctx.out.because(cause);
-        self.update_coordinator::<group::Shard>(ctx);
-        self.update_coordinator::<transaction::Shard>(ctx);
+        COMPONENTS.iter().for_each(|component| component.leadership_changed(self, ctx));
     }
 
     /// Snapshots the metadata once enough bytes have been replayed, to bound the size of the local metadata log
     /// (KIP-630).
     fn maybe_snapshot(&mut self, ctx: &mut Ctx) {
-        if self.bytes_since_snapshot < self.config.metadata_log_max_record_bytes_between_snapshots {
+        if self.loader.bytes_since_snapshot < self.config.metadata_log_max_record_bytes_between_snapshots {
             return;
         }
-        self.bytes_since_snapshot = 0;
+        self.loader.bytes_since_snapshot = 0;
         let records: Vec<Bytes> = self.image.to_records().iter().map(MetadataRecord::encode).collect();
-        self.raft.create_snapshot(ctx, self.image.offset() + 1, self.metadata_epoch, &records);
+        self.raft.create_snapshot(ctx, self.image.offset() + 1, self.loader.epoch, &records);
     }
 }

@@ -1,5 +1,7 @@
 //! Produce: validates the request, decompresses records in a background job, and passes the batches to the replica
 //! manager.
+//!
+//! Appending, and delaying an acks=all response until the ISR has the records, are in `replica/produce.rs`.
 
 use bytes::Bytes;
 

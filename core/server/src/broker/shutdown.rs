@@ -3,7 +3,7 @@
 //! Every wait is bounded. Kafka's broker waits for the controller indefinitely, and hangs if the quorum stopped first.
 //! This one exits after a few seconds, and its partitions get new leaders when its broker session expires.
 
-use super::Broker;
+use super::{Broker, component::Component};
 use lab_runtime::seam::{Ctx, Output, Time};
 use lab_storage::log::checkpoint;
 
@@ -20,6 +20,22 @@ pub enum Shutdown {
     Done,
 }
 
+pub(super) struct ShutdownComponent;
+
+impl Component for ShutdownComponent {
+    fn poll_transmit(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.drive_shutdown(ctx);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        match broker.shutdown? {
+            Shutdown::HandingOver { since } => Some(broker.handover_deadline(since)),
+            Shutdown::Flushing { until } => Some(until),
+            Shutdown::Done => None,
+        }
+    }
+}
+
 impl Broker {
     pub(super) fn begin_shutdown(&mut self, ctx: &mut Ctx) {
         if self.shutdown.is_some() {
@@ -33,7 +49,7 @@ impl Broker {
         self.drive_shutdown(ctx);
     }
 
-    pub(super) fn drive_shutdown(&mut self, ctx: &mut Ctx) {
+    fn drive_shutdown(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         if let Some(Shutdown::HandingOver { since }) = self.shutdown {
             let pointless = !self.config.controlled_shutdown_enable || !self.lifecycle.is_registered();
@@ -71,13 +87,5 @@ impl Broker {
 
     fn handover_deadline(&self, since: Time) -> Time {
         self.lifecycle.last_answer.plus_ms(SILENCE_MAX_MS).min(since.plus_ms(HAND_OVER_MAX_MS))
-    }
-
-    pub(super) fn shutdown_deadline(&self) -> Option<Time> {
-        match self.shutdown? {
-            Shutdown::HandingOver { since } => Some(self.handover_deadline(since)),
-            Shutdown::Flushing { until } => Some(until),
-            Shutdown::Done => None,
-        }
     }
 }

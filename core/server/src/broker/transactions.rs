@@ -1,25 +1,37 @@
-//! Connects the transaction coordinator to the broker: handles transactional requests and sends their responses
-//! (`KafkaApis`).
+//! Connects the transaction coordinator to the broker: drives it with its marker channel and verifier, handles
+//! transactional requests, and sends their responses (`KafkaApis`).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use super::{
     Broker,
+    add_partitions_to_txn::PendingAddPartitions,
     api::{Api, Guarded},
+    component::Component,
     coordinators::Coordinator,
+    txn_markers::MarkerChannel,
+    verification::Verifier,
+    write_txn_markers::PendingMarkers,
 };
 use crate::{
     coordinator::CoordinatorRuntime,
     group::OFFSETS_TOPIC,
     metadata::image::MetadataImage,
     transaction::{
-        EPOCH_BUMP, Effect, Producer, Requester, Shard, TransactionState, add_partitions::Add, end::End,
-        init_producer_id::Init,
+        EPOCH_BUMP, Effect, Producer, Requester, Shard, TransactionCoordinator, TransactionState, add_partitions::Add,
+        end::End, init_producer_id::Init,
     },
 };
-use lab_common::{id::TopicPartition, pattern::Pattern};
+use lab_common::{
+    id::{ConnId, TopicPartition},
+    pattern::Pattern,
+};
 use lab_protocol::{
     authorize::Resource,
+    config::NodeConfig,
     wire::{
         add_offsets_to_txn::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse},
         api::ApiKey,
@@ -31,7 +43,10 @@ use lab_protocol::{
         list_transactions::{ListTransactionsRequest, ListTransactionsResponse},
     },
 };
-use lab_runtime::{reply::Reply, seam::Ctx};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Input, Time},
+};
 
 /// The first versions that support `PRODUCER_FENCED`. Older clients get `INVALID_PRODUCER_EPOCH`.
 const FENCED_SINCE: i16 = 2;
@@ -39,9 +54,86 @@ const INIT_FENCED_SINCE: i16 = 4;
 /// The first EndTxn version that bumps the producer epoch after each transaction (KIP-890).
 const EPOCH_BUMP_SINCE: i16 = 5;
 
+/// The broker's transaction state, both as a coordinator and as a partition leader.
+#[derive(Clone, Debug)]
+pub(super) struct Transactions {
+    pub coordinator: TransactionCoordinator,
+    /// Sends transaction markers to partition leaders.
+    pub markers: MarkerChannel,
+    /// Verifies with the transaction coordinator that a partition belongs to a transaction.
+    pub verifier: Verifier,
+    /// WriteTxnMarkers requests in progress on this broker.
+    pub marking: BTreeMap<ConnId, PendingMarkers>,
+    /// AddPartitionsToTxn requests in progress.
+    pub adding: BTreeMap<u64, PendingAddPartitions>,
+    pub last_adding: u64,
+}
+
+impl Transactions {
+    pub fn new(config: &Arc<NodeConfig>, now: Time) -> Self {
+        Self {
+            coordinator: TransactionCoordinator::new(Arc::clone(config), now),
+            markers: MarkerChannel::new(config),
+            verifier: Verifier::new(config),
+            marking: BTreeMap::new(),
+            adding: BTreeMap::new(),
+            last_adding: 0,
+        }
+    }
+}
+
+pub(super) struct TransactionsComponent;
+
+impl Component for TransactionsComponent {
+    fn owns(&self, broker: &Broker, conn: ConnId) -> bool {
+        broker.transactions.markers.owns(conn) || broker.transactions.verifier.owns(conn)
+    }
+
+    fn handle_connection(&self, broker: &mut Broker, ctx: &mut Ctx, _conn: ConnId, input: &Input) {
+        broker.transactions.markers.handle_connection(ctx, input);
+        broker.transactions.verifier.handle_connection(ctx, input);
+    }
+
+    fn cancel_requests(&self, broker: &mut Broker, conn: ConnId) {
+        broker.transactions.marking.remove(&conn);
+    }
+
+    fn leadership_changed(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.update_coordinator::<Shard>(ctx);
+    }
+
+    fn tick(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        let Broker { transactions, image, producer_ids, .. } = broker;
+        transactions.coordinator.tick(ctx, image, &mut || producer_ids.take());
+    }
+
+    fn poll(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        // State changes made after the logs were flushed for shutdown would be lost.
+        if broker.is_closing() {
+            return;
+        }
+        let cause = ctx.out.cause();
+        broker.drive_coordinator::<Shard>(ctx);
+        while broker.drive_markers(ctx) {
+            broker.drive_coordinator::<Shard>(ctx);
+        }
+        broker.drive_verifier(ctx);
+        ctx.out.because(cause);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        // Nothing is polled while the logs close, so an expired deadline would never clear.
+        if broker.is_closing() {
+            return None;
+        }
+        let Transactions { coordinator, markers, verifier, .. } = &broker.transactions;
+        [coordinator.deadline(), markers.deadline(), verifier.deadline()].into_iter().flatten().min()
+    }
+}
+
 impl Coordinator for Shard {
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage) {
-        (&mut broker.transactions.runtime, &broker.image)
+        (&mut broker.transactions.coordinator.runtime, &broker.image)
     }
 
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Effect) {
@@ -51,7 +143,7 @@ impl Coordinator for Shard {
             Effect::Answer(Requester::Gathered { gather, transaction }, result) => {
                 broker.partitions_added(ctx, gather, transaction, result.map(|_| ()));
             }
-            Effect::Mark(markers) => broker.markers.send(markers),
+            Effect::Mark(markers) => broker.transactions.markers.send(markers),
         }
     }
 }
@@ -77,7 +169,7 @@ impl Broker {
 
     pub(super) fn init_transactions(&mut self, ctx: &mut Ctx, reply: Reply, init: Init) {
         let Self { transactions, image, producer_ids, .. } = self;
-        transactions.init(ctx, image, Requester::Client(reply), init, &mut || producer_ids.take());
+        transactions.coordinator.init(ctx, image, Requester::Client(reply), init, &mut || producer_ids.take());
         self.drive_producer_ids(ctx);
     }
 }
@@ -98,7 +190,7 @@ impl Api for EndTxnRequest {
             return broker.respond_transaction(ctx, &reply, Err(ErrorCode::InvalidRequest));
         }
         let Broker { transactions, image, producer_ids, .. } = broker;
-        transactions.end(ctx, image, Requester::Client(reply), end, &mut || producer_ids.take());
+        transactions.coordinator.end(ctx, image, Requester::Client(reply), end, &mut || producer_ids.take());
         broker.drive_producer_ids(ctx);
     }
 }
@@ -136,7 +228,7 @@ impl Api for AddOffsetsToTxnRequest {
             partitions: BTreeSet::from([TopicPartition::new(OFFSETS_TOPIC, partition)]),
             transaction_version: 0,
         };
-        broker.transactions.add_partitions(ctx, &broker.image, Requester::Client(reply), add);
+        broker.transactions.coordinator.add_partitions(ctx, &broker.image, Requester::Client(reply), add);
     }
 }
 
@@ -154,7 +246,7 @@ impl Api for DescribeTransactionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let describe = |transactional_id: String| {
             if broker.may(&reply, Resource::TransactionalId(&transactional_id)) {
-                let mut described = broker.transactions.describe(&broker.image, transactional_id);
+                let mut described = broker.transactions.coordinator.describe(&broker.image, transactional_id);
                 // Omit topics that the principal may not describe.
                 described.topics.retain(|topic| broker.may(&reply, Resource::Topic(&topic.topic)));
                 return described;
@@ -176,7 +268,7 @@ impl Api for ListTransactionsRequest {
         let pattern = pattern.map(Pattern::new).transpose().map_err(|_| ErrorCode::InvalidRegularExpression);
         let listed = pattern.and_then(|pattern| {
             let matches = |id: &str| pattern.as_ref().is_none_or(|pattern| pattern.matches(id)) && may_know(id);
-            broker.transactions.list(&self, ctx.now.wall_ms, matches)
+            broker.transactions.coordinator.list(&self, ctx.now.wall_ms, matches)
         });
         let mut seen = BTreeMap::new();
         let unknown =

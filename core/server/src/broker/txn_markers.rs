@@ -9,7 +9,7 @@ use super::{
 };
 use crate::transaction::Markers;
 use lab_common::bug;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::{ConnId, NodeId, TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -53,9 +53,12 @@ impl MarkerChannel {
         self.unaddressed.push(markers);
     }
 
-    /// Handles a connection event. Returns whether the connection belongs to this channel.
-    pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
-        self.channel.handle(ctx, input)
+    pub fn owns(&self, conn: ConnId) -> bool {
+        self.channel.owns(conn)
+    }
+
+    pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+        self.channel.handle_connection(ctx, input);
     }
 
     pub fn deadline(&self) -> Option<Time> {
@@ -76,16 +79,16 @@ impl Broker {
     /// marker.
     pub(super) fn drive_markers(&mut self, ctx: &mut Ctx) -> bool {
         let now = ctx.now.mono;
-        if !self.markers.later.is_empty() && self.markers.retry_at <= now {
-            let mut later = std::mem::take(&mut self.markers.later);
-            self.markers.unaddressed.append(&mut later);
+        if !self.transactions.markers.later.is_empty() && self.transactions.markers.retry_at <= now {
+            let mut later = std::mem::take(&mut self.transactions.markers.later);
+            self.transactions.markers.unaddressed.append(&mut later);
         }
         let mut learned = false;
-        for markers in std::mem::take(&mut self.markers.unaddressed) {
+        for markers in std::mem::take(&mut self.transactions.markers.unaddressed) {
             learned |= self.route_markers(ctx, markers);
         }
-        self.markers.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
-        for answer in self.markers.channel.take_responses() {
+        self.transactions.markers.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
+        for answer in self.transactions.markers.channel.take_responses() {
             learned |= self.handle_markers_response(ctx, answer);
         }
         learned
@@ -94,7 +97,8 @@ impl Broker {
     /// Queues markers by partition leader. A deleted partition needs no marker and counts as completed. Returns whether
     /// there was one.
     fn route_markers(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
-        let Some(coordinator_epoch) = self.transactions.epoch(&self.image, &markers.transactional_id) else {
+        let Some(coordinator_epoch) = self.transactions.coordinator.epoch(&self.image, &markers.transactional_id)
+        else {
             return false;
         };
         let mut by_leader: BTreeMap<Option<NodeId>, BTreeSet<TopicPartition>> = BTreeMap::new();
@@ -112,12 +116,14 @@ impl Broker {
         for (leader, partitions) in by_leader {
             let markers = Markers { partitions, ..markers.clone() };
             match leader {
-                Some(leader) => self.markers.channel.enqueue(leader, LeaderMarkers { markers, coordinator_epoch }),
-                None => self.markers.retry_later(ctx.now.mono, markers),
+                Some(leader) => {
+                    self.transactions.markers.channel.enqueue(leader, LeaderMarkers { markers, coordinator_epoch })
+                }
+                None => self.transactions.markers.retry_later(ctx.now.mono, markers),
             }
         }
         if !gone.is_empty() {
-            self.transactions.handle_markers_written(ctx, &self.image, &markers, &gone);
+            self.transactions.coordinator.handle_markers_written(ctx, &self.image, &markers, &gone);
         }
         !gone.is_empty()
     }
@@ -143,11 +149,11 @@ impl Broker {
                 };
             }
             if !known.is_empty() {
-                self.transactions.handle_markers_written(ctx, &self.image, &markers, &known);
+                self.transactions.coordinator.handle_markers_written(ctx, &self.image, &markers, &known);
                 learned = true;
             }
             if !again.is_empty() && !is_over {
-                self.markers.retry_later(ctx.now.mono, Markers { partitions: again, ..markers });
+                self.transactions.markers.retry_later(ctx.now.mono, Markers { partitions: again, ..markers });
             }
         }
         learned

@@ -14,7 +14,7 @@ use crate::{
     transaction::{Producer, TRANSACTION_STATE_TOPIC},
 };
 use lab_common::bug;
-use lab_common::id::TopicPartition;
+use lab_common::id::{ConnId, TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -75,9 +75,12 @@ impl Verifier {
         Self { channel: BrokerChannel::new(config, "txn-verification"), later: Vec::new() }
     }
 
-    /// Handles a connection event. Returns whether the connection belongs to this verifier.
-    pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> bool {
-        self.channel.handle(ctx, input)
+    pub fn owns(&self, conn: ConnId) -> bool {
+        self.channel.owns(conn)
+    }
+
+    pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
+        self.channel.handle_connection(ctx, input);
     }
 
     pub fn deadline(&self) -> Option<Time> {
@@ -137,7 +140,7 @@ impl Broker {
             topic.partitions.get(&partition)?.leader()
         });
         match coordinator {
-            Some(coordinator) => self.verifier.channel.enqueue(coordinator, verification),
+            Some(coordinator) => self.transactions.verifier.channel.enqueue(coordinator, verification),
             None => self.complete_verification(ctx, verification, |_| ErrorCode::CoordinatorNotAvailable),
         }
     }
@@ -145,9 +148,10 @@ impl Broker {
     /// Sends pending verifications, and resumes the requests whose verification has completed.
     pub(super) fn drive_verifier(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
-        if self.verifier.later.iter().any(|&(at, ..)| at <= now) {
-            let (due, later) = std::mem::take(&mut self.verifier.later).into_iter().partition(|&(at, ..)| at <= now);
-            self.verifier.later = later;
+        if self.transactions.verifier.later.iter().any(|&(at, ..)| at <= now) {
+            let (due, later) =
+                std::mem::take(&mut self.transactions.verifier.later).into_iter().partition(|&(at, ..)| at <= now);
+            self.transactions.verifier.later = later;
             let due: Vec<(Time, ProducePlan, u32)> = due;
             for (_, plan, retries) in due {
                 // Start over, because appends in the meantime may have invalidated the guards.
@@ -155,8 +159,8 @@ impl Broker {
                 self.verify_produce(ctx, plan, retries);
             }
         }
-        self.verifier.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
-        for answer in self.verifier.channel.take_responses() {
+        self.transactions.verifier.channel.drive(ctx, &self.image, REQUEST_VERSION, request);
+        for answer in self.transactions.verifier.channel.take_responses() {
             let errors = read(&answer);
             let newest = newest(&answer.items);
             for verification in answer.items {
@@ -196,7 +200,7 @@ impl Broker {
             PendingWrite::Produce(plan, retries)
                 if is_ending && supports == SupportedOperation::ImplicitPartitions && retries < RETRIES =>
             {
-                self.verifier.later.push((ctx.now.mono.plus_ms(RETRY_MS), plan, retries + 1));
+                self.transactions.verifier.later.push((ctx.now.mono.plus_ms(RETRY_MS), plan, retries + 1));
             }
             PendingWrite::Produce(plan, _) => self.produce_verified(ctx, plan, &errors, supports),
             PendingWrite::OffsetCommit(reply, request, guard) => {
@@ -214,12 +218,14 @@ impl Broker {
         supports: SupportedOperation,
     ) {
         ctx.out.because(plan.reply.cause);
+        if bug!(UnverifiedAppend) {
+            return self.append_records(ctx, plan);
+        }
         for planned in plan.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             let name =
                 planned.key.and_then(|key| self.image.topic_by_id(key.topic_id)).map(|topic| topic.name.as_str());
             let partition = TopicPartition::new(name.unwrap_or_default(), planned.index);
             if planned.batch.is_ok()
-                && !bug!(UnverifiedAppend)
                 && let Some(&error) = errors.get(&partition)
             {
                 planned.batch = Err(produce_error(error, supports));

@@ -9,7 +9,7 @@ impl Broker {
     pub fn view(&self, disk: &dyn Disk, now: Now) -> BrokerView {
         BrokerView {
             groups: self.groups.views(self.config.node_id),
-            transactions: self.transactions.views(),
+            transactions: self.transactions.coordinator.views(),
             replicas: self.replicas.partitions().map(|p| p.view(disk, now.mono)).collect(),
             clients: self.client_views(),
             parked: self.delayed_requests(),
@@ -22,7 +22,7 @@ impl Broker {
     pub fn brief_view(&self, now: Now) -> BrokerView {
         BrokerView {
             groups: self.groups.views(self.config.node_id),
-            transactions: self.transactions.views(),
+            transactions: self.transactions.coordinator.views(),
             replicas: self.replicas.partitions().map(|p| p.brief_view(now.mono)).collect(),
             ..self.bare_view()
         }

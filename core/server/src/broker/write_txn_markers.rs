@@ -95,7 +95,7 @@ impl Api for WriteTxnMarkersRequest {
                 }
             }
         }
-        broker.marking.insert(conn, PendingMarkers { reply: reply.clone(), parts, produced });
+        broker.transactions.marking.insert(conn, PendingMarkers { reply: reply.clone(), parts, produced });
         for (partition, end, part) in of_groups {
             broker.groups.complete_transaction(ctx, &broker.image, partition, end, part);
         }
@@ -143,7 +143,7 @@ fn planned(now_ms: i64, key: PartitionKey, name: &str, end: EndMarker, transacti
 impl Broker {
     /// Records the replica manager's result for each marker.
     pub(super) fn markers_written(&mut self, ctx: &mut Ctx, conn: ConnId, response: &ProduceResponse) {
-        let Some(marking) = self.marking.get_mut(&conn) else { return };
+        let Some(marking) = self.transactions.marking.get_mut(&conn) else { return };
         let errors = response.responses.iter().flat_map(|topic| &topic.partition_responses).map(|part| part.error_code);
         for (&place, error) in marking.produced.iter().zip(errors) {
             marking.parts[place].error = Some(ErrorCode::from_code(error));
@@ -161,7 +161,9 @@ impl Broker {
             ) => ErrorCode::NotLeaderOrFollower,
             Err(error) => error,
         };
-        if let Some(known) = self.marking.get_mut(&part.conn).and_then(|marking| marking.parts.get_mut(part.part)) {
+        if let Some(known) =
+            self.transactions.marking.get_mut(&part.conn).and_then(|marking| marking.parts.get_mut(part.part))
+        {
             known.error = Some(error);
         }
         self.maybe_complete_markers(ctx, part.conn);
@@ -169,8 +171,8 @@ impl Broker {
 
     fn maybe_complete_markers(&mut self, ctx: &mut Ctx, conn: ConnId) {
         let is_done = |marking: &PendingMarkers| marking.parts.iter().all(|part| part.error.is_some());
-        if self.marking.get(&conn).is_some_and(is_done)
-            && let Some(PendingMarkers { reply, parts, .. }) = self.marking.remove(&conn)
+        if self.transactions.marking.get(&conn).is_some_and(is_done)
+            && let Some(PendingMarkers { reply, parts, .. }) = self.transactions.marking.remove(&conn)
         {
             self.conns.respond::<WriteTxnMarkersRequest>(ctx, &reply, &response(parts));
         }

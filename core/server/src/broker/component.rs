@@ -1,0 +1,90 @@
+//! The interface between the broker and its components, and the loops that call it: the connection router, the event
+//! loop and the next deadline. The components are listed in [`COMPONENTS`].
+
+use super::{Broker, COMPONENTS, observer::Delta};
+use lab_common::id::ConnId;
+use lab_runtime::seam::{Ctx, Input, Time};
+
+/// A part of the broker with its own timers, connections or pending work.
+///
+/// Components call each other, so their state is in the fields of [`Broker`], and the implementing types are empty.
+/// Every method does nothing by default.
+pub(super) trait Component {
+    /// Whether this component opened the connection.
+    fn owns(&self, _broker: &Broker, _conn: ConnId) -> bool {
+        false
+    }
+
+    /// Handles `Opened` and `Frame` for the connections that this component owns, and `Closed` for every connection.
+    fn handle_connection(&self, _broker: &mut Broker, _ctx: &mut Ctx, _conn: ConnId, _input: &Input) {}
+
+    /// Drops the pending requests of a connection that either side has closed.
+    fn cancel_requests(&self, _broker: &mut Broker, _conn: ConnId) {}
+
+    /// Reacts to partitions that this broker may have started or stopped leading.
+    fn leadership_changed(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
+
+    /// Reacts to a metadata change, after it has been published to the replicas.
+    fn metadata_changed(&self, _broker: &mut Broker, _ctx: &mut Ctx, _delta: &Delta) {}
+
+    /// Fires the timers that are due. Called once per input, whether or not the deadline has passed.
+    fn tick(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
+
+    /// Advances the requests in progress, and responds to those that are complete. Called before and after each request.
+    fn poll(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
+
+    /// Opens or closes connections and sends this component's own requests. Called once no client request is ready, so
+    /// that the work of several requests is batched.
+    fn poll_transmit(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
+
+    /// The time at which this component must next be driven.
+    fn deadline(&self, _broker: &Broker) -> Option<Time> {
+        None
+    }
+}
+
+impl Broker {
+    /// Routes an event on an outbound connection to its owner. `Closed`, which may also be for a client's connection,
+    /// goes to every component.
+    pub(super) fn route_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
+        if matches!(input, Input::Closed { .. }) {
+            COMPONENTS.iter().for_each(|component| component.handle_connection(self, ctx, conn, input));
+            self.remove_connection(conn);
+        } else if let Some(owner) = COMPONENTS.iter().find(|component| component.owns(self, conn)) {
+            owner.handle_connection(self, ctx, conn, input);
+        }
+    }
+
+    /// Runs all pending work. Must be called after each input.
+    pub(super) fn drain(&mut self, ctx: &mut Ctx) {
+        let cause = ctx.out.cause();
+        COMPONENTS.iter().for_each(|component| component.tick(self, ctx));
+        ctx.out.because(cause);
+        loop {
+            self.process_requests(ctx);
+            COMPONENTS.iter().for_each(|component| component.poll_transmit(self, ctx));
+            // A request that just timed out may have unblocked the next request on its connection.
+            if !self.conns.has_ready() {
+                break;
+            }
+        }
+        self.conns.mute_busy(ctx);
+    }
+
+    /// Sends completed responses and handles requests until no more are ready.
+    fn process_requests(&mut self, ctx: &mut Ctx) {
+        loop {
+            // In reverse, because work flows toward the log: verified transactional offsets pass on to the group
+            // coordinator, and the coordinators' appends complete the followers' delayed fetches.
+            COMPONENTS.iter().rev().for_each(|component| component.poll(self, ctx));
+            if !self.handle_next_request(ctx) {
+                break;
+            }
+        }
+    }
+
+    /// The earliest deadline of any component.
+    pub(super) fn next_deadline(&self) -> Option<Time> {
+        COMPONENTS.iter().filter_map(|component| component.deadline(self)).min()
+    }
+}

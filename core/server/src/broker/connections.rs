@@ -1,0 +1,132 @@
+//! The connections that the broker has accepted: limits, idle expiry, and passing each request to its handler in `api`
+//! (Kafka: `SocketServer`, `KafkaRequestHandler`).
+
+use bytes::Bytes;
+
+use super::{
+    Broker, COMPONENTS,
+    api::{self, RawRequest},
+    component::Component,
+};
+use crate::{controller, metadata::configs::Layers};
+use lab_common::id::{ConnId, EventId};
+use lab_protocol::wire::{
+    api::ApiKey,
+    api_versions::ApiVersionsRequest,
+    frame::{self, FrameError},
+};
+use lab_runtime::{
+    net::{Limits, Session},
+    reply::Reply,
+    seam::{Ctx, Listener, Output, Time},
+};
+
+/// The longest interval between two checks for idle connections.
+pub(super) const IDLE_CHECK_MS: u64 = 60_000;
+
+pub(super) struct ConnectionsComponent;
+
+impl Component for ConnectionsComponent {
+    fn cancel_requests(&self, broker: &mut Broker, conn: ConnId) {
+        broker.conns.closed(conn);
+    }
+
+    fn tick(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        let now = ctx.now.mono;
+        if now >= broker.next_idle_check {
+            let idle_ms = broker.config.connections_max_idle_ms;
+            for conn in broker.conns.idle(now, idle_ms) {
+                broker.close(ctx, conn);
+            }
+            broker.next_idle_check = broker.conns.idle_deadline(now, idle_ms).min(now.plus_ms(IDLE_CHECK_MS));
+        }
+    }
+
+    fn poll_transmit(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.conns.admit(ctx);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        broker.conns.admission_deadline().into_iter().chain([broker.next_idle_check]).min()
+    }
+}
+
+impl Broker {
+    /// Returns the connection's principal, or an empty string if the connection is closed.
+    pub(super) fn principal(&self, conn: ConnId) -> &str {
+        self.conns.get(conn).map_or("", |c| c.principal.as_str())
+    }
+
+    pub(super) fn accept(
+        &mut self,
+        ctx: &mut Ctx,
+        conn: ConnId,
+        peer: String,
+        listener: Option<String>,
+        principal: String,
+    ) {
+        if self.is_closing() {
+            return ctx.out.push(Output::Close { conn });
+        }
+        self.conns.accept(ctx, conn, peer, Session::new(listener.map(Into::into), principal));
+    }
+
+    pub(super) fn close(&mut self, ctx: &mut Ctx, conn: ConnId) {
+        ctx.out.push(Output::Close { conn });
+        self.remove_connection(conn);
+    }
+
+    pub(super) fn apply_connection_limits(&mut self, ctx: &mut Ctx) {
+        let layers = Layers::of(&self.image, &self.config);
+        for conn in self.conns.set_limits(Limits::read(Listener::Broker, |key| layers.value(key))) {
+            self.close(ctx, conn);
+        }
+    }
+
+    pub(super) fn remove_connection(&mut self, conn: ConnId) {
+        COMPONENTS.iter().for_each(|component| component.cancel_requests(self, conn));
+    }
+
+    /// Queues a request. Closes the connection if too many requests or bytes are waiting.
+    pub(super) fn receive(&mut self, ctx: &mut Ctx, conn: ConnId, bytes: Bytes, cause: Option<EventId>) {
+        let max_bytes = self.config.socket_request_max_bytes as usize;
+        if !self.conns.received(conn, bytes, cause, ctx.now.mono, max_bytes) {
+            self.close(ctx, conn);
+        }
+    }
+
+    /// Handles the next request that is ready. Returns whether there was one.
+    pub(super) fn handle_next_request(&mut self, ctx: &mut Ctx) -> bool {
+        let Some((conn, bytes, cause)) = self.conns.next_frame() else { return false };
+        ctx.out.because(cause);
+        // A request that cannot be parsed gets no response. Kafka closes the connection too.
+        if self.handle_request(ctx, conn, bytes.clone()).is_err() {
+            self.conns.note_rejected(ctx, conn, Listener::Broker, &bytes);
+            self.close(ctx, conn);
+        }
+        true
+    }
+
+    fn handle_request(&mut self, ctx: &mut Ctx, conn: ConnId, frame: Bytes) -> Result<(), FrameError> {
+        let (head, body) = frame::parse_request(&frame)?;
+        let (key, version) = (head.api_key, head.api_version);
+        if let Some(client) = self.conns.client_mut(conn) {
+            client.record_request(&head, ctx.now.mono);
+        }
+        let mut reply = Reply::new(conn, head, self.principal(conn).to_owned(), ctx.out.cause());
+        reply.listener = self.conns.get(conn).and_then(|c| c.session.listener.clone());
+        let served = key.served(Listener::Broker).ok_or(FrameError::UnknownApiKey(key.code()))?;
+        let handler = api::handler(key).ok_or(FrameError::UnknownApiKey(key.code()))?;
+        if served.contains(&version) {
+            return handler(self, ctx, RawRequest { reply, frame, body });
+        }
+        // This includes versions that can be decoded but are not stable yet (InitProducerId 6).
+        if key != ApiKey::ApiVersions {
+            return Err(FrameError::UnknownApiKey(key.code()));
+        }
+        // ApiVersions is the only API that responds to an unsupported version (KIP-511).
+        reply.version = 0;
+        self.conns.respond::<ApiVersionsRequest>(ctx, &reply, &controller::api_versions::unsupported());
+        Ok(())
+    }
+}

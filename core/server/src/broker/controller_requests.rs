@@ -1,0 +1,141 @@
+//! The broker's three channels to the controller, and the dispatch of each response or timeout to the code that sent
+//! the request. `controller_channel` implements one channel.
+
+use super::{Broker, component::Component, controller_channel::ControllerChannel, forward::Forwarded};
+use lab_common::id::ConnId;
+use lab_protocol::{
+    config::NodeConfig,
+    wire::{
+        allocate_producer_ids::AllocateProducerIdsRequest, alter_partition::AlterPartitionRequest,
+        broker_heartbeat::BrokerHeartbeatRequest, broker_registration::BrokerRegistrationRequest,
+        create_topics::CreateTopicsRequest, describe_quorum::DescribeQuorumRequest, envelope::EnvelopeRequest,
+        error::ErrorCode,
+    },
+};
+use lab_runtime::seam::{Ctx, Input, Time};
+
+#[derive(Clone, Debug)]
+pub(super) struct ControllerChannels {
+    /// Registration and heartbeats.
+    pub heartbeats: ControllerChannel<Purpose>,
+    /// AlterPartition requests.
+    pub isrs: ControllerChannel<Purpose>,
+    /// Requests sent to the controller on behalf of clients.
+    pub forwarding: ControllerChannel<Purpose>,
+}
+
+/// The reason for a request to the controller, which determines how its response is handled.
+#[derive(Clone, Debug)]
+pub(super) enum Purpose {
+    Register,
+    Heartbeat,
+    AlterPartition,
+    ProducerIds,
+    AutoCreate(Vec<String>),
+    Forward(Forwarded),
+    /// Like `Forward`, without an envelope.
+    Relay(Forwarded),
+}
+
+impl ControllerChannels {
+    pub fn new(config: &NodeConfig) -> Self {
+        Self {
+            // Half the session timeout, so that one lost heartbeat does not expire the broker session (KAFKA-14392).
+            heartbeats: ControllerChannel::new(config, "heartbeat", config.broker_session_timeout_ms / 2),
+            isrs: ControllerChannel::new(config, "alter-partition", u64::MAX),
+            forwarding: ControllerChannel::new(config, "forwarding", config.request_timeout_ms),
+        }
+    }
+
+    fn all(&self) -> [&ControllerChannel<Purpose>; 3] {
+        [&self.heartbeats, &self.isrs, &self.forwarding]
+    }
+
+    fn all_mut(&mut self) -> [&mut ControllerChannel<Purpose>; 3] {
+        [&mut self.heartbeats, &mut self.isrs, &mut self.forwarding]
+    }
+}
+
+pub(super) struct ControllerChannelsComponent;
+
+impl Component for ControllerChannelsComponent {
+    fn owns(&self, broker: &Broker, conn: ConnId) -> bool {
+        broker.channels.all().into_iter().any(|channel| channel.owns(conn))
+    }
+
+    fn handle_connection(&self, broker: &mut Broker, ctx: &mut Ctx, conn: ConnId, input: &Input) {
+        broker.handle_controller_response(ctx, conn, input);
+    }
+
+    fn poll_transmit(&self, broker: &mut Broker, ctx: &mut Ctx) {
+        broker.drive_channels(ctx);
+    }
+
+    fn deadline(&self, broker: &Broker) -> Option<Time> {
+        broker.channels.all().into_iter().filter_map(ControllerChannel::deadline).min()
+    }
+}
+
+impl Broker {
+    fn drive_channels(&mut self, ctx: &mut Ctx) {
+        let controller = self.raft.leader();
+        let mut given_up = Vec::new();
+        for channel in self.channels.all_mut() {
+            given_up.extend(channel.drive(ctx, controller.as_ref()));
+        }
+        for purpose in given_up {
+            match purpose {
+                Purpose::Forward(forwarded) | Purpose::Relay(forwarded) => {
+                    self.reject_forwarded(ctx, forwarded, ErrorCode::RequestTimedOut);
+                }
+                Purpose::AutoCreate(topics) => topics.iter().for_each(|name| {
+                    self.creating.remove(name);
+                }),
+                Purpose::Register | Purpose::Heartbeat | Purpose::AlterPartition | Purpose::ProducerIds => {}
+            }
+        }
+    }
+
+    /// Handles an event on one of the controller channels.
+    fn handle_controller_response(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
+        let Some(channel) = self.channels.all_mut().into_iter().find(|c| c.owns(conn)) else { return };
+        let Some(answer) = channel.handle(ctx, input) else { return };
+        match answer.question.purpose.clone() {
+            Purpose::Register => match answer.read::<BrokerRegistrationRequest>() {
+                Some(response) => self.handle_registration_response(ctx, answer.question, &response),
+                None => self.channels.heartbeats.retry(ctx, answer.question),
+            },
+            Purpose::Heartbeat => match answer.read::<BrokerHeartbeatRequest>() {
+                Some(response) => self.handle_heartbeat_response(ctx, answer.question, &response),
+                None => self.channels.heartbeats.retry(ctx, answer.question),
+            },
+            Purpose::AlterPartition => match answer.read::<AlterPartitionRequest>() {
+                Some(response) if response.error_code != ErrorCode::NotController.code() => {
+                    self.replicas.handle_alter_partition_response(ctx, &self.image, Ok(response));
+                }
+                _ => self.channels.isrs.retry(ctx, answer.question),
+            },
+            Purpose::ProducerIds => match answer.read::<AllocateProducerIdsRequest>() {
+                Some(response) => self.producer_ids_allocated(ctx, answer.question, &response),
+                None => self.channels.forwarding.retry(ctx, answer.question),
+            },
+            Purpose::AutoCreate(topics) => match answer.read::<CreateTopicsRequest>() {
+                Some(response) if response.topics.iter().any(|t| t.error_code == ErrorCode::NotController.code()) => {
+                    self.channels.forwarding.retry(ctx, answer.question);
+                }
+                // Created or rejected: the client finds out when it retries.
+                _ => topics.iter().for_each(|name| {
+                    self.creating.remove(name);
+                }),
+            },
+            Purpose::Forward(forwarded) => {
+                let envelope = answer.read::<EnvelopeRequest>();
+                self.handle_envelope_response(ctx, answer.question, forwarded, envelope);
+            }
+            Purpose::Relay(forwarded) => {
+                let response = answer.read::<DescribeQuorumRequest>();
+                self.handle_relay_response(ctx, answer.question, forwarded, response);
+            }
+        }
+    }
+}
