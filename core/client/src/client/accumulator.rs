@@ -181,7 +181,8 @@ impl Queue {
     pub(super) fn requeue(&mut self, batch: Batch) {
         let before = |b: &Batch| match (b.numbered, batch.numbered) {
             (Some((_, _, theirs)), Some((_, _, ours))) => follows(ours, theirs),
-            (None, None) => (b.attempts > 0 && b.serial < batch.serial) || bug!(RetryBehindNewer),
+            (None, None) if bug!(RetryBehindNewer) => true,
+            (None, None) => b.attempts > 0 && b.serial < batch.serial,
             (numbered, _) => numbered.is_some(),
         };
         let at = self.pending.iter().take_while(|b| before(b)).count();

@@ -154,7 +154,9 @@ impl Controller {
         let answer = to.frame::<R>(&response);
         let active = self.active.as_mut().expect("only the active controller makes decisions");
         let offset = active.image.offset();
-        if offset <= self.committed.offset() || bug!(AnswerBeforeCommit) {
+        let is_committed = offset <= self.committed.offset();
+        bug!(AnswerBeforeCommit => is_committed = true);
+        if is_committed {
             self.conns.respond_now(ctx, &to, answer);
             return;
         }

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::metadata::{
     image::TopicImage,
-    registration::{BrokerRegistration, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
+    registration::{NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
 };
 use lab_common::bug;
 use lab_common::id::NodeId;
@@ -117,7 +117,9 @@ fn check(
     if partition.leader != broker.0 {
         return Err(ErrorCode::InvalidRequest);
     }
-    if data.partition_epoch < partition.partition_epoch && !bug!(OldPartitionEpoch) {
+    let is_stale = data.partition_epoch < partition.partition_epoch;
+    bug!(OldPartitionEpoch => is_stale = false);
+    if is_stale {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
     let ids: Vec<i32> = asked.iter().map(|m| m.broker_id).collect();
@@ -134,12 +136,15 @@ fn check(
         return Err(ErrorCode::InvalidRequest);
     }
     let eligible = |m: &BrokerState| {
-        let broker = state.image.broker(NodeId(m.broker_id));
-        let is_alive = |b: &BrokerRegistration| b.is_active() || bug!(FencedJoinsIsr);
-        let is_same = |b: &BrokerRegistration| m.broker_epoch == b.epoch || bug!(RebornJoinsIsr);
+        let Some(broker) = state.image.broker(NodeId(m.broker_id)) else { return false };
+        let is_active = broker.is_active();
+        bug!(FencedJoinsIsr => is_active = true);
+        let is_same_incarnation = m.broker_epoch == -1 || m.broker_epoch == broker.epoch;
+        bug!(RebornJoinsIsr => is_same_incarnation = true);
         // A fetch from before the disk filled up must not undo the handover.
-        let is_full = |id| !partition.isr.contains(&id) && state.sessions.get(id).is_some_and(|s| s.disk_is_full);
-        broker.is_some_and(|b| is_alive(b) && !is_full(b.id) && (m.broker_epoch == -1 || is_same(b)))
+        let is_full =
+            !partition.isr.contains(&broker.id) && state.sessions.get(broker.id).is_some_and(|s| s.disk_is_full);
+        is_active && is_same_incarnation && !is_full
     };
     if asked.iter().all(eligible) { Ok(()) } else { Err(ErrorCode::IneligibleReplica) }
 }

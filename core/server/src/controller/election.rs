@@ -200,7 +200,9 @@ impl<'a> PartitionChange<'a> {
         if !self.elr_enabled {
             return self.partition.elr.clone();
         }
-        if self.target_isr.len() >= self.min_isr && !bug!(ElrForEver) {
+        let has_min_isr = self.target_isr.len() >= self.min_isr;
+        bug!(ElrForEver => has_min_isr = false);
+        if has_min_isr {
             return Vec::new();
         }
         let mut elr: Vec<NodeId> = self.partition.elr.iter().chain(&self.partition.isr).copied().collect();
@@ -217,12 +219,18 @@ impl<'a> PartitionChange<'a> {
         let acceptable = |r: NodeId| (self.acceptable)(r);
         let in_sync = |r: NodeId| self.target_isr.contains(&r);
         let eligible = |r: NodeId| self.target_isr.is_empty() && elr.contains(&r);
-        let may_lead = |r: NodeId| (in_sync(r) || eligible(r) || bug!(ElectionOfAnybody)) && acceptable(r);
+        let may_lead = |r: NodeId| {
+            let has_committed_records = in_sync(r) || eligible(r);
+            bug!(ElectionOfAnybody => has_committed_records = true);
+            has_committed_records && acceptable(r)
+        };
         let how = |r: NodeId| if in_sync(r) { ElectionResult::InSync } else { ElectionResult::Eligible };
 
         let replicas = &self.target.replicas;
+        let preferred = replicas.first().filter(|&&r| may_lead(r));
+        bug!(PreferredOutOfSync => preferred = replicas.first());
         if self.election == Election::Preferred
-            && let Some(&preferred) = replicas.first().filter(|&&r| may_lead(r) || bug!(PreferredOutOfSync))
+            && let Some(&preferred) = preferred
         {
             let found = if preferred.0 == self.partition.leader {
                 ElectionResult::Stays
@@ -236,15 +244,18 @@ impl<'a> PartitionChange<'a> {
         if let Some(leader) = self.partition.leader().filter(|&l| may_lead(l)) {
             return (leader.0, ElectionResult::Stays);
         }
-        let by_isr = bug!(ElectionByIsrOrder) && !self.target_isr.is_empty();
-        let in_order = if by_isr { &self.target_isr } else { replicas };
+        let in_order = replicas;
+        bug!(ElectionByIsrOrder => in_order = if self.target_isr.is_empty() { replicas } else { &self.target_isr });
         if let Some(&first) = in_order.iter().find(|&&r| may_lead(r)) {
             return (first.0, how(first));
         }
+        bug!(LastLeaderBeforeElr => elr = &[]);
         // With an empty ISR and ELR, the last known leader has lost the least data.
         if let [last] = self.partition.last_known_elr[..]
-            && (elr.is_empty() || bug!(LastLeaderBeforeElr))
-            && (self.elr_enabled && self.target_isr.is_empty() && acceptable(last))
+            && self.elr_enabled
+            && self.target_isr.is_empty()
+            && elr.is_empty()
+            && acceptable(last)
         {
             return (last.0, ElectionResult::LastKnown);
         }

@@ -51,7 +51,10 @@ impl Sessions {
         let mut sessions = Self::default();
         for broker in image.brokers() {
             sessions.register(broker.id, broker.epoch);
-            if !broker.fenced && !bug!(DeadBrokerForgotten) {
+            if bug!(DeadBrokerForgotten) {
+                continue;
+            }
+            if !broker.fenced {
                 sessions.touch(broker.id, broker.epoch, now, None);
             }
         }

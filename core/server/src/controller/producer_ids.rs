@@ -24,7 +24,9 @@ impl Command for AllocateProducerIdsRequest {
             return self.refuse(error).into();
         }
         let first = state.image.next_producer_id();
-        let Some(next_producer_id) = first.checked_add(if bug!(ProducerIdsTwice) { 0 } else { BLOCK }) else {
+        let next_block = first.checked_add(BLOCK);
+        bug!(ProducerIdsTwice => next_block = Some(first));
+        let Some(next_producer_id) = next_block else {
             return self.refuse(ErrorCode::UnknownServerError).into();
         };
         let mut batch = Batch::default();

@@ -44,8 +44,9 @@ impl Reassignment {
         }
         let staying = |ids: &[NodeId]| ids.iter().filter(|id| !self.removing.contains(id)).copied().collect();
         let (replicas, isr): (Vec<NodeId>, Vec<NodeId>) = (staying(&self.replicas), staying(isr));
-        let in_sync = |id: &NodeId| isr.contains(id) || bug!(ReassignmentEndsEarly);
-        let done = !replicas.is_empty() && !isr.is_empty() && replicas.iter().all(in_sync);
+        let all_in_sync = replicas.iter().all(|id| isr.contains(id));
+        bug!(ReassignmentEndsEarly => all_in_sync = true);
+        let done = !replicas.is_empty() && !isr.is_empty() && all_in_sync;
         done.then_some((replicas, isr))
     }
 

@@ -110,7 +110,8 @@ fn handle_previous_incarnation(
 ) {
     let id = NodeId(request.broker_id);
     let clean = request.previous_broker_epoch == existing.map_or(UNKNOWN_EPOCH, |b| b.epoch);
-    if clean || !state.elr_enabled() || bug!(UncleanStopTrusted) {
+    bug!(UncleanStopTrusted => clean = true);
+    if clean || !state.elr_enabled() {
         election::remove_from_isrs(
             id,
             state,

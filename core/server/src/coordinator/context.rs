@@ -110,7 +110,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
                 }
             }
         }
-        let required_offset = if bug!(GroupAnswersEarly) { 0 } else { self.last_written };
+        let required_offset = self.last_written;
+        bug!(GroupAnswersEarly => required_offset = 0);
         let deadline = env.now().plus_ms(S::write_timeout_ms(env.config));
         self.writes.push_back(Write { required_offset, deadline, then, cause: env.ctx.out.cause() });
         self.complete_committed_writes(env);

@@ -6,6 +6,10 @@
 //! broker leads. The runtime loads the shard from the log, rejects requests until it is loaded, appends its records,
 //! and resumes it once all in-sync replicas have them. It does no I/O itself: it emits [`Effect`]s, which the broker
 //! performs (`broker/coordinators.rs`).
+//!
+//! Loading after a failover is in `context.rs` (`CoordinatorContext::replay`). The broker reads the batches
+//! (`replay_coordinator` in `broker/coordinators.rs`), and each shard applies the records ([`CoordinatorShard::replay`]
+//! in `group/shard.rs` and `transaction/shard.rs`).
 
 // The shard interface, and the services that a shard can use.
 pub mod env;

@@ -1,6 +1,6 @@
 //! The partitions of a coordinator's topic that this broker leads (`CoordinatorRuntime`). The broker reports leadership
-//! and log events, and the service (such as `GroupCoordinator`) submits operations. [`CoordinatorContext`] handles each
-//! partition's loading and pending writes.
+//! and log events, and the service (such as `GroupCoordinator`) submits operations. Each partition's loading and
+//! pending writes are in `context.rs`.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -30,7 +30,9 @@ impl Shard {
                     None => now_ms.saturating_sub(since(group, offset)) >= retention_ms,
                 });
                 let expired = expired && !self.offsets.is_unstable(&group.id, partition);
-                if expired && (!group.is_subscribed_to(&partition.topic) || bug!(OffsetsOfLivingExpire)) {
+                let is_subscribed = group.is_subscribed_to(&partition.topic);
+                bug!(OffsetsOfLivingExpire => is_subscribed = false);
+                if expired && !is_subscribed {
                     records.push(tombstone(&group.id, partition));
                 } else {
                     all_expired = false;

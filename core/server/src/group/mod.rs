@@ -4,6 +4,8 @@
 //! A broker coordinates the groups whose `__consumer_offsets` partition it leads. A [`Shard`] holds the groups of one
 //! partition and runs on the runtime in `coordinator`, which writes its records. Clients see the effect of a record
 //! only after every in-sync replica has it.
+//!
+//! After a failover, `coordinator/context.rs` loads the partition, and `shard.rs` rebuilds the groups from its records.
 
 // The records that groups write to the log.
 pub mod record;
@@ -64,9 +66,9 @@ pub(crate) type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 
 impl Env<'_, '_> {
     /// Responds immediately, without waiting for a write.
-    pub fn respond(&mut self, mut reply: Reply, respond: impl Into<GroupResponse>) {
+    pub fn respond(&mut self, mut reply: Reply, response: impl Into<GroupResponse>) {
         reply.cause = self.ctx.out.cause();
-        self.emit(Effect::Answer(reply, respond.into()));
+        self.emit(Effect::Answer(reply, response.into()));
     }
 
     /// Generates a new member id (`ClassicGroup.generateMemberId`).

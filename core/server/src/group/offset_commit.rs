@@ -113,7 +113,8 @@ impl ClassicGroup {
         }
         if generation >= 0 || !member_id.is_empty() || instance_id.is_some() {
             self.validate_member(member_id, instance_id)?;
-            if generation != self.generation && !bug!(OldGenerationCommits) {
+            bug!(OldGenerationCommits => generation = self.generation);
+            if generation != self.generation {
                 return Err(ErrorCode::IllegalGeneration);
             }
         } else if !self.is_in(State::Empty) {

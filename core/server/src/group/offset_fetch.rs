@@ -48,10 +48,13 @@ impl Shard {
             let partition = TopicPartition::new(topic.name.as_str(), partition_index);
             // A consumer that requires stable offsets must not start from one that an open transaction may change
             // (KIP-447).
-            if latest && self.offsets.is_unstable(group, &partition) && !bug!(UnstableOffsetsTold) {
+            let is_unstable = latest && self.offsets.is_unstable(group, &partition);
+            bug!(UnstableOffsetsTold => is_unstable = false);
+            if is_unstable {
                 return no_offset(partition_index, ErrorCode::UnstableOffsetCommit.code());
             }
-            let found = self.offsets.get(group, &partition, latest || bug!(UnsafeOffsetsTold));
+            bug!(UnsafeOffsetsTold => latest = true);
+            let found = self.offsets.get(group, &partition, latest);
             // Ignore an offset of an earlier topic with the same name.
             let another = |id: Uuid| !id.is_zero() && !topic.topic_id.is_zero() && id != topic.topic_id;
             match found.filter(|o| !another(o.topic_id)) {

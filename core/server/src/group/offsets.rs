@@ -74,8 +74,9 @@ impl Offsets {
     /// Applies the transaction marker at log offset `at`. An offset whose record is later in the log than the
     /// transaction's takes precedence.
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
+        bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
-        for ((group, partition), (recorded_at, value)) in waited.filter(|_| committed || bug!(AbortedOffsetsCount)) {
+        for ((group, partition), (recorded_at, value)) in waited.filter(|_| committed) {
             if self.get(&group, &partition, true).is_none_or(|known| known.at < recorded_at) {
                 let value = Some(OffsetAndMetadata::of_record(recorded_at, &value));
                 set(&mut self.latest, &group, partition.clone(), value.clone());

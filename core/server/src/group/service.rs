@@ -77,8 +77,8 @@ impl GroupCoordinator {
     }
 
     /// Responds immediately, without going through a shard.
-    pub(super) fn respond(&mut self, ctx: &mut Ctx, mut reply: Reply, respond: impl Into<GroupResponse>) {
+    pub(super) fn respond(&mut self, ctx: &mut Ctx, mut reply: Reply, response: impl Into<GroupResponse>) {
         reply.cause = ctx.out.cause();
-        self.runtime.emit(Effect::Answer(reply, respond.into()));
+        self.runtime.emit(Effect::Answer(reply, response.into()));
     }
 }

@@ -1,4 +1,7 @@
 //! The groups and committed offsets of one `__consumer_offsets` partition (`GroupCoordinatorShard`).
+//!
+//! After a failover, `coordinator/context.rs` loads the partition: `replay` applies each record, and `loaded` resumes
+//! the groups.
 
 use std::collections::BTreeMap;
 

@@ -270,6 +270,8 @@ impl PartitionRegistration {
     /// Returns the record that recreates this partition.
     pub fn to_record(&self, topic_id: Uuid, partition_id: i32) -> PartitionRecord {
         let some = |list: &[NodeId]| (!list.is_empty()).then(|| numbers(list));
+        let eligible_leader_replicas = some(&self.elr);
+        bug!(SnapshotWithoutElr => eligible_leader_replicas = None);
         PartitionRecord {
             partition_id,
             topic_id,
@@ -282,7 +284,7 @@ impl PartitionRegistration {
             leader_epoch: self.leader_epoch,
             partition_epoch: self.partition_epoch,
             directories: self.directories.clone(),
-            eligible_leader_replicas: some(&self.elr).filter(|_| !bug!(SnapshotWithoutElr)),
+            eligible_leader_replicas,
             last_known_elr: some(&self.last_known_elr),
         }
     }
@@ -306,7 +308,9 @@ impl PartitionRegistration {
         }
         if change.leader != NO_LEADER_CHANGE {
             self.leader = change.leader;
-            self.leader_epoch = self.leader_epoch.saturating_add(i32::from(!bug!(LeaderEpochStays)));
+            let next_epoch = self.leader_epoch.saturating_add(1);
+            bug!(LeaderEpochStays => next_epoch = self.leader_epoch);
+            self.leader_epoch = next_epoch;
         }
         if change.leader_recovery_state != NO_RECOVERY_CHANGE {
             self.leader_recovery_state = change.leader_recovery_state;

@@ -1,4 +1,7 @@
 //! Votes and pre-votes: requesting, granting and counting them (KIP-595, KIP-996).
+//!
+//! `can_grant_vote` decides a vote. The response is not sent until the vote is durable: `Raft::respond` in `respond.rs`
+//! holds it. A candidate's own requests wait in the same way, in `drive.rs`.
 
 use super::{
     Raft, Role,
@@ -104,7 +107,9 @@ impl Raft {
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
-            if its_log >= own_log || (bug!(VoteForLongerLog) && its_log.1 > own_log.1) {
+            let is_up_to_date = its_log >= own_log;
+            bug!(VoteForLongerLog => is_up_to_date = is_up_to_date || its_log.1 > own_log.1);
+            if is_up_to_date {
                 return Ok(());
             }
             let ((epoch, offset), (own_epoch, own_offset)) = (its_log, own_log);
@@ -115,9 +120,8 @@ impl Raft {
         match &self.role {
             _ if !self.is_voter => Err("it is an observer".into()),
             Role::Leader(_) => Err("it is the leader of this epoch".into()),
-            Role::Follower { has_fetched: true, .. } if pre_vote && !bug!(PreVoteDespiteLeader) => {
-                Err("it is still fetching from the leader".into())
-            }
+            _ if bug!(PreVoteDespiteLeader) && pre_vote => up_to_date(),
+            Role::Follower { has_fetched: true, .. } if pre_vote => Err("it is still fetching from the leader".into()),
             _ if pre_vote => up_to_date(),
             Role::Follower { .. } => Err("this epoch already has a leader".into()),
             Role::Resigned { .. } => Err("it was the leader of this epoch".into()),

@@ -158,7 +158,9 @@ impl Raft {
             }
         }
         let (epoch, end_offset) = self.log.end_offset_for(last_fetched_epoch);
-        if (epoch != last_fetched_epoch || end_offset < offset) && !bug!(QuorumDivergenceUnnoticed) {
+        let diverges = epoch != last_fetched_epoch || end_offset < offset;
+        bug!(QuorumDivergenceUnnoticed => diverges = false);
+        if diverges {
             return Position::Diverging { epoch, end_offset };
         }
         Position::Valid

@@ -36,7 +36,8 @@ impl Raft {
     /// Fetches from the log end offset, from the leader or, if it is unknown, from any voter. A voter's fetch offset
     /// acknowledges all earlier records, so it first waits until they are durable.
     pub(super) fn fetch_from(&mut self, ctx: &mut Ctx<'_>, to: Option<NodeId>) {
-        let is_durable = self.log.durable_end() >= self.log.end_offset() || bug!(VoterAcksUnsynced);
+        let is_durable = self.log.durable_end() >= self.log.end_offset();
+        bug!(VoterAcksUnsynced => is_durable = true);
         if (self.is_voter && !is_durable) || self.log.is_installing() {
             return;
         }

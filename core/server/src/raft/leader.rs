@@ -95,8 +95,10 @@ impl Leader {
 }
 
 fn check_quorum_deadline(config: &NodeConfig, now: Time) -> Time {
-    let timeout_ms = config.controller_quorum_fetch_timeout_ms * CHECK_QUORUM_FACTOR_X10 / 10;
-    if bug!(NoCheckQuorum) { Time::MAX } else { now.plus_ms(timeout_ms) }
+    if bug!(NoCheckQuorum) {
+        return Time::MAX;
+    }
+    now.plus_ms(config.controller_quorum_fetch_timeout_ms * CHECK_QUORUM_FACTOR_X10 / 10)
 }
 
 impl Raft {
@@ -201,7 +203,8 @@ impl Raft {
     /// Advances the high watermark to the offset that a majority has on disk, once that covers a record of this epoch
     /// (`LeaderState.maybeUpdateHighWatermark`). The leader counts only its own synced records.
     pub(super) fn advance_high_watermark(&mut self, ctx: &mut Ctx<'_>) {
-        let durable = if bug!(LeaderCountsUnsynced) { self.log.end_offset() } else { self.log.durable_end() };
+        let durable = self.log.durable_end();
+        bug!(LeaderCountsUnsynced => durable = self.log.end_offset());
         let Role::Leader(leader) = &mut self.role else { return };
         // No voter has more than the leader.
         if leader.high_watermark == Some(self.log.end_offset()) {
@@ -210,8 +213,10 @@ impl Raft {
         let mut ends: Vec<i64> = leader.voters.values().map(|voter| voter.end_offset.unwrap_or(-1)).collect();
         ends.push(durable);
         ends.sort_unstable_by(|a, b| b.cmp(a));
-        let offset = ends[if bug!(CommitWithoutMajority) { 0 } else { ends.len() / 2 }];
-        let is_of_this_epoch = offset > leader.epoch_start_offset || bug!(CommitOfOldEpochs);
+        let offset = ends[ends.len() / 2];
+        bug!(CommitWithoutMajority => offset = ends[0]);
+        let is_of_this_epoch = offset > leader.epoch_start_offset;
+        bug!(CommitOfOldEpochs => is_of_this_epoch = true);
         if is_of_this_epoch && leader.high_watermark.is_none_or(|known| offset > known) {
             leader.high_watermark = Some(offset);
             self.raise_high_watermark(ctx, offset);

@@ -11,6 +11,9 @@
 //! them on the free connections. A lost connection, a failed write or a new epoch therefore needs no cleanup, because
 //! any request that is still needed is sent again.
 //!
+//! The rule for granting a vote is in `election.rs`, the wait for its durability in `respond.rs`, and the high
+//! watermark in `leader.rs`.
+//!
 //! Differences from Kafka: the voters are static (`controller.quorum.voters`, kraft.version 0); API versions between
 //! members are fixed instead of negotiated; an append is one batch and one write, so
 //! `controller.quorum.append.linger.ms` has no effect; and the backoff after errors grows from

@@ -80,13 +80,9 @@ impl ElectionState {
             return Err(format!("leaderEpoch {} is negative", data.leader_epoch));
         }
         let id = |id: i32| (id >= 0).then_some(NodeId(id));
-        Ok(Self {
-            epoch: data.leader_epoch,
-            leader: id(data.leader_id),
-            voted: id(data.voted_id)
-                .filter(|_| !bug!(VoteForgotten))
-                .map(|id| ReplicaKey { id, directory_id: data.voted_directory_id }),
-        })
+        let voted = id(data.voted_id).map(|id| ReplicaKey { id, directory_id: data.voted_directory_id });
+        bug!(VoteForgotten => voted = None);
+        Ok(Self { epoch: data.leader_epoch, leader: id(data.leader_id), voted })
     }
 }
 
@@ -161,7 +157,10 @@ impl Store {
     }
 
     pub(super) fn is_durable(&self) -> bool {
-        self.durable == self.written || bug!(VoteBeforeDisk)
+        if bug!(VoteBeforeDisk) {
+            return true;
+        }
+        self.durable == self.written
     }
 
     pub(super) fn is_full(&self) -> bool {

@@ -1,4 +1,7 @@
 //! Sends one response per request, held until the quorum state is durable.
+//!
+//! This is the gate that keeps a vote from being sent before it is on disk, so that a voter that restarts cannot vote
+//! twice in one epoch.
 
 use super::Raft;
 use lab_common::id::{ConnId, EventId, NodeId, Uuid};

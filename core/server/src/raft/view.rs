@@ -107,11 +107,13 @@ impl Raft {
         }
         if let Role::Leader(leader) = &self.role
             && !self.announced
-            && (bug!(ActiveBeforeReplay)
-                || leader.high_watermark.is_some() && self.delivered > leader.epoch_start_offset)
         {
-            self.announced = true;
-            self.events.push(RaftEvent::BecameLeader { epoch: self.election.epoch });
+            let has_replayed = leader.high_watermark.is_some() && self.delivered > leader.epoch_start_offset;
+            bug!(ActiveBeforeReplay => has_replayed = true);
+            if has_replayed {
+                self.announced = true;
+                self.events.push(RaftEvent::BecameLeader { epoch: self.election.epoch });
+            }
         }
     }
 }

@@ -1,4 +1,6 @@
 //! Serves consumer and follower fetches, delaying them until enough data is available (`ReplicaManager.fetchMessages`).
+//!
+//! A delayed fetch is stored in `purgatory.rs` and completed here, in `fetch_is_ready` and `complete_parked_fetch`.
 
 use std::{cmp::Ordering, sync::Arc};
 
@@ -152,8 +154,9 @@ impl ReplicaManager {
         let slices = self.read(ctx.disk, image, &plan);
         if let Some(replica) = plan.replica {
             for (planned, slice) in plan.partitions.iter().zip(&slices) {
-                let diverges = slice.data.diverging_epoch.epoch >= 0;
-                if !slice.urgent || (diverges && bug!(DivergingFetchCounts)) {
+                let is_valid = !slice.urgent;
+                bug!(DivergingFetchCounts => is_valid = is_valid || slice.data.diverging_epoch.epoch >= 0);
+                if is_valid {
                     self.note_follower(ctx, image, replica, planned);
                 }
             }
@@ -426,7 +429,10 @@ impl ReplicaManager {
 /// Returns the fetcher's read limit: the log end offset for followers, the last stable offset for `read_committed`
 /// consumers, and otherwise the high watermark (`FetchIsolation`).
 fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
-    if plan.replica.is_some() || bug!(ReadUncommitted) {
+    if bug!(ReadUncommitted) {
+        return partition.log.log_end_offset();
+    }
+    if plan.replica.is_some() {
         partition.log.log_end_offset()
     } else if plan.read_committed {
         partition.last_stable_offset()
@@ -438,7 +444,10 @@ fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
 /// Returns the diverging epoch and its end offset if the fetcher's log has diverged from this one (KIP-595's
 /// truncation, applied to partitions since KAFKA-9837).
 fn diverging(partition: &Partition, planned: &PlannedPartition) -> Option<Result<(i32, i64), ErrorCode>> {
-    if planned.last_fetched_epoch < 0 || bug!(DivergenceUnnoticed) {
+    if bug!(DivergenceUnnoticed) {
+        return None;
+    }
+    if planned.last_fetched_epoch < 0 {
         return None;
     }
     match partition.log.end_offset_for_epoch(planned.last_fetched_epoch) {

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::mutations;
 use lab_common::bug;
 use lab_common::id::NodeId;
 use lab_runtime::seam::Time;
@@ -28,6 +29,11 @@ impl Follower {
     /// (`Replica.isCaughtUp`).
     pub fn is_caught_up(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
+    }
+
+    /// Whether the follower is caught up and has not withdrawn, so that it may soon join the ISR.
+    pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
+        !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
 
     /// Milliseconds since it was last caught up; since the start of the clock if it never was.
@@ -207,22 +213,17 @@ impl Leadership {
         lag_max_ms: u64,
         active: ActiveEpoch,
     ) -> Option<i64> {
-        let in_sync = if bug!(MinIsrOfAskedIsr) { self.maximal_isr() } else { &self.isr };
-        if in_sync.len() < min_isr && !bug!(HighWatermarkBelowMinIsr) {
+        if mutations::breaks_high_watermark() {
+            return mutations::replicated_to(self, leader_end, min_isr, now, lag_max_ms, active);
+        }
+        if self.isr.len() < min_isr {
             return None;
         }
         let mut end = leader_end;
-        for (id, follower) in &self.followers {
+        for (&id, follower) in &self.followers {
             let theirs = follower.log_end_offset.unwrap_or(-1);
-            if theirs >= end {
-                continue;
-            }
-            let joins = || {
-                let is_close = !follower.withdrawn && follower.is_caught_up(leader_end, now, lag_max_ms);
-                self.maximal_isr().contains(id) || (is_close && is_eligible(*id, follower, active))
-            };
-            let counts = if bug!(JoiningNotAwaited) { self.isr.contains(id) } else { joins() };
-            if counts && !bug!(HighWatermarkOfLeader) {
+            let is_joining = || follower.is_close(leader_end, now, lag_max_ms) && is_eligible(id, follower, active);
+            if theirs < end && (self.maximal_isr().contains(&id) || is_joining()) {
                 end = theirs;
             }
         }
@@ -242,7 +243,8 @@ impl Leadership {
         }
         let follower = self.followers.get(&id)?;
         let end = follower.log_end_offset?;
-        let in_sync = end >= high_watermark && (end >= self.epoch_start_offset || bug!(JoinAtHighWatermark));
+        let in_sync = end >= high_watermark && end >= self.epoch_start_offset;
+        bug!(JoinAtHighWatermark => in_sync = end >= high_watermark);
         if !in_sync || !is_eligible(id, follower, active) {
             return None;
         }
@@ -253,7 +255,10 @@ impl Leadership {
 
     /// Returns the ISR to propose if any followers are lagging (`Partition.needsShrinkIsr`).
     pub fn shrinkage(&self, local: NodeId, leader_end: i64, now: Time, lag_max_ms: u64) -> Option<PendingIsr> {
-        if self.pending.is_some() || bug!(LaggardStays) {
+        if bug!(LaggardStays) {
+            return None;
+        }
+        if self.pending.is_some() {
             return None;
         }
         let lags = |id: &&NodeId| {
@@ -280,7 +285,7 @@ impl Leadership {
 
 /// Whether the follower may join the ISR. The controller would reject a broker that is fenced, shutting down or has a
 /// stale broker epoch (KIP-841, KIP-903).
-fn is_eligible(id: NodeId, follower: &Follower, active: ActiveEpoch) -> bool {
+pub(super) fn is_eligible(id: NodeId, follower: &Follower, active: ActiveEpoch) -> bool {
     active(id).is_some_and(|epoch| follower.broker_epoch.is_none_or(|theirs| theirs == epoch))
 }
 

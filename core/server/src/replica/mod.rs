@@ -1,8 +1,16 @@
 //! A broker's partition replicas: leaders that append and track follower progress, followers that replicate, and
 //! delayed requests. This module does not handle client connections; the broker passes in requests and takes out
 //! responses.
+//!
+//! | Rule | File |
+//! |---|---|
+//! | Advancing the high watermark; shrinking and expanding the ISR | `leader.rs` |
+//! | Completing a delayed Produce (acks=all); `min.insync.replicas` on append | `produce.rs` |
+//! | Completing a delayed Fetch; how far a consumer may read | `fetch.rs` |
+//! | Truncating a follower's diverging log | `fetcher/response.rs` |
 
 pub mod leader;
+mod mutations;
 pub mod settings;
 
 pub mod partition;

@@ -70,7 +70,7 @@ impl Partition {
         high_watermark: i64,
         settings: Settings,
     ) -> Self {
-        let high_watermark = if bug!(RestartCommitsAll) { i64::MAX } else { high_watermark };
+        bug!(RestartCommitsAll => high_watermark = i64::MAX);
         let high_watermark = high_watermark.clamp(log.log_start_offset(), log.log_end_offset());
         // With epoch -1, any registration from the controller is newer.
         let registration = PartitionRegistration {
@@ -222,14 +222,16 @@ impl Partition {
     /// Advances a follower's high watermark to the leader's, capped at the local log end offset
     /// (`ReplicaFetcherThread.processPartitionData`).
     pub fn advance_as_follower(&mut self, ctx: &mut Ctx, leader_high_watermark: i64) -> bool {
-        let told = if bug!(HighWatermarkOfFollower) { i64::MAX } else { leader_high_watermark };
-        self.raise_high_watermark(ctx, told.min(self.log.log_end_offset()), false)
+        bug!(HighWatermarkOfFollower => leader_high_watermark = i64::MAX);
+        self.raise_high_watermark(ctx, leader_high_watermark.min(self.log.log_end_offset()), false)
     }
 
     fn raise_high_watermark(&mut self, ctx: &mut Ctx, to: i64, as_leader: bool) -> bool {
         let from = self.high_watermark;
         let to = to.min(self.log.log_end_offset());
-        if to == from || (to < from && !bug!(HighWatermarkFalls)) {
+        let advances = to > from;
+        bug!(HighWatermarkFalls => advances = to != from);
+        if !advances {
             return false;
         }
         self.high_watermark = to;

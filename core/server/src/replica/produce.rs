@@ -1,4 +1,6 @@
 //! Appends produced records and responds once enough replicas have them (`ReplicaManager.appendRecords`).
+//!
+//! A delayed acks=all request is stored in `purgatory.rs` and completed here, in `try_complete_produces`.
 
 use bytes::Bytes;
 
@@ -112,7 +114,8 @@ impl ReplicaManager {
                     Ok((key, stored)) => {
                         let partition = &self.partitions[&key];
                         let is_safe = partition.high_watermark() >= stored.required_offset;
-                        if acks == ACKS_ALL && !is_safe && !bug!(AcksAllAtOnce) {
+                        bug!(AcksAllAtOnce => is_safe = true);
+                        if acks == ACKS_ALL && !is_safe {
                             let (name, required_offset) = (partition.name.clone(), stored.required_offset);
                             ctx.out.trace(|| EventKind::ProduceParked { partition: name.clone(), required_offset });
                             waiting.push(WaitingPartition { key, name, required_offset, topic_index, partition_index });
@@ -216,7 +219,8 @@ impl ReplicaManager {
                 });
                 // The timestamp is reported as log append time even if it is the producer's create time
                 // (`UnifiedLog.append`).
-                let required_offset = if bug!(RetryAckedEarly) { 0 } else { last_offset + 1 };
+                let required_offset = last_offset + 1;
+                bug!(RetryAckedEarly => required_offset = 0);
                 Ok(Stored { base_offset, required_offset, log_append_time_ms: timestamp })
             }
             Err(error) => {

@@ -2,8 +2,11 @@
 //! other replicas (`DelayedProduce`, `DelayedFetch`, `DelayedDeleteRecords`).
 //!
 //! Each request is stored once, and the caller that removes it sends the response. It therefore gets exactly one
-//! response, or none if its connection closes first. The completion conditions are in `fetch`, `produce` and
-//! `delete_records`.
+//! response, or none if its connection closes first.
+//!
+//! This file only stores them. They are completed in `produce.rs` (`try_complete_produces`), `fetch.rs`
+//! (`fetch_is_ready`) and `delete_records.rs` (`try_complete_deletions`), which `complete_delayed_requests` in
+//! `manager.rs` calls when a partition changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

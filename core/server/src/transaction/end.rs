@@ -85,7 +85,9 @@ impl Shard {
             }
             entry.transaction.last_epoch = -1;
         }
-        let next = entry.transaction.ended(bug!(AbandonedCommitted), version, next_id, env.ctx.now.wall_ms);
+        let committed = false;
+        bug!(AbandonedCommitted => committed = true);
+        let next = entry.transaction.ended(committed, version, next_id, env.ctx.now.wall_ms);
         let transactional_id = id.to_owned();
         self.begin_transition(env, Transition { transactional_id, next, asker, refusal, is_epoch_fence });
         Ok(())
@@ -125,11 +127,8 @@ fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorC
         }
         _ => producer.epoch == epoch,
     };
-    if is_valid || bug!(FencedProducerEnds) {
-        Ok(before_bump || before_rotation)
-    } else {
-        Err(ErrorCode::ProducerFenced)
-    }
+    bug!(FencedProducerEnds => is_valid = true);
+    if is_valid { Ok(before_bump || before_rotation) } else { Err(ErrorCode::ProducerFenced) }
 }
 
 /// Implements the state table documented at `TransactionCoordinator.endTransaction`. An empty transaction can be

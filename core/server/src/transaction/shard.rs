@@ -190,8 +190,10 @@ impl CoordinatorShard for Shard {
     /// Resumes the commits and aborts that the previous coordinator had prepared
     /// (`loadTransactionsForTxnTopicPartition`).
     fn loaded(&mut self, env: &mut Env, _records: u64) {
+        if bug!(DecisionForgotten) {
+            return;
+        }
         let prepared = self.entries.iter().filter(|(_, entry)| entry.transaction.state.is_prepared());
-        let prepared = prepared.filter(|_| !bug!(DecisionForgotten));
         let prepared: Vec<String> = prepared.map(|(id, _)| id.clone()).collect();
         prepared.iter().for_each(|id| self.send_markers(env, id));
     }

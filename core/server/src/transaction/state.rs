@@ -97,7 +97,9 @@ impl Transaction {
     pub fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
-        if version >= EPOCH_BUMP && !bug!(EpochOutlivesTransaction) {
+        let bumps_epoch = version >= EPOCH_BUMP;
+        bug!(EpochOutlivesTransaction => bumps_epoch = false);
+        if bumps_epoch {
             next.last_epoch = self.producer.epoch;
             next.producer.epoch = self.producer.epoch.saturating_add(1);
         }

@@ -9,6 +9,9 @@ const RECORDS_MAX: usize = 1000;
 
 impl Shard {
     pub(super) fn abort_timed_out(&mut self, env: &mut Env, ids: ProducerIds) {
+        if bug!(TimeoutIgnored) {
+            return;
+        }
         let now_ms = env.ctx.now.wall_ms;
         let is_late = |id: &&String| {
             let entry = &self.entries[*id];
@@ -16,7 +19,6 @@ impl Shard {
             entry.pending.is_none()
                 && transaction.state == TransactionState::Ongoing
                 && transaction.start_ms + i64::from(transaction.timeout_ms) < now_ms
-                && !bug!(TimeoutIgnored)
         };
         let late: Vec<String> = self.entries.keys().filter(is_late).cloned().collect();
         // If no producer ID is available, the next check retries the abort.

@@ -271,7 +271,9 @@ fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch
     }
     for record in records.into_iter().flatten() {
         let record = record?;
-        if record.offset < next && !bug!(BatchFromItsStart) {
+        let is_before_position = record.offset < next;
+        bug!(BatchFromItsStart => is_before_position = false);
+        if is_before_position {
             continue;
         }
         next = record.offset + 1;

@@ -41,9 +41,11 @@ pub(super) struct Position {
 impl Position {
     /// Starts at the committed offset, or according to `reset` if there is none. `now_ms` is in Unix milliseconds.
     pub(super) fn start(reset: OffsetReset, committed: Option<OffsetAndEpoch>, now_ms: i64) -> Self {
+        let committed_offset = committed.map(|committed| committed.offset);
+        bug!(CommittedIgnored => committed_offset = None);
         let offset = if let OffsetReset::Offset(offset) = reset { Some(offset) } else { None };
         Self {
-            fetch_offset: committed.map(|committed| committed.offset).filter(|_| !bug!(CommittedIgnored)).or(offset),
+            fetch_offset: committed_offset.or(offset),
             reset_to: timestamp(reset, now_ms),
             asked: None,
             records: VecDeque::new(),
@@ -61,7 +63,8 @@ impl Position {
 
     /// The offset of the next record to return to the application (`KafkaConsumer.position`).
     pub(super) fn position(&self) -> Option<i64> {
-        let waiting = self.records.front().filter(|_| !bug!(CommitOfUnread));
+        let waiting = self.records.front();
+        bug!(CommitOfUnread => waiting = None);
         waiting.map(|record| record.offset).or(self.fetch_offset)
     }
 

@@ -48,7 +48,8 @@ impl Producer {
     /// Returns the coordinator of `key` if it is ready for a request, and otherwise starts connecting or looking it up.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorType, key: &str) -> Option<Peer> {
         // Metadata omits a fenced broker, so no connection attempt would ever fail and trigger a new lookup.
-        let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer) || bug!(FencedCoordinatorAwaited));
+        let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer));
+        bug!(FencedCoordinatorAwaited => known = self.coordinator(of).peer);
         if let Some(known) = known {
             return self.links.ready(ctx, known).then_some(known);
         }

@@ -75,7 +75,9 @@ impl Producer {
                 queue.unresolved = false;
                 queue.renumber |= !queue.is_next(queue.next_sequence);
             }
-            if queue.renumber && (queue.in_flight.is_empty() || bug!(RenumberedInFlight)) {
+            let is_drained = queue.in_flight.is_empty();
+            bug!(RenumberedInFlight => is_drained = true);
+            if queue.renumber && is_drained {
                 if queue.producer == Some(identity) {
                     let Some(epoch) = identity.1.checked_add(1) else {
                         // The epoch is exhausted, so request a new producer ID.

@@ -194,7 +194,9 @@ impl Producer {
     ) {
         // Records buffered while a transaction is ending are not part of it, and the coordinator may already have
         // committed it.
-        if !self.is_ending() || bug!(CommitTakenBack) {
+        let is_ending = self.is_ending();
+        bug!(CommitTakenBack => is_ending = false);
+        if !is_ending {
             self.must_abort();
         }
         ctx.out.trace_because(cause, || EventKind::BatchFailed {

@@ -92,6 +92,11 @@ impl Producer {
         self.last_verdict
     }
 
+    /// The transactional id and the current producer ID, if this producer is transactional.
+    pub fn transactional_identity(&self) -> Option<(&str, i64)> {
+        Some((self.config.transactional_id.as_deref()?, self.identity?.0))
+    }
+
     /// Whether the transaction is aborting or was aborted. In Java, the application's next call would throw.
     pub(in crate::client) fn is_aborting(&self) -> bool {
         self.transactions.phase == Phase::Ending { committed: false } || self.transactions.outcome == Some(false)
@@ -155,9 +160,10 @@ impl Producer {
             }
         }
         let mut queues = self.topics.values().flat_map(|topic| &topic.partitions);
-        if queues.all(|queue| queue.pending.is_empty() && queue.in_flight.is_empty())
-            && (self.offsets.is_none() && !self.group_coordinator.is_asking || bug!(CommittedWithoutOffsets))
-        {
+        let records_done = queues.all(|queue| queue.pending.is_empty() && queue.in_flight.is_empty());
+        let offsets_done = self.offsets.is_none() && !self.group_coordinator.is_asking;
+        bug!(CommittedWithoutOffsets => offsets_done = true);
+        if records_done && offsets_done {
             self.send_end_txn(ctx, committed);
         }
     }

@@ -338,7 +338,8 @@ impl ClassicGroup {
     /// Builds the group's metadata record with these assignments (`newGroupMetadataRecord`).
     pub(super) fn to_record(&self, assignments: &BTreeMap<String, Bytes>) -> (GroupMetadataKey, GroupMetadataValue) {
         let protocol = self.protocol.as_deref().unwrap_or_default();
-        let given = |m: &Member| assignments.get(&m.id).filter(|_| !bug!(AssignmentNotLogged)).cloned();
+        bug!(AssignmentNotLogged => assignments = &BTreeMap::new());
+        let given = |m: &Member| assignments.get(&m.id).cloned();
         let value = GroupMetadataValue {
             protocol_type: self.protocol_type.clone().unwrap_or_default(),
             generation: self.generation,

@@ -49,7 +49,9 @@ impl ClassicGroup {
             return Err(ErrorCode::CoordinatorNotAvailable);
         }
         self.validate_member(&request.member_id, request.group_instance_id.as_deref())?;
-        if request.generation_id != self.generation && !bug!(OldGenerationShares) {
+        let is_current = request.generation_id == self.generation;
+        bug!(OldGenerationShares => is_current = true);
+        if !is_current {
             return Err(ErrorCode::IllegalGeneration);
         }
         // A protocol type or name that is missing on either side is not a mismatch (KIP-559).

@@ -213,6 +213,11 @@ impl ReplicaManager {
         self.fetchers.values().filter(|_| self.full_disk.is_none()).filter_map(Fetcher::deadline).min()
     }
 
+    /// Whether a fetcher opened the connection.
+    pub(crate) fn owns(&self, conn: ConnId) -> bool {
+        self.fetchers.values().any(|fetcher| fetcher.network.owns(conn))
+    }
+
     /// Handles an event on a fetcher's connection. Returns whether the connection belongs to a fetcher.
     pub fn handle_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) -> bool {
         let Some((&leader, fetcher)) = self.fetchers.iter_mut().find(|(_, f)| f.network.owns(conn)) else {

@@ -179,7 +179,8 @@ impl ReplicaManager {
         let partition = self.partitions.get_mut(&key).expect("its caller found it");
         let end = partition.log.log_end_offset();
         let ours = partition.log.end_offset_for_epoch(leader_epoch);
-        let to = match ours.filter(|_| !bug!(TruncateByLeaderAlone)) {
+        bug!(TruncateByLeaderAlone => ours = None);
+        let to = match ours {
             // This replica lacks the leader's epoch, so truncate to the end of the preceding one and fetch again.
             Some((epoch, our_end)) if epoch != leader_epoch => our_end.min(end),
             Some((_, our_end)) => our_end.min(leader_end).min(end),

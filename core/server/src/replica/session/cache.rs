@@ -174,7 +174,8 @@ impl Session {
         let key = self.key(planned);
         let Some(order) = self.index.get_mut(&key) else { return true };
         let Some(cached) = self.order.get_mut(order) else { return true };
-        let moved = cached.high_watermark != data.high_watermark && !bug!(HighWatermarkUntold);
+        let moved = cached.high_watermark != data.high_watermark;
+        bug!(HighWatermarkUntold => moved = false);
         let changed = moved || cached.log_start_offset != data.log_start_offset;
         let urgent = data.error_code != 0 || data.diverging_epoch.epoch >= 0;
         cached.high_watermark = if urgent { -1 } else { data.high_watermark };

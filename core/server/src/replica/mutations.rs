@@ -1,0 +1,37 @@
+//! Deliberately wrong variants of the high watermark rule, for mutation testing (`lab_common::zoo`). The real rule is
+//! [`Leadership::replicated_to`].
+
+use super::leader::{ActiveEpoch, Follower, Leadership, is_eligible};
+use lab_common::{bug, id::NodeId};
+use lab_runtime::seam::Time;
+
+/// Whether a mutation of the rule is enabled. It is a constant `false` in builds without mutations.
+pub(super) fn breaks_high_watermark() -> bool {
+    bug!(MinIsrOfAskedIsr) || bug!(HighWatermarkBelowMinIsr) || bug!(JoiningNotAwaited) || bug!(HighWatermarkOfLeader)
+}
+
+/// [`Leadership::replicated_to`] with the enabled mutation.
+pub(super) fn replicated_to(
+    leadership: &Leadership,
+    leader_end: i64,
+    min_isr: usize,
+    now: Time,
+    lag_max_ms: u64,
+    active: ActiveEpoch,
+) -> Option<i64> {
+    let in_sync = leadership.isr.len();
+    bug!(MinIsrOfAskedIsr => in_sync = leadership.maximal_isr().len());
+    bug!(HighWatermarkBelowMinIsr => min_isr = 0);
+    if in_sync < min_isr {
+        return None;
+    }
+    let is_awaited = |&(id, follower): &(NodeId, &Follower)| {
+        let is_joining = follower.is_close(leader_end, now, lag_max_ms) && is_eligible(id, follower, active);
+        let is_awaited = leadership.maximal_isr().contains(&id) || is_joining;
+        bug!(JoiningNotAwaited => is_awaited = leadership.isr.contains(&id));
+        bug!(HighWatermarkOfLeader => is_awaited = false);
+        is_awaited
+    };
+    let ends = leadership.followers().filter(is_awaited).map(|(_, follower)| follower.log_end_offset.unwrap_or(-1));
+    Some(ends.fold(leader_end, i64::min))
+}
