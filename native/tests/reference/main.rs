@@ -1,0 +1,55 @@
+//! Generates the pages of `docs/reference` and fails when one is stale. `REWRITE=1` saves them instead.
+//!
+//! A page is its file in `templates`, with each `{{name}}` replaced by text that is generated from the code.
+
+mod api_versions;
+mod cli;
+mod configuration;
+mod differences;
+mod goals;
+mod links;
+mod markdown;
+mod scenarios;
+
+use std::{env, fs, path::Path};
+
+const REGENERATE: &str = "REWRITE=1 cargo test -p kafka-lab --test reference";
+
+fn repository() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package is in a workspace")
+}
+
+fn template(page: &str) -> String {
+    let path = repository().join("native/tests/reference/templates").join(page);
+    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// Fills in the page's template, and compares the result with the saved page.
+fn check_page(page: &str, sections: &[(&str, String)]) {
+    let mut generated = template(page);
+    for (name, text) in sections {
+        let placeholder = ["{{", name, "}}"].concat();
+        assert!(generated.contains(&placeholder), "the template of {page} has no {placeholder}");
+        generated = generated.replace(&placeholder, text.trim_end());
+    }
+    assert!(!generated.contains("{{"), "the template of {page} has an unknown placeholder");
+    generated += &format!(
+        "\n---\n\nThis page is generated from the code and [a template](../../native/tests/reference/templates/{page}). \
+         To update it, run\n`{REGENERATE}`.\n"
+    );
+
+    let path = repository().join("docs/reference").join(page);
+    let saved = fs::read_to_string(&path).unwrap_or_default();
+    if saved == generated {
+        return;
+    }
+    if env::var_os("REWRITE").is_some() {
+        return fs::write(path, generated).unwrap();
+    }
+    let same = saved.lines().zip(generated.lines()).take_while(|(a, b)| a == b).count();
+    let [saved, generated] = [&saved, &generated].map(|text| text.lines().nth(same).unwrap_or("(end of the page)"));
+    panic!(
+        "docs/reference/{page}:{} is stale. Run `{REGENERATE}`.\n  saved:     {saved}\n  generated: {generated}",
+        same + 1
+    );
+}

@@ -1,0 +1,64 @@
+//! The reference of the scenario language, from the built-in scenarios and the settings of each kind of statement.
+
+use lab_core::{
+    config::table::{Scope, key},
+    sim::{Choice, Scenario, scenarios},
+};
+
+use crate::markdown::{code, code_list, escape, examples, table};
+
+/// One statement of each kind with as few settings as possible, so that its values are the defaults.
+const MINIMAL: &str = "topic orders, producer P1, consumer A subscribe=orders, application T1, traffic orders, \
+                       load orders, accident \"kill 1\"";
+
+#[test]
+fn the_page_is_current() {
+    let lines = Scenario::parse(MINIMAL).unwrap().lines();
+    let choices = |kind: &str| lines.iter().find(|line| line.kind == kind).unwrap().choices.iter();
+    let library = scenarios().map(|(name, about)| [code(name), escape(about)]);
+    let mut sections = vec![
+        ("library", table(["Name", "Description"], library)),
+        // Kafka's own keys of nodes and topics are in the configuration reference.
+        ("cluster", settings("", choices("").filter(|choice| key(Scope::Broker, choice.key).is_none()))),
+        ("topic", settings("topic", choices("topic").filter(|choice| key(Scope::Topic, choice.key).is_none()))),
+        ("broker", choices("broker").map(|choice| format!("- {}\n", code(choice.key))).collect()),
+    ];
+    for kind in ["producer", "consumer", "application", "traffic", "load", "accident"] {
+        sections.push((kind, settings(kind, choices(kind))));
+    }
+    crate::check_page("scenarios.md", &sections);
+}
+
+#[test]
+fn the_examples_parse() {
+    for example in examples(&crate::template("scenarios.md"), "scenario") {
+        let scenario = Scenario::parse(&example).unwrap_or_else(|error| panic!("{error}\n{example}"));
+        assert_eq!(scenario.warnings(), Vec::<String>::new(), "{example}");
+    }
+}
+
+fn settings<'a>(kind: &str, choices: impl Iterator<Item = &'a Choice>) -> String {
+    let mut choices: Vec<&Choice> = choices.collect();
+    choices.sort_by_key(|choice| choice.key);
+    let row = |choice: &Choice| {
+        // A list of numbers is what the cluster builder offers, not all that a scenario accepts.
+        let values = Some(choice.values()).filter(|values| values.iter().any(|value| value.parse::<u32>().is_err()));
+        [code(choice.key), escape(choice.words()), code_list(values.unwrap_or_default()), default(kind, choice)]
+    };
+    table(["Setting", "Description", "Values", "Default"], choices.into_iter().map(row))
+}
+
+/// Returns the setting's value in [`MINIMAL`], or a description where that value would mislead.
+fn default(kind: &str, choice: &Choice) -> String {
+    match (kind, choice.key) {
+        ("topic", "partitions") => "`num.partitions`".into(),
+        ("topic", "rf") => "`default.replication.factor`".into(),
+        ("consumer", "subscribe") => "required".into(),
+        ("application", "group.id" | "transactional.id") => "its name".into(),
+        (_, "partition.assignment.strategy") => "`range`, then `cooperative-sticky`".into(),
+        ("traffic", "by") => "all producers".into(),
+        ("load", "by") => "the first producer".into(),
+        ("accident", "at") => "the value of `opens`".into(),
+        _ => code(&choice.value),
+    }
+}
