@@ -1,0 +1,216 @@
+//! Runs the shell blocks of the README and the guides. STYLE.md describes the fences.
+//!
+//! Each page has its own home directory and its own network and PID namespaces. So pages can use the default ports at
+//! the same time, and the kernel ends every process that a page started, including those that detached.
+
+#[path = "cluster/lab.rs"]
+#[allow(dead_code, reason = "the tests of a cluster use the rest")]
+mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
+
+use std::{
+    env,
+    fs::{self, File},
+    io::{BufRead, BufReader},
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    thread,
+    time::{Duration, Instant},
+};
+
+use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
+
+const BLOCK_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[test]
+fn the_commands_of_every_page_succeed() {
+    if !has_namespaces() {
+        return;
+    }
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let guides = fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().file_name());
+    let guides = guides.map(|name| format!("docs/{}", name.display())).filter(|name| name.ends_with(".md"));
+    let read = |name: String| (blocks(&name, &fs::read_to_string(root.join(&name)).unwrap()), name);
+    let mut pages: Vec<_> = guides.chain(["README.md".into()]).map(read).collect();
+    pages.retain(|(blocks, _)| !blocks.is_empty());
+    assert!(pages.iter().any(|(_, name)| name == "README.md"), "the README has no commands to run");
+    if !has_tool("kcat") {
+        pages.retain(|(blocks, _)| blocks.iter().all(|block| !block.script.contains("kcat")));
+    }
+    let failures: Vec<String> = thread::scope(|scope| {
+        let running: Vec<_> = pages.iter().map(|(blocks, _)| scope.spawn(|| run_page(blocks))).collect();
+        running.into_iter().filter_map(|page| page.join().unwrap().err()).collect()
+    });
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn a_failure_names_the_page_the_line_and_the_output() {
+    if !has_namespaces() {
+        return;
+    }
+    let page = "```sh no-run\nfalse\n```\n\n```sh\nkafka-lab no-such-command\ntrue\n```\n";
+    let failure = run_page(&blocks("page.md", page)).unwrap_err();
+    assert!(failure.starts_with("page.md:5: the block failed (exit status: 2)"), "{failure}");
+    assert!(failure.contains("unrecognized subcommand 'no-such-command'"), "{failure}");
+
+    let failure = run_page(&blocks("page.md", "```sh server\ntrue\n```\n")).unwrap_err();
+    assert!(failure.starts_with("page.md:1: the server exited"), "{failure}");
+}
+
+/// Reports a skip if pages cannot be isolated here.
+fn has_namespaces() -> bool {
+    if !["unshare", "ip"].into_iter().all(has_tool) {
+        return false;
+    }
+    let is_permitted = Sandbox::new().is_some();
+    if !is_permitted {
+        skip::unavailable("permission to create user, network and PID namespaces");
+    }
+    is_permitted
+}
+
+/// Reports a skip if the tool is not installed.
+fn has_tool(tool: &str) -> bool {
+    let is_installed = Command::new(tool).arg("-V").output().is_ok();
+    if !is_installed {
+        skip::missing_tool(tool);
+    }
+    is_installed
+}
+
+/// A shell block to run.
+struct Block {
+    /// The page and the line of the opening fence, as in `README.md:28`.
+    location: String,
+    script: String,
+    is_server: bool,
+}
+
+fn blocks(name: &str, page: &str) -> Vec<Block> {
+    let mut events = Parser::new(page).into_offset_iter();
+    let mut blocks = Vec::new();
+    while let Some((event, range)) = events.next() {
+        let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(fence))) = event else { continue };
+        let location = format!("{name}:{}", page[..range.start].matches('\n').count() + 1);
+        let is_server = match fence.split_whitespace().collect::<Vec<_>>()[..] {
+            ["sh"] => false,
+            ["sh", "server"] => true,
+            ["sh", "no-run"] => continue,
+            ["sh" | "bash" | "shell", ..] => panic!("{location}: write sh, sh server or sh no-run, not {fence}"),
+            _ => continue,
+        };
+        let text = |(event, _)| if let Event::Text(text) = event { Some(text.into_string()) } else { None };
+        blocks.push(Block { location, script: events.by_ref().map_while(text).collect(), is_server });
+    }
+    blocks
+}
+
+/// Runs the blocks in order, and describes the first failure.
+fn run_page(blocks: &[Block]) -> Result<(), String> {
+    let mut sandbox = Sandbox::new().expect("the namespaces can be created");
+    for block in blocks {
+        sandbox.start(block).wait()?;
+    }
+    // Servers must last until the end of the page.
+    sandbox.started.iter_mut().try_for_each(Started::wait)
+}
+
+/// The directories and namespaces of one page. Dropping it ends all processes in them.
+struct Sandbox<'a> {
+    dir: tempfile::TempDir,
+    /// `unshare`, whose child is process 1 of the namespace and exits when its standard input closes.
+    holder: Child,
+    started: Vec<Started<'a>>,
+}
+
+impl<'a> Sandbox<'a> {
+    /// Returns `None` if this system or user cannot create the namespaces.
+    fn new() -> Option<Self> {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["bin", "home", "tmp"] {
+            fs::create_dir(dir.path().join(name)).unwrap();
+        }
+        let binary = fs::canonicalize(lab::lab(&[]).get_program()).unwrap();
+        symlink(binary, dir.path().join("bin/kafka-lab")).unwrap();
+
+        let mut unshare = Command::new("unshare");
+        unshare.args(["--user", "--map-root-user", "--net", "--pid", "--fork", "--mount-proc"]);
+        // The final `exit` keeps the shell as process 1, which reaps orphans.
+        unshare.args(["bash", "-c", "ip link set lo up && echo ready && cat; exit"]);
+        let holder = unshare.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().ok()?;
+        let mut sandbox = Self { dir, holder, started: Vec::new() };
+        BufReader::new(sandbox.holder.stdout.take()?).lines().next()?.ok()?;
+        Some(sandbox)
+    }
+
+    fn start(&mut self, block: &'a Block) -> &mut Started<'a> {
+        let (dir, holder) = (self.dir.path(), self.holder.id().to_string());
+        let log = dir.join(format!("block-{}.log", self.started.len()));
+        let output = File::create(&log).unwrap();
+        let path = format!("{}:{}", dir.join("bin").display(), env::var("PATH").unwrap());
+        let process = Command::new("nsenter")
+            .args(["--target", &holder, "--user", "--net", "--mount", "--preserve-credentials"])
+            .arg(format!("--pid=/proc/{holder}/ns/pid_for_children"))
+            .args(["bash", "-ec", &format!("cd\n{}", block.script)])
+            .env_clear()
+            .env("PATH", path)
+            .env("HOME", dir.join("home"))
+            .env("TMPDIR", dir.join("tmp"))
+            .stdin(Stdio::null())
+            .stdout(output.try_clone().unwrap())
+            .stderr(output)
+            .spawn()
+            .expect("nsenter is installed with unshare");
+        self.started.push(Started { block, process, log });
+        self.started.last_mut().unwrap()
+    }
+}
+
+impl Drop for Sandbox<'_> {
+    fn drop(&mut self) {
+        // `wait` closes the holder's standard input, and returns once the kernel has emptied the PID namespace.
+        let _ = self.holder.wait();
+        for started in &mut self.started {
+            let _ = started.process.wait();
+        }
+    }
+}
+
+/// The process of a block, and the file that receives its standard output and standard error.
+struct Started<'a> {
+    block: &'a Block,
+    process: Child,
+    log: PathBuf,
+}
+
+impl Started<'_> {
+    /// Waits until a command has succeeded, or a server is running and ready.
+    fn wait(&mut self) -> Result<(), String> {
+        let began = Instant::now();
+        let problem = loop {
+            match self.process.try_wait().unwrap() {
+                Some(status) if self.block.is_server => break format!("the server exited ({status})"),
+                Some(status) if status.success() => return Ok(()),
+                Some(status) => break format!("the block failed ({status})"),
+                None if self.block.is_server && self.output().lines().any(announces_readiness) => return Ok(()),
+                None if began.elapsed() > BLOCK_TIMEOUT => {
+                    break format!("the block timed out after {BLOCK_TIMEOUT:?}");
+                }
+                None => thread::park_timeout(Duration::from_millis(50)),
+            }
+        };
+        Err(format!("{}: {problem}\n{}--- output\n{}", self.block.location, self.block.script, self.output()))
+    }
+
+    fn output(&self) -> String {
+        String::from_utf8_lossy(&fs::read(&self.log).unwrap()).into_owned()
+    }
+}
+
+/// `up`, `dev`, `serve` and `attach` print a `ready` line. `node` only logs the address of its metrics.
+fn announces_readiness(line: &str) -> bool {
+    line.starts_with("ready ") || line.contains("metrics of node")
+}
