@@ -24,6 +24,8 @@ use lab_core::{
 const TOPIC: &str = "accounts";
 const ACCOUNTS: u64 = 20;
 const TELLERS: u64 = 4;
+/// Each teller makes at least this many transfers, even in a run without faults (`SECONDS=0`).
+const MIN_TRANSFERS: usize = 15;
 
 /// The outcome of a transfer as reported to the teller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +55,7 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
     let mut producer = start();
     // An open transaction blocks `read_committed` consumers until the next producer starts or a minute has passed.
     let mut has_left_open = false;
-    while has_left_open || !stop.load(Ordering::Relaxed) {
+    while has_left_open || transfers.len() < MIN_TRANSFERS || !stop.load(Ordering::Relaxed) {
         let number = transfers.len() as u64 + 1;
         let transfer = format!("{teller}-{number}");
         let (from, amount) = (random.u64(..ACCOUNTS), random.i64(1..100));
@@ -161,6 +163,7 @@ fn money_is_neither_created_nor_lost() {
     });
 
     let wanted = transfers.values().filter(|told| **told == TransferOutcome::Committed).count();
+    assert!(wanted > 0, "no transfer was committed (seed {seed})");
     // The markers of the last transactions may still be in flight.
     let entries =
         until("all that was committed", || Some(entries(&bootstrap)).filter(|found| found.len() >= 2 * wanted));

@@ -15,13 +15,11 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail, ensure};
-use xshell::cmd;
 
 use self::{faults::FaultInjector, instance::Java};
 use crate::{
-    interrupt, lab,
+    cargo, interrupt, lab,
     peers::cluster::Cluster,
-    test,
     tools::{self, print_status},
 };
 
@@ -61,7 +59,7 @@ pub struct Stage<'a> {
     cluster: Cluster,
     binary: &'a Path,
     java: Java,
-    accidents: FaultInjector,
+    faults: FaultInjector,
 }
 
 #[derive(Default)]
@@ -110,7 +108,7 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
 fn money(binary: &Path, seconds: u64) -> Result<()> {
     print_status(&format!("exactly-once: {MONEY}"));
     let sh = tools::shell()?;
-    let test = cmd!(sh, "cargo test --quiet").args(test::HOST).args(["--test", MONEY, "--", "--nocapture"]);
+    let test = cargo::test_checked(&sh).args(["--quiet", "--test", MONEY, "--", "--nocapture"]);
     Ok(test.env("KAFKA_LAB", binary.canonicalize()?).env("SECONDS", seconds.to_string()).quiet().run()?)
 }
 
@@ -121,12 +119,13 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
         let cluster =
             if options.kafka { Cluster::kafka()?.context("Apache Kafka needs Java")? } else { Cluster::ours(binary)? };
         print_status(&format!("exactly-once: {name} on {}", cluster.bootstrap()));
-        let accidents = FaultInjector::new(Duration::from_secs(options.seconds));
-        let mut stage = Stage { cluster, binary, java: java.clone(), accidents };
+        let faults = FaultInjector::new(Duration::from_secs(options.seconds));
+        let mut stage = Stage { cluster, binary, java: java.clone(), faults };
         let begun = Instant::now();
         let outcome = trial(&mut stage).with_context(|| (*name).to_owned())?;
         interrupt::check()?;
-        let FaultInjector { nodes, applications, .. } = stage.accidents;
+        ensure!(outcome.expected > 0, "{name}: the trial processed no records, so it checked nothing");
+        let FaultInjector { nodes, applications, .. } = stage.faults;
         let verdict = if outcome.wrong.is_empty() { "exactly once" } else { "WRONG" };
         let seconds = begun.elapsed().as_secs();
         rows.push(format!(

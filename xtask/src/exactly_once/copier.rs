@@ -40,8 +40,8 @@ fn copy(stage: &mut Stage, more: &[&str]) -> Result<Outcome> {
     };
     let mut copiers: Vec<Instance> = (0..PARTITIONS).map(start).collect::<Result<_>>()?;
     let mut done = false;
-    while !done || !stage.accidents.is_finished() {
-        stage.accidents.step(&mut stage.cluster, &mut copiers)?;
+    while !done || !stage.faults.is_finished() {
+        stage.faults.step(&mut stage.cluster, &mut copiers)?;
         // Check every copier without short-circuiting, because the check also restarts a failed one.
         done = copiers.iter_mut().map(Instance::is_done).collect::<Result<Vec<_>>>()?.into_iter().all(|done| done);
         interrupt::check()?;

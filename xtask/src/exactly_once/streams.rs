@@ -22,6 +22,8 @@ const PARTITIONS: usize = 3;
 const INSTANCES: usize = 2;
 /// Number of lines in each of the periodic writes.
 const LINES: usize = 10;
+/// Number of lines per input topic in a trial that has few faults or none, and would otherwise end before its input.
+const MIN_LINES: usize = 1000;
 const PAUSE: Duration = Duration::from_millis(100);
 /// Results still missing this long after the last fault count as lost.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -80,8 +82,8 @@ fn process(
     let mut instances: Vec<Instance> = (0..INSTANCES).map(start).collect::<Result<_>>()?;
     let mut feeders = inputs.iter().map(|(topic, _)| feeder(stage, topic)).collect::<Result<Vec<_>>>()?;
     let mut fed = 0;
-    while !stage.accidents.is_finished() {
-        stage.accidents.step(&mut stage.cluster, &mut instances)?;
+    while fed < MIN_LINES || !stage.faults.is_finished() {
+        stage.faults.step(&mut stage.cluster, &mut instances)?;
         for instance in &mut instances {
             instance.is_done()?;
         }
