@@ -2,6 +2,7 @@
 //! Trunk itself is not used: it takes longer to compile than the rest of a first build, and cannot split a WASM module
 //! into two files.
 
+mod deferred;
 mod first_load;
 mod split;
 
@@ -53,6 +54,7 @@ fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
         print_status("the page is up to date");
         return Ok(());
     }
+    deferred::check()?;
     tools::ensure_target(sh, tools::WASM)?;
     sh.remove_path(&stamp)?;
     match build {

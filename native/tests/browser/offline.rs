@@ -67,8 +67,8 @@ const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
 const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
     WebAssembly.compileStreaming = response => (window.isHeld = true, released.then(() => compile(response))); }";
 
-/// The WebAssembly module is split into two files. A function that fails this test belongs in `FIRST_TOO` of
-/// `xtask/src/page/split.rs`.
+/// The WebAssembly module is split into two files. A function that fails this test belongs in `EXCEPTIONS` of
+/// `xtask/src/page/deferred.rs`.
 #[tokio::test]
 async fn the_first_screen_needs_the_first_file_only() {
     let Some(server) = Server::serve() else { return };

@@ -1,8 +1,10 @@
-//! The page's program in two files: what the first screen needs, and what comes a moment later.
+//! Splits the page's WASM module into two files: what the first screen needs, and the rest. The first file is about half
+//! of the whole download.
 //!
-//! Both are one program with one memory. A function of the second file is called through the table of functions, and a call
-//! before that file has arrived downloads it synchronously (`static/later.js`). So [`LATER`] affects only speed, not behaviour.
-//! The first screen is the home page; every other address waits for both files.
+//! Both files form one program with one memory. A function of the second file is called through the function table, and
+//! a call before that file has arrived downloads it synchronously (`static/later.js`). So the choice of
+//! [`deferred`] functions affects only speed, not behaviour. The first screen is the home page; every other address
+//! waits for both files.
 
 use std::collections::BTreeSet;
 
@@ -13,165 +15,25 @@ use walrus::{
     ir::{Call, Value, Visitor, dfs_in_order},
 };
 
-/// Parts of function names that the home page does not need to draw its cluster, play it and kill a broker. Functions that only
-/// these call move with them.
-const LATER: &[&str] = &[
-    // Only where there is much to sort.
-    "core::slice::sort::stable::quicksort",
-    "lab_core::assign::sticky",
-    "lab_core::broker::add_partitions_to_txn",
-    "lab_core::broker::alter_configs",
-    "lab_core::broker::api::about_security",
-    "lab_core::broker::api::altered",
-    "lab_core::broker::api::guarded",
-    "lab_core::broker::describe_",
-    "lab_core::broker::group_offsets",
-    "lab_core::client::application",
-    "lab_core::command::admin",
-    "lab_core::command::consumer",
-    "lab_core::config::docs",
-    "lab_core::controller::client_quotas",
-    "lab_core::controller::create_partitions",
-    "lab_core::controller::delete_topics",
-    "lab_core::controller::elect_leaders",
-    "lab_core::controller::raft_voters",
-    "lab_core::controller::reassignment",
-    "lab_core::controller::unregister_broker",
-    "lab_core::controller::update_features",
-    "lab_core::controller::user_scram_credentials",
-    "lab_core::fidelity",
-    "lab_core::goal",
-    "lab_core::group::offsets",
-    "lab_core::live",
-    "lab_core::log::cleaner",
-    "lab_core::metadata::describe_configs",
-    "lab_core::metadata::dynamic_config",
-    "lab_core::metadata::dynamic_listeners",
-    "lab_core::pattern",
-    "lab_core::program::_",
-    "lab_core::recording",
-    "lab_core::replica::delete_records",
-    "lab_core::seam::_",
-    "lab_core::security",
-    "lab_core::sim::action",
-    "lab_core::sim::compare",
-    "lab_core::sim::outcome",
-    "lab_core::sim::trial",
-    "lab_core::sim::what_if",
-    "lab_core::tool",
-    "lab_core::trace::_",
-    "lab_core::transaction",
-    "lab_core::view::_",
-    "lab_core::view::action::_",
-    "lab_core::view::clients::_",
-    "lab_core::wire::add_partitions_to_txn",
-    "lab_core::wire::alter_",
-    "lab_core::wire::annotate",
-    "lab_core::wire::batch::decoder",
-    "lab_core::wire::create_partitions",
-    "lab_core::wire::delete_topics",
-    "lab_core::wire::update_features",
-    "lab_lessons::answers",
-    "lab_lessons::cause",
-    "lab_lessons::exercise",
-    "lab_lessons::handbook",
-    "lab_lessons::interview",
-    "lab_lessons::model",
-    "lab_lessons::output",
-    "lab_lessons::quiz",
-    "lab_lessons::raw",
-    "lab_web::app::Desk",
-    "lab_web::backend::bench",
-    "lab_web::backend::live",
-    "lab_web::build",
-    "lab_web::charts",
-    "lab_web::console",
-    "lab_web::frame",
-    "lab_web::inspector",
-    "lab_web::lab::asked",
-    "lab_web::lab::interview",
-    "lab_web::lab::replay",
-    "lab_web::lesson::",
-    "lab_web::memory::file",
-    "lab_web::memory::recall",
-    "lab_web::model::journey",
-    "lab_web::model::strip",
-    "lab_web::phone",
-    "lab_web::quiz",
-    "lab_web::scene::flow",
-    "lab_web::scene::group",
-    "lab_web::scene::log",
-    "lab_web::scene::pipeline",
-    "lab_web::scene::quorum",
-    "lab_web::scene::replication::draw",
-    "lab_web::shell::progress",
-    "lab_web::shell::reset",
-    "lab_web::shell::topbar",
-    "lab_web::site::articles",
-    "lab_web::site::course",
-    "lab_web::site::handbook",
-    "lab_web::site::reference",
-    "lab_web::site::search::catalog",
-    "lab_web::site::search::index",
-    "lab_web::site::search::results",
-    "lab_web::site::search::text",
-    "lab_web::stage",
-    "lab_web::timeline",
-    "lab_web::words",
-    "lz4_flex",
-    "miniz_oxide",
-    "plotters",
-    "regex_lite",
-    "rs_fsrs",
-    "ruzstd",
-    "serde::private::de::content",
-    "sha2",
-    "snap::",
-    "toml",
-    "zlib_rs",
-];
-/// Exceptions to [`LATER`].
-const FIRST_TOO: &[&str] = &[
-    "lab_core::broker::transactions::<impl lab_core::broker::coordinators::Coordinator",
-    "lab_core::controller::reassignment::Reassignment::complete",
-    "lab_core::controller::reassignment::Reassignment::of",
-    "lab_core::log::partition_log::Log>::cleaned_to",
-    "lab_core::log::cleaner::swap::finish_or_undo",
-    "lab_core::sim::action::escape",
-    "lab_core::sim::action::unescape",
-    "lab_core::transaction::queries",
-    "lab_lessons::interview::modules",
-    "lab_core::transaction::service::TransactionCoordinator::deadline",
-    "lab_core::transaction::service::TransactionCoordinator::new",
-    "lab_core::transaction::service::TransactionCoordinator::tick",
-    // Code that is the same for many types has the name of one of them.
-    "core::ptr::drop_in_place",
-    "Default>::default",
-    "Message>::format",
-    "min_size",
-    "PartialEq",
-    "PropsBuilder",
-    "Properties>",
-    "PropsWrapper",
-];
+use super::deferred;
 
-/// What the two files call each other's things by.
+/// The module name under which the second file imports from the first.
 const FIRST: &str = "first";
-/// Set by the script when the second file is there.
+/// The global that the script sets once the second file is loaded.
 const IS_HERE: &str = "later_is_here";
 
 pub struct Parts {
     pub first: Vec<u8>,
     pub later: Vec<u8>,
-    /// The functions of the second file, by the number that the first one calls them by. Neither file has names.
+    /// The names of the second file's functions, by the number under which the first file calls them.
     pub names: Vec<String>,
 }
 
-/// Takes a program apart, which has to have the names of its functions.
+/// Splits a module, which must have a name section.
 pub fn split(program: &[u8]) -> Result<Parts> {
     let mut config = ModuleConfig::new();
     config.generate_name_section(false).generate_producers_section(false);
-    // Parsed twice, the same function has the same place in both.
+    // A function has the same index in both copies.
     let (mut first, mut later) = (config.parse(program)?, config.parse(program)?);
     let moved = moved(&first)?;
     let slots = first.tables.get(functions(&first)?).initial;
@@ -188,12 +50,10 @@ fn functions(module: &Module) -> Result<walrus::TableId> {
     module.tables.main_function_table()?.context("the program has no table of functions")
 }
 
-/// The places of all functions that only [`LATER`] needs.
+/// Returns the indexes of the deferred functions, and of the functions that only they call.
 fn moved(module: &Module) -> Result<BTreeSet<usize>> {
-    let is_later = |id: FunctionId| {
-        let name = module.funcs.get(id).name.as_deref().unwrap_or_default();
-        LATER.iter().any(|part| name.contains(part)) && !FIRST_TOO.iter().any(|part| name.contains(part))
-    };
+    let is_deferred = deferred::selector();
+    let is_later = |id: FunctionId| is_deferred(module.funcs.get(id).name.as_deref().unwrap_or_default());
     let mut open: Vec<FunctionId> = module.start.into_iter().collect();
     open.extend(module.exports.iter().filter_map(|export| match export.item {
         ExportItem::Function(function) => Some(function),
@@ -231,7 +91,7 @@ impl<'a> Visitor<'a> for Calls {
     }
 }
 
-/// Something of the first file that the second one uses: under which name, and its place there.
+/// An item that the second file imports, with its index in the first file.
 struct Wanted {
     name: String,
     kind: Kind,
@@ -245,7 +105,7 @@ enum Kind {
     Global,
 }
 
-/// Leaves the moved functions, which enter the table behind the others, and takes everything else from the first file.
+/// Makes the second file: it appends the moved functions to the table, and imports everything else.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -271,7 +131,7 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
     for (place, id) in module.tables.iter().map(walrus::Table::id).collect::<Vec<_>>().into_iter().enumerate() {
         let import = module.imports.add(FIRST, &format!("t{place}"), id);
         let table = module.tables.get_mut(id);
-        // However large the first file has made it.
+        // The import must accept a table of any size.
         (table.import, table.init, table.maximum) = (Some(import), None, None);
         table.elem_segments.clear();
         places.push((import, Kind::Table, place));
@@ -302,7 +162,7 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Puts a call through the table in place of each moved function, and exports what the second file wants.
+/// Makes the first file: it replaces each moved function with an indirect call, and exports what the second imports.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));
@@ -350,7 +210,7 @@ fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted:
 mod tests {
     use super::*;
 
-    /// An exported function that calls one of the second file, which calls one that nobody else does, and one that is shared.
+    /// `main` calls a deferred function, which calls a private helper and a function that it shares with `main`.
     #[test]
     fn what_only_the_later_part_calls_goes_with_it() {
         let mut module = Module::default();
@@ -365,17 +225,17 @@ mod tests {
         };
         let shared = function(&mut module, "shared", &[]);
         let helper = function(&mut module, "helper", &[]);
-        let later = function(&mut module, "lab_core::tool::run", &[helper, shared]);
+        let later = function(&mut module, "lab_client::tool::run", &[helper, shared]);
         let main = function(&mut module, "main", &[later, shared]);
         module.exports.add("main", main);
         module.exports.add("table", table);
 
         let Parts { first, later, names } = split(&module.emit_wasm()).unwrap();
         assert_eq!(names.iter().collect::<BTreeSet<_>>().len(), 2, "{names:?}");
-        assert!(names.iter().any(|name| name == "lab_core::tool::run") && names.iter().any(|name| name == "helper"));
+        assert!(names.iter().any(|name| name == "lab_client::tool::run") && names.iter().any(|name| name == "helper"));
         let [first, later] = [first, later].map(|file| Module::from_buffer(&file).unwrap());
         let own = |module: &Module| module.funcs.iter_local().count();
-        // In the first file a call through the table stands where the later one was; nobody there calls the helper.
+        // The first file has a stub for the deferred function, and none for the helper.
         assert_eq!((own(&first), own(&later)), (3, 2));
         assert_eq!(
             later.imports.iter().filter(|import| matches!(import.kind, walrus::ImportKind::Function(_))).count(),

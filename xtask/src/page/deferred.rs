@@ -1,0 +1,163 @@
+//! The functions that go into the page's second WASM file, selected by parts of their names.
+//!
+//! [`check`] looks each name up in the sources, so that a rename cannot change the split unnoticed. It does not look in
+//! the compiled module, where a function may be missing only because one profile inlines it.
+
+use std::{fs, path::Path};
+
+use anyhow::{Result, ensure};
+
+/// A module, and the paths below it, separated by spaces. A name that ends in `_` is a prefix, and `_` alone selects the
+/// code that serde derives.
+type Paths = (&'static str, &'static str);
+
+/// What the home page does not need to draw its cluster, play it and kill a broker. Functions that only these call move
+/// with them.
+const DEFERRED: &[Paths] = &[
+    ("lab_common", "pattern"),
+    ("lab_protocol", "assign::sticky"),
+    ("lab_protocol::wire", "add_partitions_to_txn alter_ create_partitions delete_topics update_features"),
+    ("lab_protocol::wire", "annotate batch::decoder"),
+    ("lab_storage", "log::cleaner"),
+    ("lab_runtime", "command::admin command::consumer live seam::_ trace::_ view::_ view::action::_ view::clients::_"),
+    ("lab_server", "group::offsets replica::delete_records security transaction"),
+    ("lab_server::broker", "add_partitions_to_txn alter_configs describe_ group_offsets"),
+    ("lab_server::broker::api", "handle_alter_configs handle_guarded handle_security"),
+    ("lab_server::controller", "client_quotas create_partitions delete_topics elect_leaders raft_voters"),
+    ("lab_server::controller", "reassignment unregister_broker update_features user_scram_credentials"),
+    ("lab_server::metadata", "describe_configs dynamic_"),
+    ("lab_client", "client::application tool"),
+    ("lab_sim", "fidelity goal program::_ recording"),
+    ("lab_sim::sim", "action compare outcome trial what_if"),
+    ("lab_lessons", "answers cause exercise handbook interview model output quiz raw"),
+    ("lab_web", "app::Desk build charts console frame inspector lesson phone quiz stage timeline words"),
+    ("lab_web", "backend::bench backend::live memory::file memory::recall model::lifecycle model::strip"),
+    ("lab_web::lab", "interview question replay"),
+    ("lab_web::scene", "flow group log pipeline quorum replication::draw"),
+    ("lab_web::shell", "progress reset topbar"),
+    ("lab_web::site", "articles course handbook reference search"),
+];
+
+/// The parts of [`DEFERRED`] that the home page does need.
+const EXCEPTIONS: &[Paths] = &[
+    ("lab_storage::log::cleaner", "cleanable::cleaned_to swap::finish_or_undo"),
+    ("lab_server", "broker::transactions transaction::queries"),
+    ("lab_server::controller::reassignment::Reassignment", "complete of"),
+    ("lab_server::transaction::service::TransactionCoordinator", "deadline new tick"),
+    ("lab_sim::sim::action", "escape unescape"),
+    ("lab_lessons", "interview::modules"),
+    ("lab_web", "site::search::field"),
+];
+
+/// Dependencies that the home page does not need.
+const DEFERRED_CRATES: [&str; 10] =
+    ["lz4_flex", "miniz_oxide", "plotters", "regex_lite", "rs_fsrs", "ruzstd", "sha2", "snap::", "toml", "zlib_rs"];
+
+/// Private modules of serde and the standard library. They are not checked, because they vary with the user's compiler.
+const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
+
+/// Generic and derived functions, which are never deferred: identical ones are merged under the name of any one type.
+const MERGED: [&str; 8] = [
+    "core::ptr::drop_in_place",
+    "Default>::default",
+    "Message>::format",
+    "min_size",
+    "PartialEq",
+    "PropsBuilder",
+    "Properties>",
+    "PropsWrapper",
+];
+
+/// Returns a test of whether the function with a given name is deferred.
+pub fn selector() -> impl Fn(&str) -> bool {
+    let others = DEFERRED_CRATES.into_iter().chain(DEFERRED_INTERNALS).map(String::from);
+    let deferred: Vec<String> = expand(DEFERRED).chain(others).collect();
+    let exceptions: Vec<String> = expand(EXCEPTIONS).chain(MERGED.map(String::from)).collect();
+    move |name| {
+        let short = without_impl(name);
+        let matches = |part: &String| name.contains(part) || short.as_ref().is_some_and(|short| short.contains(part));
+        deferred.iter().any(matches) && !exceptions.iter().any(matches)
+    }
+}
+
+/// Fails if a listed module, item or dependency does not exist.
+pub fn check() -> Result<()> {
+    let mut missing: Vec<String> = expand(DEFERRED).chain(expand(EXCEPTIONS)).filter(|path| !exists(path)).collect();
+    let lock = fs::read_to_string(crate::root().join("Cargo.lock"))?.replace('-', "_");
+    let is_locked = |name: &str| lock.contains(&format!("name = \"{}\"", name.trim_end_matches(':')));
+    missing.extend(DEFERRED_CRATES.into_iter().filter(|name| !is_locked(name)).map(String::from));
+    ensure!(
+        missing.is_empty(),
+        "these names decide how the page's WASM is split, but no longer exist:\n  {}\n\
+         Replace them with their new names in xtask/src/page/deferred.rs.",
+        missing.join("\n  ")
+    );
+    Ok(())
+}
+
+fn expand(list: &[Paths]) -> impl Iterator<Item = String> {
+    list.iter().flat_map(|(module, paths)| paths.split(' ').map(move |path| format!("{module}::{path}")))
+}
+
+/// Shortens `module::<impl Type>::method`, the name of a method outside its type's module, to `module::method`.
+fn without_impl(name: &str) -> Option<String> {
+    let (module, rest) = name.split_once("<impl ")?;
+    Some(format!("{module}{}", rest.rsplit_once(">::")?.1))
+}
+
+/// Whether the path leads to a module, or to items that are declared in a module's file.
+fn exists(path: &str) -> bool {
+    let mut segments = path.split("::").peekable();
+    let mut directory = match segments.next().and_then(|krate| krate.strip_prefix("lab_")) {
+        Some(name @ ("lessons" | "web")) => crate::root().join(name).join("src"),
+        Some(name) => crate::root().join("core").join(name).join("src"),
+        None => return false,
+    };
+    while let Some(module) = segments.next_if(|name| module_source(&directory.join(name)).is_some()) {
+        directory.push(module);
+    }
+    module_source(&directory).is_some_and(|source| segments.all(|name| declares(&source, name)))
+}
+
+fn module_source(directory: &Path) -> Option<String> {
+    let inside = ["mod.rs", "lib.rs", "main.rs"].map(|file| directory.join(file));
+    let mut files = [directory.with_extension("rs")].into_iter().chain(inside);
+    files.find_map(|file| fs::read_to_string(file).ok())
+}
+
+fn declares(source: &str, name: &str) -> bool {
+    let words: Vec<&str> = source.split(|c: char| !c.is_alphanumeric() && c != '_').collect();
+    if name == "_" {
+        return words.contains(&"Serialize") || words.contains(&"Deserialize");
+    }
+    let is_name = |word: &str| word == name || (name.ends_with('_') && word.starts_with(name));
+    words.windows(2).any(|pair| ["mod", "fn", "struct", "enum"].contains(&pair[0]) && is_name(pair[1]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_listed_name_exists() {
+        if let Err(error) = check() {
+            panic!("{error}");
+        }
+    }
+
+    #[test]
+    fn renamed_crates_modules_and_items_are_noticed() {
+        assert!(exists("lab_sim::sim::action::escape"));
+        for path in ["lab_gone::sim", "lab_sim::gone", "lab_sim::sim::gone_", "lab_sim::sim::action::escap"] {
+            assert!(!exists(path), "{path}");
+        }
+    }
+
+    #[test]
+    fn an_exception_selects_a_method_outside_its_types_module() {
+        let is_deferred = selector();
+        assert!(is_deferred("lab_storage::log::cleaner::swap::<impl lab_storage::log::Log>::other"));
+        assert!(!is_deferred("lab_storage::log::cleaner::swap::<impl lab_storage::log::Log>::finish_or_undo"));
+        assert!(!is_deferred("lab_storage::log::append::append"));
+    }
+}
