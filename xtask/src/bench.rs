@@ -3,15 +3,15 @@
 //! If Java is installed, Apache Kafka is measured in the same run for comparison. `docs/performance.md` has the
 //! results.
 
+#[cfg(feature = "browser")]
+mod browser;
 mod cleaner;
 mod client;
 pub mod cluster;
 mod coordinator;
 mod groups;
-mod page;
 mod partitions;
 mod request;
-mod scenes;
 mod simulator;
 mod size;
 mod startup;
@@ -22,17 +22,20 @@ pub mod usage;
 use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
+use xshell::cmd;
 
 use crate::lab::{self, Build};
 
 type Bench = fn(&Path) -> Result<()>;
 
 /// All benchmarks by name, in the order in which they run.
-const ALL: [(&str, Bench); 13] = [
+const ALL: &[(&str, Bench)] = &[
     ("size", |_| size::size()),
     ("sim", simulator::simulator),
-    ("scenes", scenes::scenes),
-    ("chromium", page::chromium),
+    #[cfg(feature = "browser")]
+    ("scenes", browser::scenes::scenes),
+    #[cfg(feature = "browser")]
+    ("chromium", browser::page::chromium),
     ("startup", startup::startup),
     ("one", |binary| throughput::throughput(binary, 1)),
     ("three", |binary| throughput::throughput(binary, 3)),
@@ -45,14 +48,23 @@ const ALL: [(&str, Bench); 13] = [
 ];
 
 /// Runs the named benchmarks, or all of them. `--binary PATH` uses that kafka-lab binary instead of building one.
-pub fn bench(names: &[String]) -> Result<()> {
+pub fn bench(args: &[String]) -> Result<()> {
     ensure!(cfg!(target_os = "linux"), "the benchmarks read CPU time and memory from /proc, which only Linux has");
-    let (names, binary) = match names.iter().position(|name| name == "--binary") {
-        Some(at) => (&[&names[..at], &names[names.len().min(at + 2)..]].concat(), names.get(at + 1)),
-        None => (&names.to_vec(), None),
+    let (names, binary) = match args.iter().position(|name| name == "--binary") {
+        Some(at) => ([&args[..at], &args[args.len().min(at + 2)..]].concat(), args.get(at + 1)),
+        None => (args.to_vec(), None),
     };
-    if let Some(unknown) = names.iter().find(|name| ALL.iter().all(|(known, _)| known != name)) {
-        bail!("unknown benchmark {unknown}; choose from {}", ALL.map(|(name, _)| name).join(", "));
+    let unknown = names.iter().find(|name| ALL.iter().all(|(known, _)| known != name));
+    // Only a build with the feature `browser` has all benchmarks.
+    if !cfg!(feature = "browser") && (names.is_empty() || unknown.is_some()) {
+        let (sh, manifest) = (xshell::Shell::new()?, crate::root().join("xtask/Cargo.toml"));
+        return Ok(
+            cmd!(sh, "cargo run --quiet --manifest-path {manifest} --features browser -- bench {args...}").run()?
+        );
+    }
+    if let Some(unknown) = unknown {
+        let known: Vec<&str> = ALL.iter().map(|(name, _)| *name).collect();
+        bail!("unknown benchmark {unknown}; choose from {}", known.join(", "));
     }
     // `scenes` is the quick part of `chromium`.
     let is_named = |name: &str| names.iter().any(|wanted| wanted == name || (wanted == "chromium" && name == "scenes"));

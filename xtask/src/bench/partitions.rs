@@ -68,11 +68,8 @@ fn measure(who: &str, binary: &Path, cluster: &mut impl Cluster, nodes: usize, s
     let (begun, cpu) = (Instant::now(), cpu_seconds(&pids));
     for (topic, partitions) in &topics {
         let (partitions, factor) = (partitions.to_string(), nodes.to_string());
-        run_topics_command(
-            binary,
-            &bootstrap,
-            &["create", topic, "--partitions", &partitions, "--replication-factor", &factor],
-        )?;
+        let args = ["create", topic, "--partitions", &partitions, "--replication-factor", &factor];
+        run_topics_command(binary, &bootstrap, &args)?;
     }
     wait_for_partitions(&last, size, nodes)?;
     let create_s = begun.elapsed().as_secs_f64();

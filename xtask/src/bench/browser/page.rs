@@ -4,9 +4,9 @@ use std::path::Path;
 
 use anyhow::Result;
 
-use super::usage;
+use super::chromium::Chromium;
 use crate::{
-    chromium::Chromium,
+    bench::usage,
     lab,
     tools::{self, print_status},
 };

@@ -6,8 +6,8 @@ use std::path::Path;
 use anyhow::Result;
 use serde_json::json;
 
+use super::chromium::Chromium;
 use crate::{
-    chromium::Chromium,
     lab,
     tools::{self, print_status},
 };
