@@ -4,6 +4,8 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
 
 use std::{
     fs::{self, OpenOptions},
@@ -63,7 +65,11 @@ fn command_line_and_configuration_name_the_mistake() {
     assert!(!dir.path().join("x").exists(), "wrong usage leaves nothing behind");
     assert_rejected(&run(&["attach", "--bootstrap", "here", "--http", "127.0.0.1:0"]), 2, &["here", "HOST:PORT"]);
     let nobody = format!("127.0.0.1:{}", free_ports());
-    assert_rejected(&run(&["attach", "--bootstrap", &nobody, "--http", "127.0.0.1:0"]), 1, &[&nobody, "running there"]);
+    assert_rejected(
+        &run(&["attach", "--bootstrap", &nobody, "--http", "127.0.0.1:0"]),
+        1,
+        &[&nobody, "that the cluster is running"],
+    );
 
     // An unknown key only causes a warning that suggests the closest known key. The cluster still starts.
     let args = [ONE_EACH, &["--config", "num.partition=6", "--config", "log.retention.hour=1"]].concat();
@@ -134,10 +140,10 @@ fn a_data_folder_of_somebody_else() {
     assert_rejected(
         &output,
         1,
-        &["belongs to cluster QUFBQUFBQUFBQUFBQUFBQQ", cluster_id, "folder of its own cluster"],
+        &["belongs to cluster QUFBQUFBQUFBQUFBQUFBQQ", cluster_id, "directory of this node's cluster"],
     );
     let output = start_with(Some(text.replace("node.id=3", "node.id=9")));
-    assert_rejected(&output, 1, &["belongs to node 9", "node.id=3", "its own folder"]);
+    assert_rejected(&output, 1, &["belongs to node 9", "node.id=3", "own directory"]);
     assert_rejected(&start_with(Some("version=7\n".into())), 1, &["meta.properties", "version 7", "Restore the file"]);
     assert_rejected(&start_with(None), 1, &["not formatted", "kafka-lab format --config"]);
     // The cluster kept running without the broker, which rejoins once its `meta.properties` is restored.
@@ -204,8 +210,7 @@ impl Drop for SmallDisk {
 #[test]
 fn a_full_disk_loses_nothing() {
     let Some(disk) = SmallDisk::mount(8) else {
-        eprintln!("SKIPPED: a small tmpfs cannot be mounted here (it takes root)");
-        return;
+        return skip::unavailable("root privileges to mount a tmpfs");
     };
     let cluster = Cluster::prepared(THREE_BROKERS, |dir, _| {
         fs::create_dir_all(dir.join("node-1")).unwrap();
@@ -230,7 +235,7 @@ fn a_full_disk_loses_nothing() {
     let log = until("broker 1 to say that its disk is full", || {
         Some(cluster.log(1)).filter(|log| log.contains("the disk is full"))
     });
-    assert_log_contains(&log, &["KAFKA_STORAGE_ERROR", "orders-", "Free space"]);
+    assert_log_contains(&log, &["KAFKA_STORAGE_ERROR", "orders-", "Free some space"]);
     assert!(pids.iter().all(|pid| alive(*pid)), "every process stays up: {log}");
     // Once space is available, the broker recovers and catches up without a restart.
     disk.grow(256);
@@ -346,10 +351,7 @@ fn strangers_at_the_port_get_nothing_and_harm_nobody() {
             let _ = stream.write_all(&bytes);
         }
     }
-    assert_log_contains(
-        &cluster.log(1),
-        &["2147483647 bytes is announced, more than socket.request.max.bytes=104857600"],
-    );
+    assert_log_contains(&cluster.log(1), &["2147483647 bytes exceeds socket.request.max.bytes=104857600"]);
     assert!(pids.iter().all(|pid| alive(*pid)), "{}", cluster.log(1));
     assert_eq!(cluster.client(&["topics", "create", "quiet"]), "created topic quiet\n");
 }

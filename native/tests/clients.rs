@@ -3,6 +3,8 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
 
 use std::{
     path::{Path, PathBuf},
@@ -34,12 +36,12 @@ fn python() -> Result<PathBuf, String> {
 
 #[test]
 fn confluent_kafka_does_what_an_application_does() {
+    if Command::new("python3").arg("--version").output().is_err() {
+        return skip::missing_tool("python3");
+    }
     let python = match python() {
         Ok(python) => python,
-        Err(why) => {
-            eprintln!("SKIPPED: no Python with confluent-kafka: {why}");
-            return;
-        }
+        Err(why) => return skip::unavailable(&format!("{CONFLUENT_KAFKA}, which could not be installed ({why})")),
     };
     let cluster = Cluster::up(&["--brokers", "3", "--controllers", "1"]);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients/confluent.py");

@@ -3,6 +3,8 @@
 
 #[path = "cluster/lab.rs"]
 mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
 
 use std::{
     io::{Read, Write},
@@ -132,8 +134,7 @@ fn an_administrator_is_obeyed_or_told_why_not() {
 #[test]
 fn kcat_lists_produces_and_consumes() {
     if Command::new("kcat").arg("-V").stdout(Stdio::null()).stderr(Stdio::null()).status().is_err() {
-        eprintln!("SKIPPED: kcat is not installed (Debian: apt install kcat)");
-        return;
+        return skip::missing_tool("kcat");
     }
     let cluster = Cluster::up(&["--combined"]);
     cluster.client(&["topics", "create", "clicks", "--partitions", "2", "--replication-factor", "3"]);
@@ -203,7 +204,7 @@ fn the_limit_of_open_files_loses_nothing() {
 
     let address = ("127.0.0.1", cluster.port);
     let clients: Vec<_> = (0..150).map(|_| TcpStream::connect(address).expect("the kernel queues it")).collect();
-    until("the node to say so", || cluster.log(1).contains("new connections have to wait").then_some(()));
+    until("the node to say so", || cluster.log(1).contains("cannot accept new connections").then_some(()));
     drop(clients);
     until("the node to go on", || cluster.log(1).contains("accepted again").then_some(()));
     write(1000, 1500);
@@ -288,7 +289,7 @@ fn wrong_usage_and_wrong_folders_say_what_to_do() {
         ClusterSpec { brokers: 3, controllers: 3, combined: false, port, config: Vec::new(), host: None, bind: None };
     drop(Layout::open(&dir.path().join("c"), &wish).unwrap());
     fails(2, &["up", "--fresh", "--port", &port_text, "--dir", &path("c")], &["--yes"]);
-    fails(1, &["up", "--brokers", "5", "--port", &port_text, "--dir", &path("c")], &["another shape", "--fresh"]);
+    fails(1, &["up", "--brokers", "5", "--port", &port_text, "--dir", &path("c")], &["different topology", "--fresh"]);
 }
 
 /// The recorded inputs of real processes replay to the same outcome, even if the process was killed while recording.

@@ -4,6 +4,8 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
 
 use std::{
     fs::{self, OpenOptions},
@@ -68,8 +70,7 @@ impl Drop for SmallDisk {
 #[test]
 fn a_full_disk_moves_leadership_and_fails_the_health_check() {
     let Some(disk) = SmallDisk::mount() else {
-        eprintln!("SKIPPED: mounting a tmpfs requires root");
-        return;
+        return skip::unavailable("root privileges to mount a tmpfs");
     };
     let (data, ballast) = (disk.0.path().join("data"), disk.0.path().join("ballast"));
     let metrics = free_ports();
@@ -155,7 +156,7 @@ fn rejected_requests_are_logged_with_address_and_cause() {
         (broker, request(999, 0, ""), "no API with key 999"),
         (broker, request(3, 4, ""), "Metadata version 4 cannot be read"),
         (broker, vec![0x16, 3, 1, 2, 0], "the peer speaks TLS"),
-        (broker, vec![0x7f, 0, 0, 0], "more than socket.request.max.bytes"),
+        (broker, vec![0x7f, 0, 0, 0], "exceeds socket.request.max.bytes"),
         (controller, request(3, 4, ""), "Metadata is not supported on a controller listener"),
         (controller, request(63, 99, ""), "BrokerHeartbeat version 99 is not supported"),
         (controller, b"GET / HTTP/1.1\r\n".to_vec(), "the peer speaks HTTP"),

@@ -1,6 +1,9 @@
 //! Tests that Apache Kafka's `kafka-dump-log` can read the files our log writes: segments with every codec, indexes,
 //! producer snapshots, and the metadata log. Skipped, with the reason, if Java or Kafka's jars are missing.
 
+#[path = "cluster/skip.rs"]
+mod skip;
+
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -209,7 +212,7 @@ impl Kafka {
     /// Searches `target/peer/libs` (filled by `cargo xtask`), `$PEER_DIR/libs`, and the local Maven repository.
     fn find() -> Option<Self> {
         if Command::new("java").arg("-version").output().is_err() {
-            eprintln!("skipped: java is not installed");
+            skip::missing_tool("java");
             return None;
         }
         let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("native is in a workspace");
@@ -219,7 +222,7 @@ impl Kafka {
         if let Some(folder) = folders.iter().find(|folder| folder.join(&tools).exists()) {
             return Some(Self { class_path: folder.join("*").display().to_string() });
         }
-        let repository = Path::new(&env::var_os("HOME")?).join(".m2/repository");
+        let repository = Path::new(&env::var_os("HOME").unwrap_or_default()).join(".m2/repository");
         if repository.join(format!("org/apache/kafka/kafka-tools/{VERSION}")).join(&tools).exists() {
             let mut jars = Vec::new();
             collect_jars(&repository, &mut jars);
@@ -232,7 +235,7 @@ impl Kafka {
             let jars: Vec<String> = jars.iter().map(|jar| jar.display().to_string()).collect();
             return Some(Self { class_path: jars.join(":") });
         }
-        eprintln!("skipped: no jars of Apache Kafka {VERSION} in {folders:?} or ~/.m2");
+        skip::missing_tool("Kafka's jars");
         None
     }
 

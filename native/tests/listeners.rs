@@ -6,6 +6,8 @@
 #[path = "cluster/lab.rs"]
 #[allow(dead_code, reason = "the tests of a cluster use the rest")]
 mod lab;
+#[path = "cluster/skip.rs"]
+mod skip;
 
 use std::{
     io::{BufRead, BufReader},
@@ -76,11 +78,13 @@ fn environment(id: usize) -> Vec<(String, String)> {
 
 #[test]
 fn clients_and_brokers_each_use_their_own_listener() {
+    if let Some(tool) = ["unshare", "ip"].into_iter().find(|tool| Command::new(tool).arg("-V").output().is_err()) {
+        return skip::missing_tool(tool);
+    }
     let mut unshare = Command::new("unshare");
     unshare.args(["--user", "--map-root-user", "--net"]);
     let Some(client) = Host::new(unshare) else {
-        eprintln!("SKIPPED: this needs unshare, iproute2 and user namespaces");
-        return;
+        return skip::unavailable("permission to create user and network namespaces");
     };
     let (dir, switch) = (tempfile::tempdir().unwrap(), client.child());
     switch.run("ip link add br0 up type bridge; ip addr add 10.77.0.9/24 dev br0");

@@ -2,7 +2,7 @@
 //! engine's state.
 //!
 //! These tests are one binary, so the harness is compiled once and all cores stay busy. Run one file with its name as
-//! the filter, as in `--test browser scenes::`. Without chromium or chromedriver they print that they are skipped.
+//! the filter, as in `--test browser scenes::`. Without chromium or chromedriver they report that they are skipped.
 
 mod learner;
 mod page;

@@ -11,6 +11,9 @@ use serde_json::Value;
 
 use super::page::{WAIT_TIMEOUT, free_ports};
 
+#[path = "../cluster/skip.rs"]
+mod skip;
+
 /// A `kafka-lab` process owned by one test, terminated by pid when the test ends.
 pub struct Server {
     child: Child,
@@ -55,7 +58,7 @@ impl Server {
             let found = std::env::var_os("PATH")
                 .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(tool).is_file()));
             if !found {
-                println!("skipped: {tool} is not installed");
+                skip::missing_tool(tool);
                 return None;
             }
         }

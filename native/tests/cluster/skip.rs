@@ -1,0 +1,39 @@
+//! Reports a test that cannot run on this machine. `cargo xtask test` lists the reports in its summary.
+#![allow(dead_code, reason = "each test binary has its own reasons to skip")]
+
+use std::{env, fs::File, io::Write, panic::Location, thread};
+
+/// Names the file that collects the reports (`xtask/src/test/skips.rs`).
+const FILE_VARIABLE: &str = "LAB_SKIPPED";
+
+/// Reports that the current test lacks a tool, by its name in `xtask/src/tools.rs`.
+///
+/// With `CI=true` this is a failure. `cargo xtask test` makes that decision itself, because it knows whether the tool
+/// can be installed.
+#[track_caller]
+pub fn missing_tool(tool: &str) {
+    let must_run = env::var("CI").is_ok_and(|ci| ci == "true") && env::var_os(FILE_VARIABLE).is_none();
+    assert!(!must_run, "this test needs {tool}, and CI may not skip it. `cargo xtask test` installs the tools.");
+    report(tool, "tool");
+}
+
+/// Reports that the current test needs something that cannot be installed, such as root privileges.
+#[track_caller]
+pub fn unavailable(what: &str) {
+    report(what, "environment");
+}
+
+#[track_caller]
+fn report(needs: &str, kind: &str) {
+    // The test harness names each thread after its test, unless it runs the test on the main thread.
+    let (thread, location) = (thread::current(), Location::caller());
+    let test = thread.name().filter(|name| *name != "main").map_or_else(|| location.to_string(), String::from);
+    let test = format!("{}::{test}", env!("CARGO_CRATE_NAME"));
+    // The harness would hide the output of `eprintln!`.
+    writeln!(std::io::stderr(), "SKIPPED {test}: needs {needs}").expect("standard error is writable");
+    if let Some(path) = env::var_os(FILE_VARIABLE) {
+        let mut file = File::options().append(true).create(true).open(path).expect("the skip report opens");
+        // One write per line, because tests run in parallel.
+        file.write_all(format!("{test}\t{needs}\t{kind}\n").as_bytes()).expect("the skip report is writable");
+    }
+}
