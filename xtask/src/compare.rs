@@ -2,7 +2,7 @@
 //! Lab, starting from the same state, and reports where the responses differ.
 //!
 //! Each seed determines one round: the prepared state, the requests and their order. A round ends at the first
-//! difference that no row of `core/src/known_differences.txt` explains. That difference is reproduced in fresh rounds,
+//! difference that no row of `core/sim/src/known_differences.txt` explains. That difference is reproduced in fresh rounds,
 //! shrunk, and printed with both responses. Rounds run concurrently on several connections, each with its own resource
 //! names.
 
@@ -133,7 +133,7 @@ pub fn compare(args: &[String]) -> Result<()> {
     failed?;
     ensure!(
         report.unexplained() == 0,
-        "{} differences are not listed in core/src/known_differences.txt",
+        "{} differences are not listed in core/sim/src/known_differences.txt",
         report.unexplained()
     );
     Ok(())

@@ -5,10 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::{
-    peer,
-    tools::{self, print_status, which},
-};
+use crate::peer;
 
 const DEV: [&str; 6] = ["dev", "--port", "0", "--topic", "orders:3", "--"];
 const RUFF: &str = "ruff>=0.14,<1";
@@ -16,27 +13,19 @@ const OXLINT: &str = "oxlint@1.25.0";
 
 type Check = fn(&Shell, &Path) -> Result<()>;
 
-/// Each check, with the program that it needs.
-const CHECKS: [(&str, Check); 5] = [
-    ("python3", python),
-    ("mvn", java),
-    ("npx", |sh, _| Ok(cmd!(sh, "npx --yes {OXLINT} --deny-warnings xtask/src/bench/scenes.js").quiet().run()?)),
-    ("shellcheck", |sh, _| Ok(cmd!(sh, "shellcheck .ci/run xtask/failover/measure.sh").quiet().run()?)),
-    ("actionlint", |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
+/// Each check, with its name and the programs that it needs.
+pub const CHECKS: [(&str, &[&str], Check); 5] = [
+    ("the Python example", &["python3"], python),
+    ("the Java example", &["java", "javac", "mvn"], java),
+    ("the JavaScript lint", &["npx"], javascript),
+    ("the shell lint", &["shellcheck"], |sh, _| {
+        Ok(cmd!(sh, "shellcheck .ci/run xtask/failover/measure.sh").quiet().run()?)
+    }),
+    ("the workflow lint", &["actionlint"], |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
 ];
 
-/// Returns whether every check could run.
-pub fn check(binary: &Path) -> Result<bool> {
-    let (sh, mut is_complete) = (tools::shell()?, true);
-    for (program, check) in CHECKS {
-        if which(program).is_some() {
-            check(&sh, binary)?;
-        } else {
-            print_status(&format!("not found: {program}. Its check is skipped."));
-            is_complete = false;
-        }
-    }
-    Ok(is_complete)
+fn javascript(sh: &Shell, _: &Path) -> Result<()> {
+    Ok(cmd!(sh, "npx --yes {OXLINT} --deny-warnings xtask/src/bench/browser/scenes.js").quiet().run()?)
 }
 
 fn python(sh: &Shell, binary: &Path) -> Result<()> {

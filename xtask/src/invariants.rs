@@ -1,13 +1,16 @@
 //! Checks the invariants of ARCHITECTURE.md against the identifiers and dependencies that the code uses.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{root, tidy};
 
-/// Files under `dir` must not contain any of `words`, except the files for which `allowed` holds.
+/// All crates of core. Only their `src` directories are checked.
+const CORE: &str = "core";
+
+/// Source files under `dir` must not contain any of `words`, except the files for which `allowed` holds.
 struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,
@@ -18,7 +21,7 @@ struct ForbiddenWords {
 const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
     ForbiddenWords {
         invariant: "core must not use clocks, threads, files or sockets",
-        dir: "core/src",
+        dir: CORE,
         words: &[
             "std::time::",
             "std::thread",
@@ -31,7 +34,7 @@ const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
             "js_sys",
         ],
         // Tests read their text files; they are never part of the library.
-        allowed: |file| file.contains("/tests/") || file.ends_with("/tests.rs"),
+        allowed: is_test_only,
     },
     ForbiddenWords {
         invariant: "the page must not use simulator types outside backend/",
@@ -46,31 +49,39 @@ const FORBIDDEN_WORDS: &[ForbiddenWords] = &[
         allowed: |_| false,
     },
     ForbiddenWords {
-        invariant: "a seed must give the same run on 32 and 64 bits: take random usize values from core/src/random.rs",
-        dir: "core/src",
+        invariant: "a seed must give the same run on 32 and 64 bits: take random usize values from lab_common::random",
+        dir: CORE,
         words: &["rng.usize(", ".choice(", "rng.shuffle(", "rng.isize("],
-        allowed: |file| file.contains("/tests") || file.ends_with("properties.rs") || file.ends_with("any_request.rs"),
+        allowed: is_test_only,
     },
     ForbiddenWords {
         invariant: "no unsafe code in core, lessons and web",
-        dir: "core/src",
+        dir: CORE,
         words: &["unsafe {", "unsafe fn"],
         allowed: |_| false,
     },
 ];
 
+fn is_test_only(file: &str) -> bool {
+    file.starts_with("core/testkit/") || ["/tests/", "/tests.rs", "_tests.rs"].iter().any(|part| file.contains(part))
+}
+
 pub fn check() -> Result<()> {
-    let files = tidy::files(&root())?;
+    let mut files = tidy::files(&root())?;
+    files.retain(|file| file.iter().any(|part| part == "src") && file.extension().is_some_and(|ending| ending == "rs"));
     let mut broken = Vec::new();
     for rule in FORBIDDEN_WORDS {
-        for file in files.iter().filter(|f| f.starts_with(rule.dir) && f.extension().is_some_and(|e| e == "rs")) {
+        ensure!(files.iter().any(|file| file.starts_with(rule.dir)), "{} has no source files to check", rule.dir);
+        for file in files.iter().filter(|file| file.starts_with(rule.dir)) {
             broken.extend(violations(rule, file)?);
         }
     }
-    for krate in ["core/src/lib.rs", "lessons/src/lib.rs", "web/src/main.rs"] {
-        let text = std::fs::read_to_string(root().join(krate))?;
-        if !text.contains("#![forbid(unsafe_code)]") {
-            broken.push(format!("{krate}: unsafe code is forbidden here by `#![forbid(unsafe_code)]`"));
+    // The macros and the test support are not linked into the program.
+    let is_linked = |file: &&PathBuf| !file.starts_with("core/derive") && !file.starts_with("core/testkit");
+    let core = files.iter().filter(|file| file.starts_with(CORE) && file.ends_with("src/lib.rs")).filter(is_linked);
+    for krate in core.map(PathBuf::as_path).chain(["lessons/src/lib.rs", "web/src/main.rs"].map(Path::new)) {
+        if !std::fs::read_to_string(root().join(krate))?.contains("#![forbid(unsafe_code)]") {
+            broken.push(format!("{}: the crate must have `#![forbid(unsafe_code)]`", krate.display()));
         }
     }
     ensure!(broken.is_empty(), "broken invariants:\n  {}", broken.join("\n  "));

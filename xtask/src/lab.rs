@@ -12,7 +12,7 @@ use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
-    interrupt, page,
+    cargo, interrupt, page,
     tools::{self, print_status},
 };
 
@@ -42,9 +42,10 @@ impl Build {
 
     /// `cargo build` of the native package, with the page that `page::build` makes.
     fn cargo(self, sh: &Shell) -> xshell::Cmd<'_> {
-        let (profile, features) = (self.profile(), (self == Self::Checked).then_some("--features=zoo"));
-        cmd!(sh, "cargo build --profile {profile} --package kafka-lab {features...}")
-            .env("KAFKA_LAB_PAGE", "target/page")
+        match (self, self.profile()) {
+            (Self::Checked, _) => cargo::build_checked(sh),
+            (_, profile) => cmd!(sh, "cargo build --profile {profile} --package kafka-lab").envs([cargo::PAGE]),
+        }
     }
 }
 
@@ -98,7 +99,7 @@ pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
 pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
     let usually = if build == Build::Dist { "5 minutes" } else { "3 minutes the first time, then seconds" };
     print_status(&format!("building kafka-lab (usually {usually})"));
-    build.cargo(sh).quiet().run()?;
+    build.cargo(sh).arg("--bins").quiet().run()?;
     Ok(build.binary())
 }
 
@@ -171,7 +172,7 @@ pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T>
 }
 
 /// A child process that is killed on drop, however the check ends.
-pub struct KillOnDrop(Child);
+pub struct KillOnDrop(pub Child);
 
 impl Drop for KillOnDrop {
     fn drop(&mut self) {

@@ -1,5 +1,5 @@
 //! `cargo xtask librdkafka`: runs the broker tests of librdkafka's test suite one by one on three Kafka Lab nodes, or
-//! on Apache Kafka with `--kafka`. `docs/librdkafka.md` lists the expected results. The command fails if a test listed
+//! on Apache Kafka with `--kafka`. `docs/results/librdkafka.md` lists the expected results. The command fails if a test listed
 //! as passing fails.
 
 mod source;
@@ -68,7 +68,7 @@ pub fn librdkafka(args: &[String]) -> Result<()> {
     }
     ensure!(
         worse.is_empty(),
-        "these tests failed, but docs/librdkafka.md lists them as passing:\n  {}",
+        "these tests failed, but docs/results/librdkafka.md lists them as passing:\n  {}",
         worse.join("\n  ")
     );
     Ok(())
@@ -114,9 +114,9 @@ fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], boot
     Ok(outcomes)
 }
 
-/// Parses the table in `docs/librdkafka.md` into each test's expected result on Kafka Lab.
+/// Parses the table in `docs/results/librdkafka.md` into each test's expected result on Kafka Lab.
 fn known() -> Result<BTreeMap<String, String>> {
-    let path = crate::root().join("docs/librdkafka.md");
+    let path = crate::root().join("docs/results/librdkafka.md");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let row = |line: &str| {
         let mut cells = line.strip_prefix('|')?.split('|').map(str::trim);

@@ -11,9 +11,9 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 use crate::{
+    cargo::HOST,
     interrupt,
     peer::{self, Peer},
-    test::HOST,
     tools::print_status,
 };
 

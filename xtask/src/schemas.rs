@@ -2,8 +2,8 @@
 //! the table of configuration keys with Kafka's definitions. `--renew` regenerates the table.
 //!
 //! It checks every field's name, order, type, versions, nullability, tag, default and ignorability, and every API's
-//! key, name and first flexible version. The jars come from the directory PATH, `$PEER_DIR/libs` or Maven's local
-//! repository, or are fetched with Maven. Without Maven, the comparison is skipped with a notice.
+//! key, name and first flexible version. The jars come from the directory PATH or `$PEER_DIR/libs`, or are fetched
+//! with Maven. Without Maven, the comparison is skipped with a notice.
 
 use std::{
     collections::BTreeMap,
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use xshell::{Shell, cmd};
 
 use crate::{
-    peer, test,
+    cargo, peer,
     tools::{print_status, which},
 };
 
@@ -25,14 +25,16 @@ use crate::{
 const JARS: [&str; 5] =
     ["kafka-clients", "kafka-metadata", "kafka-raft", "kafka-group-coordinator", "kafka-transaction-coordinator"];
 
-/// Runs the comparison. Returns `false` if it was skipped because the jars are unavailable.
-pub fn compare(args: &[String]) -> Result<bool> {
-    let Some(jars) = find_jars(args.first().map(Path::new))? else { return Ok(false) };
+/// Runs the comparison. Returns the part that was skipped for lack of Kafka's jars or Java, if any.
+pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
+    let Some(jars) = find_jars(args.first().map(Path::new))? else {
+        return Ok(Some("the schemas and configuration keys"));
+    };
     let kafka = read_jars(&jars)?;
     let sh = Shell::new()?;
     sh.change_dir(crate::root());
-    cmd!(sh, "cargo build --quiet --example schemas").args(test::HOST).quiet().run()?;
-    let program = crate::root().join("target/debug/examples/schemas");
+    cargo::build_checked(&sh).arg("--quiet").run()?;
+    let program = crate::root().join("target/checked/examples/schemas");
     let ours = cmd!(sh, "{program}").quiet().read()?;
     let ours: Value = serde_json::from_str(&ours)?;
 
@@ -47,26 +49,26 @@ pub fn compare(args: &[String]) -> Result<bool> {
     }
     compare_apis(&ours["apis"], &kafka, &mut differences);
     ensure!(differences.is_empty(), "differs from Kafka {}:\n  {}", peer::VERSION, differences.join("\n  "));
-    configuration_keys(&jars, false)?;
+    let has_compared_keys = configuration_keys(&jars, false)?;
     let messages = list(&ours["messages"]).len();
     print_status(&format!("{messages} messages with {fields} fields match Apache Kafka {}", peer::VERSION));
-    Ok(true)
+    Ok((!has_compared_keys).then_some("the configuration keys"))
 }
 
-/// Compares the tables of configuration keys with Kafka's definitions, or regenerates them if `renew` is set. Requires
-/// Java.
-fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<()> {
+/// Compares the tables of configuration keys with Kafka's definitions, or regenerates them if `renew` is set. Returns
+/// `false` if Java or some of the jars are missing.
+fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<bool> {
     let Some(folder) = jars.first().and_then(|jar| jar.parent()).filter(|_| which("java").is_some()) else {
         print_status("skipped: comparing configuration keys needs Java");
-        return Ok(());
+        return Ok(false);
     };
     if !folder.join(format!("kafka-server-{}.jar", peer::VERSION)).exists() {
         print_status("skipped: comparing configuration keys needs a directory with all of Kafka's jars");
-        return Ok(());
+        return Ok(false);
     }
     generated_table(folder, "core/testdata/configs/Definitions.java", "core/protocol/src/config/keys.txt", renew)?;
     let (program, table) = ("web/src/site/reference/ClientDefaults.java", "web/src/site/reference/client_defaults.txt");
-    generated_table(folder, program, table, renew)
+    generated_table(folder, program, table, renew).map(|()| true)
 }
 
 /// Compares a table with the output of the Java program that generates it from the jars in `folder`.
@@ -108,23 +110,9 @@ fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
         );
         return Ok(Some(jars.to_vec()));
     }
-    let mut places = Vec::new();
-    if let Some(peer) = env::var_os("PEER_DIR") {
-        places.push(in_directory(&Path::new(&peer).join("libs")));
-    }
-    if let Some(home) = env::var_os("HOME") {
-        let repository = Path::new(&home).join(".m2/repository/org/apache/kafka");
-        let version = peer::VERSION;
-        places.push(JARS.map(|jar| repository.join(jar).join(version).join(format!("{jar}-{version}.jar"))));
-    }
-    if let Some(jars) = places.into_iter().find(complete) {
+    let of_peer = env::var_os("PEER_DIR").map(|peer| in_directory(&Path::new(&peer).join("libs")));
+    if let Some(jars) = of_peer.filter(complete) {
         return Ok(Some(jars.to_vec()));
-    }
-    if which("mvn").is_none() {
-        print_status(
-            "skipped: comparing schemas needs Kafka's jars. Install Maven, or pass a directory: cargo xtask schemas PATH",
-        );
-        return Ok(None);
     }
     Ok(peer::jars()?.map(|libs| in_directory(&libs).to_vec()))
 }
@@ -309,7 +297,7 @@ pub fn run(args: &[String]) -> Result<()> {
         && rest.len() <= 1
     {
         let jars = find_jars(rest.first().map(Path::new))?.context("Kafka's jars are needed")?;
-        return configuration_keys(&jars, true);
+        return configuration_keys(&jars, true).map(drop);
     }
     if args.len() > 1 {
         bail!("usage: cargo xtask schemas [--renew] [PATH]");

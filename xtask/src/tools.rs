@@ -2,18 +2,54 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 pub const WASM: &str = "wasm32-unknown-unknown";
-const AXE: &str = "4.14.1";
+pub const MACOS: &str = "aarch64-apple-darwin";
+/// The accessibility checker that the browser tests run in the page.
+pub const AXE: &str = "axe-core";
+/// Apache Kafka's jars, which Maven fetches on first use (`peer::jars`).
+pub const KAFKA_JARS: &str = "Kafka's jars";
 
-/// The optional tools that were found. Missing ones have been reported with the command that installs them.
+const AXE_VERSION: &str = "4.14.1";
+const ACTIONLINT: &str = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7";
+
+/// The programs that tests use, each with its Debian package.
+const PROGRAMS: [(&str, &str); 13] = [
+    ("chromedriver", "chromium-driver"),
+    ("chromium", "chromium"),
+    ("ip", "iproute2"),
+    ("java", "default-jdk-headless"),
+    ("javac", "default-jdk-headless"),
+    ("kcat", "kcat"),
+    ("mvn", "maven"),
+    ("node", "nodejs"),
+    ("npm", "npm"),
+    ("npx", "npm"),
+    ("python3", "python3-venv"),
+    ("shellcheck", "shellcheck"),
+    ("unshare", "util-linux"),
+];
+
+/// The result of installing the test tools.
 pub struct Tools {
-    pub chromium: Option<PathBuf>,
-    pub chromedriver: Option<PathBuf>,
-    pub kcat: Option<PathBuf>,
-    pub node: Option<PathBuf>,
+    /// The tools that are missing and could not be installed, for lack of privileges, an installer or its registry.
+    pub unavailable: Vec<&'static str>,
+}
+
+impl Tools {
+    pub fn is_unavailable(&self, tool: &str) -> bool {
+        self.unavailable.contains(&tool)
+    }
+
+    /// Records the outcome of an installation.
+    fn record(&mut self, tools: &[&'static str], installed: Result<()>) {
+        if let Err(error) = installed {
+            print_status(&format!("cannot install {}, so some tests are skipped: {error:#}", tools.join(", ")));
+            self.unavailable.extend(tools);
+        }
+    }
 }
 
 /// Returns a shell in the project root whose PATH prefers the tools installed for this project.
@@ -26,9 +62,13 @@ pub fn shell() -> Result<Shell> {
     Ok(sh)
 }
 
+pub fn has_target(sh: &Shell, target: &str) -> Result<bool> {
+    Ok(PathBuf::from(cmd!(sh, "rustc --print target-libdir --target {target}").quiet().read()?).is_dir())
+}
+
 /// Installs the standard library for a target, or names the command that does.
 pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
-    if !PathBuf::from(cmd!(sh, "rustc --print target-libdir --target {target}").quiet().read()?).is_dir() {
+    if !has_target(sh, target)? {
         print_status(&format!("installing the target {target} with rustup"));
         let advice = || format!("the target {target} is missing; install it with `rustup target add {target}`");
         cmd!(sh, "rustup target add {target}").run().with_context(advice)?;
@@ -46,75 +86,51 @@ pub fn ensure_wasm_test_runner() -> Result<()> {
     Ok(())
 }
 
-/// Installs the WASM target and the optional test tools.
+/// Installs the WASM target, and as many of the test tools as possible.
 pub fn ensure_all() -> Result<Tools> {
-    let sh = shell()?;
+    let (sh, mut tools) = (shell()?, Tools { unavailable: Vec::new() });
     ensure_target(&sh, WASM)?;
-    let names = ["chromium", "chromedriver", "kcat", "shellcheck", "ip"];
-    let missing: Vec<&str> = names.into_iter().filter(|name| which(name).is_none()).collect();
+    tools.record(&[MACOS], ensure_target(&sh, MACOS));
+    let (missing, packages): (Vec<_>, Vec<_>) = PROGRAMS.into_iter().filter(|(name, _)| which(name).is_none()).unzip();
     if !missing.is_empty() {
-        let packages: Vec<&str> = missing.iter().map(|&name| debian_package(name)).collect();
-        if which("apt-get").is_some() && cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0") {
-            print_status(&format!("installing {} with apt", packages.join(", ")));
-            let installed = cmd!(sh, "apt-get update -q").quiet().ignore_stdout().run().and_then(|()| {
-                cmd!(sh, "apt-get install -qy {packages...}")
-                    .env("DEBIAN_FRONTEND", "noninteractive")
-                    .quiet()
-                    .ignore_stdout()
-                    .run()
-            });
-            if let Err(error) = installed {
-                print_status(&format!("apt failed ({error}); continuing without these packages"));
-            }
-        } else {
-            print_status(&format!(
-                "not found: {}. On Debian: apt-get install {}. Their tests are skipped.",
-                missing.join(", "),
-                packages.join(" ")
-            ));
-        }
+        tools.record(&missing, apt_install(&sh, &packages));
     }
-    let tools = Tools {
-        chromium: which("chromium"),
-        chromedriver: which("chromedriver"),
-        kcat: which("kcat"),
-        node: which("node"),
-    };
-    if tools.node.is_none() {
-        print_status(
-            "not found: node. The golden traces on wasm32 are skipped; install Node.js 20 or newer to run them.",
-        );
+    if tools.is_unavailable("java") || tools.is_unavailable("mvn") {
+        tools.unavailable.push(KAFKA_JARS);
+    }
+    if !axe_script().is_file() {
+        tools.record(&[AXE], install_axe(&sh));
+    }
+    if which("actionlint").is_none() {
+        tools.record(&["actionlint"], install_actionlint(&sh));
     }
     Ok(tools)
 }
 
-fn debian_package(program: &str) -> &str {
-    match program {
-        "chromedriver" => "chromium-driver",
-        "ip" => "iproute2",
-        same => same,
-    }
+fn apt_install(sh: &Shell, packages: &[&str]) -> Result<()> {
+    let is_root = cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0");
+    ensure!(is_root && which("apt-get").is_some(), "on Debian, run `sudo apt-get install {}`", packages.join(" "));
+    print_status(&format!("installing {} with apt", packages.join(", ")));
+    cmd!(sh, "apt-get update -q").quiet().ignore_stdout().run()?;
+    let install = cmd!(sh, "apt-get install -qy {packages...}").env("DEBIAN_FRONTEND", "noninteractive");
+    Ok(install.quiet().ignore_stdout().run()?)
 }
 
-/// Fetches axe-core into `target` if needed and returns its path. The browser tests run this accessibility checker in
-/// the page.
-pub fn ensure_axe(sh: &Shell) -> Option<PathBuf> {
-    let home = crate::root().join("target/axe");
-    let script = home.join("node_modules/axe-core/axe.min.js");
-    if !script.is_file() {
-        if which("npm").is_none() {
-            print_status("not found: npm, which fetches axe-core. The accessibility test is skipped.");
-            return None;
-        }
-        print_status("fetching axe-core with npm");
-        let package = format!("axe-core@{AXE}");
-        if let Err(error) =
-            cmd!(sh, "npm install --silent --no-fund --no-audit --prefix {home} {package}").quiet().run()
-        {
-            print_status(&format!("npm failed ({error}); the accessibility test is skipped"));
-        }
-    }
-    script.is_file().then_some(script)
+/// Returns the path of axe-core's script, which exists once it is installed.
+pub fn axe_script() -> PathBuf {
+    crate::root().join("target/axe/node_modules/axe-core/axe.min.js")
+}
+
+fn install_axe(sh: &Shell) -> Result<()> {
+    print_status("fetching axe-core with npm");
+    Ok(cmd!(sh, "npm install --silent --no-fund --no-audit --prefix target/axe {AXE}@{AXE_VERSION}").quiet().run()?)
+}
+
+/// Builds actionlint from source, because Debian does not package it.
+fn install_actionlint(sh: &Shell) -> Result<()> {
+    ensure!(which("go").is_some(), "it is built with Go, which is not installed");
+    print_status("installing actionlint with Go");
+    Ok(cmd!(sh, "go install {ACTIONLINT}").env("GOBIN", home().join("bin")).quiet().run()?)
 }
 
 /// Installs a tool for this project only, regardless of versions installed elsewhere. It tries the tool's locked
@@ -124,7 +140,12 @@ fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     let built = crate::root().join("target/tools");
     // The tool runs for seconds but takes minutes to compile, so skip optimization.
     let install = |args: &[&str]| {
-        cmd!(sh, "cargo install --quiet --root {home} --target-dir {built} {args...}")
+        crate::cargo::low_priority(sh)
+            .args(["install", "--quiet", "--root"])
+            .arg(&home)
+            .arg("--target-dir")
+            .arg(&built)
+            .args(args)
             .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
             .env("CARGO_PROFILE_RELEASE_LTO", "off")
             .env("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16")

@@ -1,5 +1,5 @@
-//! `cargo xtask zoo`: mutation testing. Injects one bug at a time (`core/src/zoo.rs`) and prints which check detects
-//! it, to show that the checkers work. A run of all bugs rewrites the results in `docs/zoo.md`.
+//! `cargo xtask zoo`: mutation testing. Injects one bug at a time (`core/common/src/zoo.rs`) and prints which check
+//! detects it, to show that the checkers work. A run of all bugs rewrites `docs/results/mutations.md`.
 
 use std::{
     fmt::{self, Write},
@@ -12,8 +12,8 @@ use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
+    cargo,
     lab::{self, Build},
-    test,
 };
 
 /// Number of seeds to try. A bug that the fuzzer has not detected by then is considered out of its reach.
@@ -131,7 +131,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     (
         "FencedCoordinatorAwaited",
-        "a_producer_looks_for_another_coordinator",
+        "stories_end_as_they_are_written",
         "a coordinator has to be fenced between two attempts to connect",
     ),
     ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
@@ -261,13 +261,23 @@ fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
         first = seed + 1;
     }
     let Some(&(_, name, why)) = by_test else { return Ok(None) };
+    Ok(has_failing_test(bug, name)?.then_some(Detector::Test { name, why }))
+}
+
+/// Runs the tests whose names contain `filter` with the bug enabled, and returns whether one fails.
+fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     let sh = shell()?;
-    let test = cmd!(sh, "cargo test --quiet --lib --test datadriven --test fuzz")
-        .args(test::HOST)
-        .arg(name)
-        .env("LAB_BUG", bug);
-    let printed = test.quiet().ignore_status().ignore_stderr().read()?;
-    Ok(printed.contains("1 failed").then_some(Detector::Test { name, why }))
+    let test = cargo::test_checked(&sh).args(["--lib", "--test=datadriven", "--test=fuzz", filter]);
+    let output = test.env("LAB_BUG", bug).ignore_status().output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let results: Vec<&str> =
+        printed.lines().filter(|line| line.starts_with("test ") && line.contains(filter)).collect();
+    ensure!(
+        !results.is_empty(),
+        "no test named {filter} ran for {bug}; if it was renamed, update BY_TEST in xtask/src/zoo.rs\n{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    Ok(results.iter().any(|line| line.ends_with("FAILED")))
 }
 
 /// Returns the first seed in the range that violates an invariant, and which one.
@@ -281,15 +291,15 @@ fn first_violation(program: &Path, bug: Option<&str>, first: u64, last: u64) -> 
     Ok(Some((seed.parse()?, by)))
 }
 
-/// Rewrites the table in `docs/zoo.md`.
+/// Rewrites the table in `docs/results/mutations.md`.
 fn write_table(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
     const HEAD: &str = "| Bug | What it does | Caught by |\n|---|---|---|\n";
-    let path = crate::root().join("docs/zoo.md");
+    let path = crate::root().join("docs/results/mutations.md");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let (before, _) = text.split_once(HEAD).with_context(|| format!("{} has no table", path.display()))?;
     let mut text = format!("{before}{HEAD}");
     for (bug, caught) in bugs.iter().zip(hunts) {
-        let by = caught.as_ref().map_or_else(|| "**nobody**".to_owned(), Detector::to_string);
+        let by = caught.as_ref().map_or_else(|| "**not detected**".to_owned(), Detector::to_string);
         writeln!(text, "| {} | {}: {} | {by} |", bug.name, bug.of, bug.what)?;
     }
     std::fs::write(&path, text).with_context(|| path.display().to_string())

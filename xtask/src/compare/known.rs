@@ -1,4 +1,4 @@
-//! The known differences: the rows of `core/src/known_differences.txt`, which `core::fidelity` also displays.
+//! The known differences: the rows of `core/sim/src/known_differences.txt`, which `core::fidelity` also displays.
 
 use super::{
     diff::Difference,

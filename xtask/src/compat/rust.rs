@@ -1,15 +1,19 @@
 //! The public paths of the library crates, read from rustdoc's JSON: items, fields, variants and inherent methods.
+//! Re-exports are followed into the other crates of the workspace.
 
-use std::{os::unix::fs::PermissionsExt, path::Path};
+use std::{collections::BTreeMap, os::unix::fs::PermissionsExt, path::Path};
 
 use anyhow::{Context, Result};
 use serde_json::Value;
-use xshell::cmd;
 
 use super::Names;
-use crate::{test::HOST, tools};
+use crate::tools;
 
-const CRATES: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
+/// The crates whose paths are released.
+const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
+/// The crates that `lab_core` re-exports.
+const REEXPORTED: [&str; 7] =
+    ["lab_common", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
 /// JSON output is an unstable option. Only rustdoc gets the variable that allows it, because build scripts watch that
 /// variable and everything would be compiled again.
@@ -20,61 +24,99 @@ pub(super) fn names() -> Result<Names> {
     let wrapper = crate::root().join("target/rustdoc-json");
     sh.write_file(&wrapper, RUSTDOC)?;
     std::fs::set_permissions(&wrapper, std::fs::Permissions::from_mode(0o755))?;
-    let doc = cmd!(sh, "cargo doc --quiet --no-deps --lib").args(HOST);
-    doc.env("RUSTDOC", &wrapper).env("RUSTDOCFLAGS", "-Awarnings").quiet().run()?;
+    crate::cargo::doc(&sh).env("RUSTDOC", &wrapper).env("RUSTDOCFLAGS", "-Awarnings").run()?;
     read(&crate::root().join("target/doc"))
 }
 
 fn read(directory: &Path) -> Result<Names> {
-    let mut names = Names::new();
-    for name in CRATES {
+    let parse = |name: &&str| -> Result<Value> {
         let file = directory.join(format!("{name}.json"));
-        let text = std::fs::read(&file).with_context(|| format!("reading {}", file.display()))?;
-        let json: Value = serde_json::from_slice(&text)?;
-        let root = json["index"].get(json["root"].to_string()).context("rustdoc's JSON format has changed")?;
-        Walker { index: &json["index"], names: &mut names }.add_children(name, root);
+        Ok(serde_json::from_slice(&std::fs::read(&file).with_context(|| format!("reading {}", file.display()))?)?)
+    };
+    let crates: Vec<Value> = RELEASED.iter().chain(&REEXPORTED).map(parse).collect::<Result<_>>()?;
+    let (workspace, mut names) = (Workspace::new(&crates), Names::new());
+    for (name, krate) in RELEASED.iter().zip(&crates) {
+        let root = workspace.item(krate, &krate["root"]).context("rustdoc's JSON format has changed")?;
+        workspace.add_members(name, root, &mut names);
     }
     Ok(names)
 }
 
-struct Walker<'a> {
-    index: &'a Value,
-    names: &'a mut Names,
+/// An item, with the JSON of the crate in which its ids are valid.
+#[derive(Clone, Copy)]
+struct Item<'a> {
+    krate: &'a Value,
+    json: &'a Value,
 }
 
-impl<'a> Walker<'a> {
-    /// An item of another crate is not in the index, and is `Null`.
-    fn item(&self, id: &Value) -> &'a Value {
-        &self.index[id.to_string()]
+/// The members of an item by name and namespace. A member is `None` if it comes from outside the workspace.
+type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
+
+struct Workspace<'a> {
+    /// Every item by [`definition_key`], which is how one crate refers to the items of another.
+    definitions: BTreeMap<String, Item<'a>>,
+}
+
+impl<'a> Workspace<'a> {
+    fn new(crates: &'a [Value]) -> Self {
+        let mut definitions = BTreeMap::new();
+        for krate in crates {
+            for (id, summary) in krate["paths"].as_object().into_iter().flatten() {
+                definitions.extend(krate["index"].get(id).map(|json| (definition_key(summary), Item { krate, json })));
+            }
+        }
+        Self { definitions }
     }
 
-    fn items(&self, ids: &'a Value) -> Vec<&'a Value> {
-        ids.as_array().into_iter().flatten().map(|id| self.item(id)).collect()
+    /// Resolves an id of `krate`, which may refer to an item of another crate.
+    fn item(&self, krate: &'a Value, id: &Value) -> Option<Item<'a>> {
+        let id = id.to_string();
+        let local = krate["index"].get(&id).map(|json| Item { krate, json });
+        local.or_else(|| self.definitions.get(&definition_key(&krate["paths"][&id])).copied())
+    }
+
+    fn items(&self, krate: &'a Value, ids: &Value) -> Vec<Item<'a>> {
+        ids.as_array().into_iter().flatten().filter_map(|id| self.item(krate, id)).collect()
     }
 
     /// Adds everything that can be named below `path`, which leads to `item`.
-    fn add_children(&mut self, path: &str, item: &'a Value) {
-        for child in self.children(item) {
-            let import = &child["inner"]["use"];
-            let (name, target) =
-                if import.is_null() { (&child["name"], child) } else { (&import["name"], self.item(&import["id"])) };
-            if import["is_glob"] == true {
-                self.add_children(path, target);
-            } else if let Some(name) = name.as_str() {
-                self.names.entry(path.to_owned()).or_default().insert(name.to_owned());
-                self.add_children(&format!("{path}::{name}"), target);
+    fn add_members(&self, path: &str, item: Item<'a>, names: &mut Names) {
+        for ((name, _), member) in self.members(item) {
+            names.entry(path.to_owned()).or_default().insert(name.to_owned());
+            if let Some(member) = member {
+                self.add_members(&format!("{path}::{name}"), member, names);
             }
         }
     }
 
-    fn children(&self, item: &'a Value) -> Vec<&'a Value> {
-        let inner = &item["inner"];
+    /// Returns an item's members. As in Rust, an explicit name shadows a name from a glob import.
+    fn members(&self, item: Item<'a>) -> Members<'a> {
+        let (mut members, mut explicit) = (Members::new(), Members::new());
+        for child in self.children(item) {
+            let import = &child.json["inner"]["use"];
+            let (name, target) = match import {
+                Value::Null => (&child.json["name"], Some(child)),
+                _ => (&import["name"], self.item(child.krate, &import["id"])),
+            };
+            if import["is_glob"] == true {
+                members.extend(target.into_iter().flat_map(|module| self.members(module)));
+            } else if let Some(name) = name.as_str() {
+                explicit.insert((name, target.is_some_and(is_value)), target);
+            }
+        }
+        members.extend(explicit);
+        members
+    }
+
+    /// Returns what is declared inside an item. A type alias has the children of its type.
+    fn children(&self, Item { krate, json }: Item<'a>) -> Vec<Item<'a>> {
+        let inner = &json["inner"];
         if let Some(id) = inner["type_alias"]["type"]["resolved_path"].get("id") {
-            return self.children(self.item(id));
+            return self.item(krate, id).map(|aliased| self.children(aliased)).unwrap_or_default();
         }
         let (of_struct, of_enum) = (&inner["struct"], &inner["enum"]);
-        let impls = [&of_struct["impls"], &of_enum["impls"]].into_iter().flat_map(|ids| self.items(ids));
-        let inherent = impls.map(|item| &item["inner"]["impl"]).filter(|block| block["trait"].is_null());
+        let impls = [&of_struct["impls"], &of_enum["impls"]].into_iter().flat_map(|ids| self.items(krate, ids));
+        let inherent = impls.map(|item| &item.json["inner"]["impl"]).filter(|block| block["trait"].is_null());
         let lists = [
             &inner["module"]["items"],
             &inner["trait"]["items"],
@@ -83,6 +125,43 @@ impl<'a> Walker<'a> {
             &of_enum["variants"],
             &inner["variant"]["kind"]["struct"]["fields"],
         ];
-        lists.into_iter().chain(inherent.map(|block| &block["items"])).flat_map(|ids| self.items(ids)).collect()
+        lists.into_iter().chain(inherent.map(|block| &block["items"])).flat_map(|ids| self.items(krate, ids)).collect()
+    }
+}
+
+/// Identifies an entry of rustdoc's `paths` across crates.
+fn definition_key(summary: &Value) -> String {
+    format!("{} {}", summary["kind"], summary["path"])
+}
+
+/// Whether the item is outside the namespace of modules and types, so that it can share a name with one of them.
+fn is_value(item: Item) -> bool {
+    ["function", "constant", "static", "macro"].iter().any(|kind| item.json["inner"].get(kind).is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// The facade has `pub use inner::*; pub use inner::New as Old; pub mod hidden {}`.
+    #[test]
+    fn reexports_keep_their_members_unless_they_are_shadowed() {
+        let module = |name, items: &[u32]| json!({ "name": name, "inner": { "module": { "items": items } } });
+        let import = |name, id, is_glob| json!({ "inner": { "use": { "name": name, "id": id, "is_glob": is_glob } } });
+        let paths = json!({ "10": { "kind": "module", "path": ["inner"] }, "11": { "kind": "enum", "path": ["inner", "New"] } });
+        let facade = json!({ "paths": paths, "index": {
+            "0": module("facade", &[1, 2, 3]), "1": import("inner", 10, true), "2": import("Old", 11, false),
+            "3": module("hidden", &[]),
+        } });
+        let inner = json!({ "paths": paths, "index": {
+            "10": module("inner", &[11, 13]), "11": { "name": "New", "inner": { "enum": { "variants": [12] } } },
+            "12": { "name": "A" }, "13": module("hidden", &[14]), "14": { "name": "lost" },
+        } });
+        let crates = [facade, inner];
+        let (workspace, mut names) = (Workspace::new(&crates), Names::new());
+        workspace.add_members("facade", workspace.item(&crates[0], &json!(0)).unwrap(), &mut names);
+        assert_eq!(super::super::print(&names), "facade: New Old hidden\nfacade::New: A\nfacade::Old: A\n");
     }
 }

@@ -1,0 +1,33 @@
+//! The Cargo commands that several tasks share.
+//!
+//! Cargo resolves a dependency's features from the selected packages and compiles it again for each set. So these
+//! commands all select the same packages, and the test binary and the tests share one optimized build of core.
+
+use xshell::{Cmd, Shell, cmd};
+
+/// The packages and features for the host. Core includes its mutations (`zoo`), with none enabled.
+pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
+
+/// Tells `native/build.rs` that xtask builds the page. A different value would compile the native package again.
+pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
+
+/// Returns `cargo build` in the `checked` profile. Selecting an example enables the features that the tests'
+/// dependencies need, without which `cargo test` would compile core again.
+pub fn build_checked(sh: &Shell) -> Cmd<'_> {
+    cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
+}
+
+/// Returns `cargo test` in the `checked` profile, which reports all failures in one run.
+pub fn test_checked(sh: &Shell) -> Cmd<'_> {
+    cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}").envs([PAGE]).quiet()
+}
+
+/// Returns `cargo doc` for the libraries of the workspace.
+pub fn doc(sh: &Shell) -> Cmd<'_> {
+    low_priority(sh).args(["doc", "--quiet", "--keep-going", "--no-deps", "--lib"]).args(HOST)
+}
+
+/// Returns `cargo` at the lowest CPU priority, so that it does not delay the real clusters that are tested beside it.
+pub fn low_priority(sh: &Shell) -> Cmd<'_> {
+    cmd!(sh, "nice -n 19 cargo").quiet()
+}

@@ -1,0 +1,68 @@
+//! Checks that did not run because something is missing. The summary names each one, and CI rejects those whose tool
+//! could have been installed.
+
+use std::{fmt, path::Path};
+
+use anyhow::{Context, Result, ensure};
+
+use crate::tools::Tools;
+
+/// Names the file to which tests append their skips (`native/tests/cluster/skip.rs`).
+pub(super) const FILE_VARIABLE: &str = "LAB_SKIPPED";
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Skip {
+    check: String,
+    needs: String,
+    /// Whether `needs` is a tool. Otherwise no installation provides it, as with root privileges.
+    is_tool: bool,
+}
+
+impl Skip {
+    pub(super) fn missing_tool(check: &str, tool: &str) -> Self {
+        Self { check: check.into(), needs: tool.into(), is_tool: true }
+    }
+}
+
+impl fmt::Display for Skip {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "skipped {}: needs {}", self.check, self.needs)
+    }
+}
+
+/// Reads the skips that tests have reported. Each line has the test, what it needs, and `tool` or `environment`.
+pub(super) fn read(file: &Path) -> Result<Vec<Skip>> {
+    let parse = |line: &str| {
+        let [check, needs, kind] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
+        Some(Skip { check: check.into(), needs: needs.into(), is_tool: kind == "tool" })
+    };
+    let text = std::fs::read_to_string(file)?;
+    text.lines().map(|line| parse(line).with_context(|| format!("cannot parse the skip report {line:?}"))).collect()
+}
+
+/// Fails if a check lacked a tool, unless the tool's installation was impossible on this machine.
+pub(super) fn ensure_unavoidable(skips: &[Skip], tools: &Tools) -> Result<()> {
+    let avoidable = skips.iter().filter(|skip| skip.is_tool && !tools.is_unavailable(&skip.needs));
+    let avoidable: Vec<String> = avoidable.map(Skip::to_string).collect();
+    ensure!(
+        avoidable.is_empty(),
+        "CI may not skip a check whose tool can be installed; see xtask/src/tools.rs:\n  {}",
+        avoidable.join("\n  ")
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_tool_that_could_be_installed_fails_ci() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "full_disk\troot\tenvironment\nlists\tkcat\ttool\n").unwrap();
+        let skips = read(file.path()).unwrap();
+        assert!(ensure_unavoidable(&skips, &Tools { unavailable: vec!["kcat"] }).is_ok());
+        let error = ensure_unavoidable(&skips, &Tools { unavailable: Vec::new() }).unwrap_err().to_string();
+        assert!(error.ends_with(":\n  skipped lists: needs kcat"), "{error}");
+    }
+}

@@ -1,0 +1,185 @@
+//! The stages of `cargo xtask test`. Each returns the checks that it skipped.
+
+use anyhow::{Result, bail};
+use xshell::{Cmd, Shell, cmd};
+
+use super::{FULL, sample, skips::Skip};
+use crate::{
+    cargo, examples,
+    lab::{self, Build},
+    peer, recording, schemas, snippets,
+    tools::{self, which},
+};
+
+/// A sample runs this fraction of the fuzz seeds.
+const FUZZ_DIVISOR: u32 = 8;
+
+pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
+    cmd!(sh, "cargo fmt --all --check").quiet().run()?;
+    Ok(Vec::new())
+}
+
+pub(super) fn clippy(sh: &Shell) -> Result<Vec<Skip>> {
+    let host = ["--workspace", "--exclude", "lab-web", "--all-targets", "--features=xtask/browser"];
+    let wasm = ["--no-deps", "--package", "lab-web", "--target", tools::WASM];
+    for selection in [host, wasm] {
+        cmd!(sh, "cargo clippy --quiet {selection...} -- -D warnings").quiet().run()?;
+    }
+    Ok(Vec::new())
+}
+
+pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
+    lab::build(Build::Checked)?;
+    crate::page::check_first_load()?;
+    Ok(Vec::new())
+}
+
+/// Fuzzes simulations of all kinds, with core's assertions enabled.
+pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
+    let binary = Build::Checked.binary();
+    let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
+    for (scenario, start, seeds) in [("all", "0", 100_u32), ("any", "100", 500), ("built", "0", 1000)] {
+        let seeds = seeds.div_ceil(divisor).to_string();
+        cmd!(sh, "{binary} fuzz --scenario {scenario} --start {start} --seeds {seeds}").run()?;
+    }
+    Ok(Vec::new())
+}
+
+pub(super) fn lessons(sh: &Shell) -> Result<Vec<Skip>> {
+    let binary = Build::Checked.binary();
+    let effort = ["--seeds", "2", "--moments", "4"];
+    if sh.var_os(FULL).is_some() {
+        cmd!(sh, "{binary} lesson check {effort...}").run()?;
+        return Ok(Vec::new());
+    }
+    for name in sample::lessons(sh)? {
+        cmd!(sh, "{binary} lesson check {name} {effort...}").quiet().run()?;
+    }
+    Ok(Vec::new())
+}
+
+/// Runs the in-process tests: the unit tests of all packages, and the integration tests of core and lessons.
+pub(super) fn core(sh: &Shell) -> Result<Vec<Skip>> {
+    let mut names = Vec::new();
+    for package in sh.read_dir("core")?.into_iter().chain(["core".into(), "lessons".into()]) {
+        names.extend(integration_tests(sh, &package)?);
+    }
+    cargo::test_checked(sh).arg("--lib").args(test_flags(&names)).run()?;
+    cargo::test_checked(sh).arg("--doc").run()?;
+    // Test xtask alone, as it was built: with other packages its dependencies would get different features and be
+    // recompiled.
+    cmd!(sh, "cargo test --package xtask").quiet().run()?;
+    Ok(Vec::new())
+}
+
+/// Returns the names of a package's integration tests, if any.
+fn integration_tests(sh: &Shell, package: &std::path::Path) -> Result<Vec<String>> {
+    let directory = package.join("tests");
+    if !sh.path_exists(package.join("Cargo.toml")) || !sh.path_exists(&directory) {
+        return Ok(Vec::new());
+    }
+    let mut paths = sh.read_dir(directory)?;
+    paths.retain(|path| path.extension().is_some_and(|ending| ending == "rs") || path.join("main.rs").exists());
+    Ok(paths.iter().filter_map(|path| Some(path.file_stem()?.to_str()?.to_owned())).collect())
+}
+
+fn test_flags(names: &[String]) -> impl Iterator<Item = String> {
+    names.iter().map(|name| format!("--test={name}"))
+}
+
+pub(super) fn schemas(_: &Shell) -> Result<Vec<Skip>> {
+    Ok(schemas::compare(&[])?.map(|skipped| Skip::missing_tool(skipped, tools::KAFKA_JARS)).into_iter().collect())
+}
+
+pub(super) fn snippets(_: &Shell) -> Result<Vec<Skip>> {
+    Ok(if snippets::compile()? { Vec::new() } else { missing("the lessons' Java", &["java", "javac", "mvn"]) })
+}
+
+/// Returns a skip of `check` for each of the programs that is not installed.
+fn missing(check: &str, programs: &[&str]) -> Vec<Skip> {
+    programs.iter().filter(|name| which(name).is_none()).map(|name| Skip::missing_tool(check, name)).collect()
+}
+
+/// Runs the tests that start real processes on loopback. They report their own skips.
+pub(super) fn native(sh: &Shell) -> Result<Vec<Skip>> {
+    peer::jars()?;
+    let mut names = integration_tests(sh, "native".as_ref())?;
+    names.retain(|name| name != "browser" && name != "pictures");
+    cargo::test_checked(sh).args(test_flags(&names)).env("KAFKA_LAB", Build::Checked.binary()).run()?;
+    Ok(Vec::new())
+}
+
+pub(super) fn examples(sh: &Shell) -> Result<Vec<Skip>> {
+    let mut skips = Vec::new();
+    for (name, programs, check) in examples::CHECKS {
+        let missing = missing(name, programs);
+        if missing.is_empty() {
+            check(sh, &Build::Checked.binary())?;
+        }
+        skips.extend(missing);
+    }
+    Ok(skips)
+}
+
+/// Tests the page in Chromium, locating elements by role and name.
+pub(super) fn browser(sh: &Shell) -> Result<Vec<Skip>> {
+    let skips = missing("the browser tests", &["chromium", "chromedriver"]);
+    if !skips.is_empty() {
+        return Ok(skips);
+    }
+    let axe = Some(tools::axe_script()).filter(|script| script.is_file());
+    let test = cargo::test_checked(sh).arg("--test=browser").env("KAFKA_LAB", Build::Checked.binary());
+    test.envs(axe.iter().map(|script| ("AXE", script))).run()?;
+    Ok(if axe.is_some() { Vec::new() } else { vec![Skip::missing_tool("the accessibility checks", tools::AXE)] })
+}
+
+pub(super) fn docs(sh: &Shell) -> Result<Vec<Skip>> {
+    cargo::doc(sh).env("RUSTDOCFLAGS", "-Dwarnings -Arustdoc::private_intra_doc_links").run()?;
+    Ok(Vec::new())
+}
+
+/// Runs the page's non-rendering tests under Node. The rest is tested in a browser.
+pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
+    let skips = missing("the page's unit tests", &["node"]);
+    if skips.is_empty() {
+        test_wasm(sh)?.args(["--bin", "lab-web"]).run()?;
+    }
+    Ok(skips)
+}
+
+/// Checks under Node that WASM behaves like the native build: the same scripted tests, a session that must end with the
+/// native hash, and recordings of real nodes.
+pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
+    let skips = missing("the comparison of WASM and native hashes", &["node"]);
+    if !skips.is_empty() {
+        return Ok(skips);
+    }
+    let binary = Build::Checked.binary();
+    let session = sh.read_file("core/testdata/golden/session.txt")?;
+    let session = session.trim();
+    let printed = cmd!(sh, "{binary} replay {session} --json").quiet().read()?;
+    let last: serde_json::Value = serde_json::from_str(printed.lines().last().unwrap_or_default())?;
+    let Some(hash) = last["hash"].as_str() else { bail!("replay printed no hash: {printed}") };
+    println!("the native binary ends the session with {hash}");
+    let recordings = recording::make(sh, &binary)?;
+    test_wasm(sh)?.arg("--test=golden").env("LAB_GOLDEN_HASH", hash).env("LAB_RECORDINGS", recordings).run()?;
+    Ok(skips)
+}
+
+/// Returns a `cargo test` command for the page's crates. It uses the page's profile, so that core is not compiled again.
+fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
+    tools::ensure_wasm_test_runner()?;
+    let test = cargo::low_priority(sh).args(["test", "--profile", "wasm-quick", "--target", tools::WASM]);
+    let runner = ("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner");
+    Ok(test.args(["--package", "lab-web", "--package", "lab-core"]).envs([runner]))
+}
+
+/// Checks that the program, and the tasks that `cargo install` runs, compile for macOS.
+pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
+    if !tools::has_target(sh, tools::MACOS)? {
+        return Ok(vec![Skip::missing_tool("the macOS build", tools::MACOS)]);
+    }
+    let check = cargo::low_priority(sh).args(["check", "--quiet", "--target", tools::MACOS]);
+    check.args(["--workspace", "--exclude", "lab-web"]).run()?;
+    Ok(Vec::new())
+}
