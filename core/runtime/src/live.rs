@@ -48,7 +48,7 @@ pub enum ServerMessage {
     Done { id: u64, error: Option<String> },
     /// The contents of this page's terminal, sent on every change.
     Typed(TerminalCommand),
-    /// The response to [`Ask::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
+    /// The response to [`LiveRequest::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
     /// `len` is its full length.
     Frame { id: u64, frame: EventId, hex: String, len: u32 },
 }

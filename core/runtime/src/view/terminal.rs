@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The terminal's most recent command, which runs one of Kafka's CLI tools ([`crate::tool`]).
+/// The terminal's most recent command, which runs one of Kafka's CLI tools (`lab_client::tool`).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TerminalCommand {
     /// The number of earlier commands.

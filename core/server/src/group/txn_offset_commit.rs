@@ -28,7 +28,7 @@ pub struct MarkerPart {
 
 impl GroupCoordinator {
     /// Handles TxnOffsetCommit. `response` lists the request's partitions in the same order; those that already have an
-    /// error are skipped. For `guard`, see [`Within`].
+    /// error are skipped. For `guard`, see [`WriteKind`].
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,

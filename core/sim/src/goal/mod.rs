@@ -1,6 +1,6 @@
 //! The goal language: expressions for a lesson's goals and questions, evaluated over views and events.
 //!
-//! An expression sees only [`crate::view::ClusterView`] and [`crate::trace::Event`], so the same goal works in the
+//! An expression sees only [`lab_runtime::view::ClusterView`] and [`lab_runtime::trace::Event`], so the same goal works in the
 //! simulator and on real processes. The module is in this crate, rather than with the lessons, because its names mirror
 //! `view` and `trace`: renaming a field there causes a compile error here.
 //!

@@ -79,7 +79,7 @@ impl Traffic {
     }
 }
 
-/// A stream for one producer to generate ([`crate::command::Command::Load`]).
+/// A stream for one producer to generate ([`lab_runtime::command::Command::Load`]).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Load {
     pub from: Time,

@@ -124,7 +124,7 @@ impl MemDisk {
         }
     }
 
-    /// Makes `target` durable, as the driver does for [`crate::seam::Output::Sync`].
+    /// Makes `target` durable, as the driver does for `seam::Output::Sync`.
     pub fn sync(&mut self, target: &SyncTarget) -> DiskResult<()> {
         match target {
             SyncTarget::File(id) => {
