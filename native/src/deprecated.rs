@@ -2,10 +2,13 @@
 
 use crate::{
     admin::Client,
-    clients::{RunningClient, RunningTool},
+    clients::{RunningClient, RunningConsumer, RunningProducer, RunningTool},
+    driver::{Driver, Files},
     failure::Outcome,
+    http::metrics::NodeMetrics,
+    supervisor::Handle,
 };
-use lab_core::command::ConsumerCommand;
+use lab_core::{command::ConsumerCommand, seam::Machine};
 use std::time::Duration;
 
 impl Client {
@@ -27,7 +30,40 @@ impl RunningClient {
     }
 }
 
+impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_activity`")]
+    pub async fn stirred(&self) {
+        self.wait_for_activity().await
+    }
+}
+
+impl RunningConsumer {
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_activity`")]
+    pub async fn stirred(&self) {
+        self.wait_for_activity().await
+    }
+}
+
+impl RunningProducer {
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_activity`")]
+    pub async fn stirred(&self) {
+        self.wait_for_activity().await
+    }
+}
+
+impl Handle {
+    #[deprecated(since = "0.3.0", note = "renamed to `metrics`")]
+    pub async fn figures(&self) -> Vec<NodeMetrics> {
+        self.metrics().await
+    }
+}
+
 impl RunningTool {
+    #[deprecated(since = "0.3.0", note = "renamed to `wait_for_activity`")]
+    pub async fn stirred(&self) {
+        self.wait_for_activity().await
+    }
+
     #[deprecated(since = "0.3.0", note = "renamed to `output`")]
     pub fn said(&self) -> (String, bool) {
         self.output()
