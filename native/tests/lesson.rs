@@ -11,8 +11,8 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "kill-the-leader", "--native"]);
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{said}{}", stderr(&output));
-    assert!(said.contains("whole on a real cluster: 4 goals, 3 right scripts"), "{said}");
-    assert!(said.contains("whole as an exercise"), "{said}");
+    assert!(said.contains("ok on a real cluster: 4 goals, 3 right scripts"), "{said}");
+    assert!(said.contains("ok as an exercise"), "{said}");
 }
 
 /// Real consumers join and leave, and a killed member is removed only when its session expires.
@@ -21,13 +21,13 @@ fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);
     let said = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{said}{}", stderr(&output));
-    assert!(said.contains("whole on a real cluster: 3 goals, 3 right scripts"), "{said}");
-    assert!(said.contains("whole as an exercise"), "{said}");
+    assert!(said.contains("ok on a real cluster: 3 goals, 3 right scripts"), "{said}");
+    assert!(said.contains("ok as an exercise"), "{said}");
 }
 
 #[test]
 fn a_lesson_for_the_simulator_says_so() {
     let output = run(&["lesson", "check", "incident-disk", "--native"]);
     assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains("in the simulator only"), "{}", stderr(&output));
+    assert!(stderr(&output).contains("only in the simulator"), "{}", stderr(&output));
 }

@@ -238,7 +238,7 @@ fn assert_invalid_requests_are_rejected(page: &mut Page) {
     page.send(r#"{"id":3,"action":"power_loss","node":1}"#);
     page.send(r#"{"id":4,"frame":12345}"#);
     page.send(r#"{"id":5,"action":"dance"}"#);
-    for (id, words) in [(2, "there is no node 9"), (3, "cut the power"), (4, "no longer kept"), (5, "not understood")] {
+    for (id, words) in [(2, "there is no node 9"), (3, "cut the power"), (4, "no longer available"), (5, "invalid request")] {
         let error = page.until("a refusal", |page| page.response(id)).expect("it is refused");
         assert!(error.contains(words), "{error}");
     }
@@ -274,7 +274,7 @@ fn attach_shows_a_cluster_by_asking() {
     page.send(&format!(r#"{{"id":2,"action":"kill","node":{leader}}}"#));
     page.send(r#"{"id":3,"lesson":"kill-the-leader"}"#);
     assert_eq!(page.until("the record", |page| page.response(1)), None);
-    for (id, words) in [(2, "only looks"), (3, "simulator")] {
+    for (id, words) in [(2, "does not manage"), (3, "simulator")] {
         let error = page.until("a refusal", |page| page.response(id)).expect("it is refused");
         assert!(error.contains(words), "{error}");
     }

@@ -146,7 +146,7 @@ fn up_restarts_a_directory_in_its_stored_shape() {
     }
     let moved = Running::start(&mut up("--host localhost --bind 127.0.0.3"), &format!("127.0.0.3:{port}")).1;
     assert_eq!(moved, [format!("localhost:{port}")]);
-    assert!(exits(&mut up("--brokers 2"), 1).contains("another shape"));
+    assert!(exits(&mut up("--brokers 2"), 1).contains("different topology"));
     assert!(exits(&mut up("--host 127.0.0.1:9092"), 2).contains("without a port"));
     let _taken = TcpListener::bind(&address).unwrap();
     assert!(exits(&mut up(&format!("{shape} --fresh --yes")), 1).contains("is in use"));

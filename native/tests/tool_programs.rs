@@ -284,8 +284,8 @@ fn features_are_described_and_changed() {
         ("upgrade --feature transaction.version=9", "Could not upgrade transaction.version to 9. The update failed"),
         ("upgrade --feature transaction.version", "equals sign not found"),
         ("upgrade --feature a=1 --feature a=2", "more than once"),
-        ("upgrade --release-version 4.3", "--release-version is an option of Kafka's"),
-        ("version-mapping", "version-mapping is a command of Kafka's"),
+        ("upgrade --release-version 4.3", "Kafka's --release-version option"),
+        ("version-mapping", "Kafka's version-mapping command"),
         ("disable", "at least one feature"),
     ] {
         tools.fails(&format!("kafka-features {line}"), message);

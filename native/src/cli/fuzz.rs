@@ -3,6 +3,7 @@
 
 use std::{
     cell::Cell,
+    collections::BTreeMap,
     num::NonZero,
     sync::{
         Mutex,
@@ -68,6 +69,8 @@ fn check(args: &FuzzArgs) -> Outcome {
     let (sim_ms, frames, faults) = (total(|o| o.sim_ms), total(|o| o.frames), total(|o| o.faults as u64));
     let acknowledged = total(|o| o.acknowledged as u64);
     let wall_ms = began.elapsed().as_millis() as u64;
+    let mut exemptions = BTreeMap::<&str, u64>::new();
+    outcomes.iter().flat_map(|outcome| &outcome.exemptions).for_each(|name| *exemptions.entry(name).or_default() += 1);
     outcomes.retain(|outcome| !outcome.violations.is_empty());
     let broken = outcomes.len() + panics;
     if let Some(first) = outcomes.iter().min_by_key(|outcome| outcome.seed) {
@@ -77,8 +80,12 @@ fn check(args: &FuzzArgs) -> Outcome {
         print::json(&json!({
             "scenario": args.scenario, "seeds": args.seeds, "start": args.start, "sim_ms": sim_ms, "frames": frames,
             "faults": faults, "acknowledged": acknowledged, "wall_ms": wall_ms, "broken": broken,
+            "exemptions": exemptions,
         }));
     } else {
+        for (name, seeds) in &exemptions {
+            println!("exemption \"{name}\" applied in {seeds} of {} seeds", args.seeds);
+        }
         let seconds = (sim_ms / 1000, wall_ms / 1000);
         println!(
             "{} seeds, {} simulated s in {} s: {faults} faults, {frames} frames, {acknowledged} batches acknowledged, \

@@ -387,7 +387,7 @@ mod tests {
             ("controller.quorum.voters=1", "controller.quorum.voters=1 is not allowed: a list of ID@HOST:PORT"),
             (
                 "log.dirs=/a,/b",
-                "log.dirs=/a,/b is not allowed: one folder. Several are not built yet: name the first, or start a node for each",
+                "log.dirs=/a,/b is not allowed: only one directory is supported; keep the first, or start a node for each",
             ),
             (
                 "listeners=SSL://:1",

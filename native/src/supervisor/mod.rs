@@ -250,10 +250,10 @@ impl Supervisor {
         }
     }
 
-    fn handle_node_message(&mut self, id: NodeId, start: u64, handle_node_message: NodeMessage) {
+    fn handle_node_message(&mut self, id: NodeId, start: u64, message: NodeMessage) {
         let now = self.clock.time();
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.start == start) else { return };
-        match handle_node_message {
+        match message {
             NodeMessage::Report(report) => {
                 let (whole, before) = (report.whole, node.report.take());
                 let first = before.is_none();

@@ -230,7 +230,7 @@ mod tests {
             (&["--top", "a"][..], "top is not a recognized option"),
             (&["--topic", "a", "--topic=b"], "Found multiple arguments for option topic"),
             (&["--list=false"], "Option list does not take an argument"),
-            (&["--bootstrap-c", "h:1"], "--bootstrap-controller is an option of Kafka's"),
+            (&["--bootstrap-c", "h:1"], "Kafka's --bootstrap-controller option"),
         ] {
             assert!(read(words).unwrap_err().starts_with(error), "{words:?}");
         }

@@ -7,12 +7,13 @@ mod any;
 mod built;
 mod converged;
 mod deletions;
+mod exemptions;
 mod faults;
 mod shrink;
 
-use self::converged::{Exemptions, first_problem, rebalancing};
+use self::{converged::{first_problem, rebalancing}, exemptions::Exemptions};
 pub use self::shrink::Shrink;
-use super::{Scenario, Session, World, reach::Reach};
+use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 use lab_common::id::NodeId;
 use lab_runtime::{
     command::ConsumerCommand,
@@ -50,6 +51,8 @@ pub struct Outcome {
     pub acknowledged: usize,
     /// Committed records that unclean elections lost, as Kafka would.
     pub records_lost: u64,
+    /// The exemptions that waived a check in this run.
+    pub exemptions: Vec<&'static str>,
     pub hash: u64,
     /// Invariant violations; empty if the run passed.
     pub violations: Vec<String>,
@@ -124,6 +127,7 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
         frames: world.frames_delivered(),
         acknowledged: world.acknowledged(),
         records_lost: world.records_lost(),
+        exemptions: world.exempted.iter().copied().collect(),
         hash: world.hash(),
         violations,
         link: all.to_link(),
@@ -296,11 +300,19 @@ impl Fuzz {
                 self.act(topic);
                 continue;
             }
-            let scars = Exemptions::of(&self.world);
-            let Some(what) = first_problem(&view, scars).filter(|_| !enough(&self.world)) else { return Ok(()) };
+            let mut exemptions = Exemptions::of(&self.world);
+            let problem = first_problem(&view, self.world.scenario(), &mut exemptions).filter(|_| !enough(&self.world));
+            let is_overdue = problem.as_ref() == Some(&before) && now.ms_since(since) == OPERATOR_MS;
+            let needs_election = is_overdue && exemptions.needs_election(&view);
+            // Exemptions that were granted on the way to convergence may not be needed in the end.
+            if problem.is_none() || needs_election {
+                let applied = exemptions.applied;
+                self.world.exempted.extend(applied.into_iter().map(Exemption::name));
+            }
+            let Some(what) = problem else { return Ok(()) };
             if what != before {
                 (since, before) = (now, what);
-            } else if now.ms_since(since) == OPERATOR_MS && scars.need_election(&view) {
+            } else if needs_election {
                 let line = "kafka-leader-election --bootstrap-server localhost:9092 --election-type unclean --all-topic-partitions";
                 self.act(Action::Type { line: line.into() });
             } else if now.ms_since(since) >= CONVERGENCE_MS || now >= limit {

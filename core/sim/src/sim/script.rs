@@ -271,7 +271,7 @@ mod tests {
             ("run 5s\n", "line 1: run 5s: begin with start"),
             ("start atlantis\n", "no scenario \"atlantis\""),
             ("start sandbox\n\nexplode 1\n", "line 3: explode 1: the action begins with a verb"),
-            ("start sandbox\nrun 5 minutes\n", "is no time"),
+            ("start sandbox\nrun 5 minutes\n", "is not a duration"),
             ("start sandbox\nkill 77\n", "there is no node 77"),
         ] {
             let error = run(script).unwrap_err();

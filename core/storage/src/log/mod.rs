@@ -28,6 +28,7 @@ mod transactions;
 
 // Operations on a log.
 mod append;
+mod audit;
 mod read;
 mod recovery;
 mod retention;
@@ -37,6 +38,7 @@ pub use self::read::Backlog;
 pub use self::{
     aborted::AbortedTxn,
     append::Appended,
+    audit::SegmentSummary,
     config::LogConfig,
     epoch_cache::EpochCache,
     error::{AppendError, LookupError, ReadError},

@@ -38,6 +38,7 @@ impl Log {
             let expired = self.config.retention_ms >= 0 && segment.largest_timestamp(disk).is_some_and(is_old);
             let crowded = u64::try_from(self.config.retention_bytes)
                 .is_ok_and(|limit| size.checked_sub(segment.size).is_some_and(|left| left >= limit));
+            let crowded = crowded || (bug!(RetentionBelowSizeLimit) && size > self.config.retention_bytes as u64);
             let passed = next.is_some_and(|next| next <= self.log_start_offset);
             if !(expired || crowded || passed) {
                 break;

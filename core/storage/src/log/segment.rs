@@ -103,6 +103,9 @@ impl Segment {
     /// The time from which retention and the cleaner measure this segment's age: its newest timestamp or, if it has none or
     /// compaction has emptied it, the modification time of its file (`LogSegment.largestTimestamp`).
     pub(super) fn largest_timestamp(&self, disk: &dyn Disk) -> Option<i64> {
+        if bug!(RetentionByOldestRecord) && self.max_timestamp >= 0 {
+            return self.first_timestamp;
+        }
         if self.max_timestamp >= 0 {
             return Some(self.max_timestamp);
         }
@@ -265,6 +268,7 @@ impl Segment {
                     Err(error) if !bug!(RecoveryWithoutChecksum) => error,
                     _ => {
                         visit(disk, &batch)?;
+                        let at = if bug!(RecoveredIndexOneLate) { scan.position() } else { at };
                         self.track_batch(disk, &batch.header, at, Some(index_interval));
                         continue;
                     }
@@ -356,6 +360,7 @@ impl Segment {
         self.offsets.truncate(disk, keep)?;
         let relative = self.relative(offset);
         let keep = self.times.partition_point(disk, |entry| entry.offset < relative)?;
+        let keep = if bug!(TimeIndexNotTruncated) { usize::MAX } else { keep };
         self.times.truncate(disk, keep)?;
         disk.truncate(self.file, position)?;
         self.size = position;

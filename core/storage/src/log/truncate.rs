@@ -68,8 +68,12 @@ impl Log {
             disk.remove(&snapshot_path(&self.dir, snapshot))?;
         }
         self.segments = vec![Segment::create(disk, &self.dir, offset)?];
-        self.epochs.clear(disk)?;
-        self.producers.clear();
+        if !bug!(RestartKeepsEpochs) {
+            self.epochs.clear(disk)?;
+        }
+        if !bug!(RestartKeepsProducers) {
+            self.producers.clear();
+        }
         (self.log_start_offset, self.recovery_point) = (offset, offset);
         self.cleaned_to = self.cleaned_to.map(|cleaned_to| cleaned_to.min(offset));
         Ok(())

@@ -144,8 +144,8 @@ impl BatchBuilder {
     }
 
     /// Returns the batch's header and its records compressed by `compress_with`, which must match the builder's codec.
-    pub fn compress_with(self, compress_with: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
-        let packed = compress_with(&self.buffer[HEADER_LEN..]);
+    pub fn compress_with(self, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
+        let packed = compress(&self.buffer[HEADER_LEN..]);
         let mut header = self.header(self.codec, packed.len());
         header.set_crc(&packed);
         (header, packed.into())

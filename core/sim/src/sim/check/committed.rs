@@ -142,8 +142,8 @@ impl Committed {
             log.is_compacted |= partition.settings.log.compacted;
             let end = log.end;
             log.compare(id, partition, disk, (from, high_watermark), known, found);
-            for verdict in log.transactions.take_ended().into_iter().filter(|_| known.losses.transactions_intact()) {
-                self.verdicts.compare(&partition.name, verdict, found);
+            for verdict in log.transactions.take_ended() {
+                self.verdicts.compare(&partition.name, verdict, known.losses, found);
             }
             let ended = log.outputs.take_ended().into_iter();
             self.outputs.extend(ended.map(|(output, counts)| (partition.name.clone(), output, counts)));
@@ -307,7 +307,7 @@ impl Committed {
 
     /// Adopts this leader's log as the committed history after an unclean election. Returns the range of lost offsets,
     /// if any.
-    pub(super) fn lose(&mut self, partition: &Partition, disk: &MemDisk) -> Option<(i64, i64)> {
+    pub(super) fn lose(&mut self, partition: &Partition, disk: &MemDisk, found: &mut Findings) -> Option<(i64, i64)> {
         let log = self.logs.get_mut(&partition.key)?;
         let mut at = partition.log.log_start_offset();
         'log: while let Ok(batches) = partition.log.read_batches(disk, at, 1 << 20) {
@@ -323,6 +323,7 @@ impl Committed {
             }
         }
         let end = log.end;
+        log.transactions.lose(at.min(end), found);
         // A second unclean election may restore records that the first one lost.
         if at >= end && !log.has_lost {
             return None;
@@ -449,7 +450,6 @@ impl CommittedLog {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
         self.once.lose(from);
-        self.transactions.lose(from);
         self.sequences.clear();
         for (at, batch) in self.batches.since(start).filter(|(_, batch)| batch.producer_id >= 0) {
             self.sequences.insert(batch.producer_id, (batch.producer_epoch, batch.last_sequence(*at)));

@@ -1,11 +1,12 @@
 //! Compaction invariants: the newest committed value of each key is retained; retained records keep their contents and
-//! offsets; a tombstone stays readable for `delete.retention.ms` (KIP-534); and each producer's last batch is retained.
+//! offsets; a tombstone stays readable for `delete.retention.ms` (KIP-534); each producer's last batch is retained; and
+//! the cleaned part of a log has one value per key, however many passes the cleaner's key map requires.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{Findings, committed::Committed, shared_map::SharedMap};
+use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 use lab_common::{hash::Fold, id::NodeId};
 use lab_protocol::wire::batch::Record;
 use lab_runtime::seam::Now;
@@ -26,9 +27,9 @@ struct History {
     end: i64,
     /// The highest offset seen on any replica for each non-transactional producer.
     producers: BTreeMap<i64, i64>,
-    /// Whether an unclean election lost records. Compaction may already have removed the older values, so the
-    /// invariants no longer apply.
-    has_lost: bool,
+    /// The leader epoch of the last unclean election, and the offset from which it may have lost records. Compaction may
+    /// have removed earlier records in favour of the lost ones, so only later records are checked.
+    cut: Option<(i32, i64)>,
 }
 
 #[derive(Clone, Debug)]
@@ -64,7 +65,8 @@ impl Compaction {
     ) {
         for partition in changed.iter().filter(|p| p.settings.log.compacted && p.offline.is_none()) {
             let history = self.histories.entry(partition.key).or_default();
-            if history.has_lost {
+            // This replica may still have the lost records.
+            if history.cut.is_some_and(|(epoch, _)| partition.log.last_epoch() < Some(epoch)) {
                 continue;
             }
             // A leader that is unaware of an unclean election may advance its high watermark over records that are
@@ -88,9 +90,10 @@ impl Compaction {
     }
 
     /// Records that the log was lost from offset `from` onwards.
-    pub(super) fn lose(&mut self, key: PartitionKey, from: i64) {
-        if let Some(history) = self.histories.get_mut(&key) {
-            history.has_lost |= from < history.end;
+    pub(super) fn lose(&mut self, key: PartitionKey, leader_epoch: i32, from: i64, found: &mut Findings) {
+        if let Some(history) = self.histories.get_mut(&key).filter(|it| from < it.end || it.cut.is_some()) {
+            found.waive(Exemption::CompactedBeforeLoss, true);
+            *history = History { end: from, cut: Some((leader_epoch, from)), ..History::default() };
         }
     }
 
@@ -100,6 +103,10 @@ impl Compaction {
 }
 
 impl History {
+    fn first_checked(&self, partition: &Partition) -> i64 {
+        partition.log.log_start_offset().max(self.cut.map_or(0, |(_, from)| from))
+    }
+
     fn track_producers(&mut self, partition: &Partition) {
         for (id, entry) in partition.log.producers().iter() {
             let is_transactional = entry.coordinator_epoch >= 0 || entry.current_txn_first_offset.is_some();
@@ -120,13 +127,43 @@ impl History {
         committed: &Committed,
         found: &mut Findings,
     ) {
-        let kept = partition.log.log_start_offset()..partition.high_watermark();
+        let kept = self.first_checked(partition)..partition.high_watermark();
         for (&producer, &last) in self.producers.iter().filter(|(_, last)| kept.contains(last)) {
             let batches = partition.log.read_batches(disk, last, 0).unwrap_or_default();
             let is_gone = batches.first().is_some_and(|batch| batch.header.base_offset > last);
             if is_gone && committed.producer_at(partition.key, last) == Some(producer) {
                 let detail = format!("{} on {id}: offset {last} of producer {producer} is gone", partition.name);
                 found.add("compaction keeps the last batch of each producer", detail);
+            }
+        }
+    }
+
+    /// Checks that no record in the cleaned range has a newer one there, which may be a tombstone that has since expired.
+    fn check_cleaned(
+        &self,
+        id: NodeId,
+        partition: &Partition,
+        there: &BTreeMap<i64, Written>,
+        committed: &Committed,
+        found: &mut Findings,
+    ) {
+        let cleaned_to = partition.log.cleaned_to().unwrap_or(0);
+        if partition.log.segment_base_offsets().all(|base| base != cleaned_to) {
+            found.cover("a cleaning that filled its key map");
+        }
+        let mut newest = BTreeMap::new();
+        for (offset, record) in there.range(..cleaned_to) {
+            if let Some(older) = newest.insert(&record.key, *offset) {
+                let detail = format!("{} on {id} keeps {:?} at {older} and {offset}", partition.name, record.key);
+                return found.add("the cleaned log has one value per key", detail);
+            }
+        }
+        // A value without a successor is stale only if its tombstone was removed first.
+        let cleaned = self.records.since(0).take_while(|(offset, _)| *offset < cleaned_to);
+        for (offset, record) in cleaned.filter(|(_, it)| it.value.is_none() && !committed.is_uncommitted(partition.key, it.batch)) {
+            if let Some(older) = newest.get(&record.key).filter(|older| *older < offset) {
+                let detail = format!("{} on {id} keeps {:?} at {older}, deleted at {offset}", partition.name, record.key);
+                return found.add("the cleaned log has one value per key", detail);
             }
         }
     }
@@ -142,8 +179,9 @@ impl History {
     ) {
         let name = &partition.name;
         // Above its high watermark, a deposed leader may have records that no other replica has.
-        let (start, end) = (partition.log.log_start_offset(), partition.high_watermark());
-        let there = records(partition, disk, start);
+        let (start, end) = (self.first_checked(partition), partition.high_watermark());
+        let there = records(partition, disk, start).split_off(&start);
+        self.check_cleaned(id, partition, &there, committed, found);
         for (offset, is) in there.range(..self.end.min(end)) {
             let was = self.records.get(*offset);
             if was.is_none_or(|was| (&was.key, was.value) != (&is.key, is.value)) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{Findings, losses::Losses};
+use super::{Exemption, Findings, losses::Losses};
 use lab_common::id::{ConnId, NodeId, TopicPartition};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -82,9 +82,10 @@ impl Deletions {
             }
             // A deposed coordinator may have missed the deletion, and an unclean election may have lost it.
             let known = self.done.iter().filter(|(_, at)| at.leader_epoch <= context.leader_epoch);
-            for ((group, deleted), position) in known.filter(|_| losses.groups_intact()) {
+            for ((group, deleted), position) in known {
                 for (partition, offset) in offsets.of(group, true) {
-                    if offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition) {
+                    let is_back = offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition);
+                    if is_back && !found.waive(Exemption::LostGroupState, losses.affects_group(group)) {
                         let detail = format!("broker {id} has offset {} of {group} in {partition}", offset.offset);
                         found.add("deleted offsets stay deleted", detail);
                     }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Findings, committed::Committed, groups::Groups, reads::Reads, shared_map::SharedMap};
+use super::{Checks, Exemption, Findings, losses::Losses, shared_map::SharedMap};
 use lab_client::client::source_of;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::batch::{Batch, EndMarker};
@@ -18,6 +18,7 @@ pub(super) struct Output {
     offset: i64,
     /// The offset of the output record.
     at: i64,
+    producer_id: i64,
 }
 
 /// The transactional application outputs in one partition.
@@ -40,7 +41,7 @@ impl Outputs {
             let outputs = batch.records().flatten().filter_map(|record| {
                 let headers: Vec<_> = record.headers.into_iter().map(|header| (header.key, header.value)).collect();
                 let (group, input, offset) = source_of(&headers)?;
-                Some(Output { group, input, offset, at: record.offset })
+                Some(Output { group, input, offset, at: record.offset, producer_id: header.producer_id })
             });
             let outputs: Vec<Output> = outputs.collect();
             if !outputs.is_empty() {
@@ -60,6 +61,8 @@ pub(super) struct ExactlyOnce {
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
     /// The lowest input offset that the application has processed.
     first: BTreeMap<(String, TopicPartition), i64>,
+    /// The output partitions and producer ids of each group.
+    writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
     /// Deleted topics, whose names may have been reused.
     deleted: BTreeSet<String>,
     /// Groups whose offsets an administrator may have deleted, so that they process records again.
@@ -67,8 +70,9 @@ pub(super) struct ExactlyOnce {
 }
 
 impl ExactlyOnce {
-    pub(super) fn ended(&mut self, partition: &TopicPartition, output: Output, counts: bool, found: &mut Findings) {
-        let Output { group, input, offset, at } = output;
+    pub(super) fn ended(&mut self, partition: &TopicPartition, output: Output, counts: bool, losses: &Losses, found: &mut Findings) {
+        let Output { group, input, offset, at, producer_id } = output;
+        self.writers.entry(group.clone()).or_default().insert((partition.clone(), producer_id));
         let of = (group, input);
         let first = self.first.entry(of.clone()).or_insert(offset);
         *first = offset.min(*first);
@@ -80,12 +84,22 @@ impl ExactlyOnce {
         let is_promised = !self.deleted.contains(&of.1.topic)
             && !self.deleted.contains(&partition.topic)
             && !self.rewound.contains(&of.0);
-        if let Some((where_, before)) = before.filter(|_| is_promised) {
+        if let Some((where_, before)) = before.filter(|_| is_promised)
+            && !found.waive(Exemption::Reprocessing, self.has_lost(&of.0, &of.1, losses))
+        {
             let (group, input) = of;
             let detail =
                 format!("{group} processed offset {offset} of {input} at {where_} {before} and {partition} {at}");
             found.add("each record has one result", detail);
         }
+    }
+
+    /// Whether an unclean election affected the input partition, the group's offsets, its results or their transactions.
+    fn has_lost(&self, group: &str, input: &TopicPartition, losses: &Losses) -> bool {
+        let mut writers = self.writers.get(group).into_iter().flatten();
+        losses.affects_partition(input)
+            || losses.affects_group(group)
+            || writers.any(|(output, id)| losses.affects_topic(&output.topic) || losses.affects_producer(*id))
     }
 
     pub(super) fn deleted(&mut self, topic: &str) {
@@ -97,14 +111,8 @@ impl ExactlyOnce {
     }
 
     /// Checks, in a quiescent cluster, that a group's committed offsets cover exactly the records that have a result.
-    pub(super) fn check_quiescent(
-        &self,
-        broker: &Broker,
-        committed: &Committed,
-        groups: &Groups,
-        reads: &Reads,
-        found: &mut Findings,
-    ) {
+    pub(super) fn check_quiescent(&self, broker: &Broker, checks: &Checks, found: &mut Findings) {
+        let Checks { committed, groups, reads, losses, .. } = checks;
         for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {
             for ((group, input), first) in &self.first {
                 let offsets = context.shard.offsets();
@@ -119,13 +127,15 @@ impl ExactlyOnce {
                 while next < reached.offset && has_result(next) {
                     next = committed.next_to_read(input, next + 1, true);
                 }
-                if next < reached.offset {
+                let has_lost = self.has_lost(group, input, losses);
+                if next < reached.offset && !found.waive(Exemption::Reprocessing, has_lost) {
                     let detail =
                         format!("{group} has committed {} in {input}, but {next} has no result", reached.offset);
                     found.add("what an application has read has a result", detail);
                 }
                 let beyond = results.and_then(|results| results.since(reached.offset).next());
-                if let Some((offset, _)) = beyond {
+                if let Some((offset, _)) = beyond
+ && !found.waive(Exemption::Reprocessing, has_lost) {
                     let detail =
                         format!("{group} has committed {} in {input}, but {offset} has a result", reached.offset);
                     found.add("what has a result was read by the application", detail);

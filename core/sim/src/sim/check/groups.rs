@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use super::{Findings, losses::Losses};
+use super::{Exemption, Findings, losses::Losses};
 use lab_client::client::Consumer;
 use lab_common::{
     hash::Fold,
@@ -50,7 +50,9 @@ impl Groups {
     /// offsets.
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
-        let generations_grow = losses.groups_intact() && !self.deleted.contains(group);
+        let is_deleted = self.deleted.contains(group);
+        let generations_grow =
+            |found: &mut Findings| !is_deleted && !found.waive(Exemption::LostGroupState, losses.affects_group(group));
         let newest = match self.newest.get_mut(group) {
             Some(newest) => newest,
             None => self.newest.entry(group.to_owned()).or_insert(generation),
@@ -67,7 +69,7 @@ impl Groups {
         // Assignments are handed out only after they are in the coordinator's log, so every coordinator knew of that
         // generation when this commit was sent, unless an unclean election lost it.
         let accepted = commits.accepted > 0 && commits.accepted == sent.0;
-        if accepted && commits.generation < sent.1 && generations_grow {
+        if accepted && commits.generation < sent.1 && generations_grow(found) {
             let (of, newest) = (commits.generation, sent.1);
             let detail = format!("{group} accepted an offset commit of generation {of} from {id}, sent in {newest}");
             found.add("offsets are committed in the current generation", detail);
@@ -86,7 +88,7 @@ impl Groups {
             let key = (group.to_owned(), generation, partition.clone());
             let owner = self.owners.entry(key).or_insert_with(|| member.to_owned());
             // An unclean election may lose a generation, whose number is then reused.
-            if owner != member && generations_grow {
+            if owner != member && generations_grow(found) {
                 let detail = format!(
                     "consumer {id} reads {partition} as {member} in generation {generation} of {group}, and so does {owner}"
                 );
@@ -140,7 +142,9 @@ impl Groups {
                     let known = self.committed.get(&key).filter(|_| !may_go_back);
                     let Some(&(epoch, furthest)) = known else { continue };
                     // After a loss in an unclean election, records must be read again.
-                    if *leader_epoch >= epoch && offset.offset < furthest && losses.is_empty() {
+                    let has_gone_back = *leader_epoch >= epoch && offset.offset < furthest;
+                    let has_lost = || losses.affects_partition(partition) || losses.affects_group(&group.id);
+                    if has_gone_back && !found.waive(Exemption::Reprocessing, has_lost()) {
                         let (group, offset) = (&group.id, offset.offset);
                         let detail = format!(
                             "broker {id} has {offset} as the offset of {group} in {partition}, which was {furthest}"

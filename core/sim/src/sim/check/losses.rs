@@ -5,9 +5,11 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::id::TopicPartition;
 use super::Findings;
 use lab_server::{
     controller::Controller,
+    coordinator::placement::partition_for,
     group::OFFSETS_TOPIC,
     metadata::registration::{PartitionRegistration, RECOVERING},
     replica::PartitionKey,
@@ -15,17 +17,20 @@ use lab_server::{
 };
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Losses {
+pub(in crate::sim) struct Losses {
     /// The newest metadata offset and registration seen on any controller.
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
     /// Leader epochs that started with an unclean election and whose leader has not been observed yet.
     pending: BTreeMap<PartitionKey, i32>,
     /// By partition: the leader epoch, and the offset from which records of earlier epochs may be gone.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// Whether a partition of `__consumer_offsets` is affected.
-    of_groups: bool,
-    /// Whether a partition of `__transaction_state` is affected.
-    of_transactions: bool,
+    /// The offsets of `cuts` by partition name, which is how clients and coordinators refer to a partition.
+    lost: BTreeMap<TopicPartition, Vec<i64>>,
+    /// The partition counts of `__consumer_offsets` and `__transaction_state`.
+    offsets_partitions: i32,
+    transaction_partitions: i32,
+    /// The transactional id of each producer id.
+    transactional_ids: BTreeMap<i64, String>,
     /// Whether an unclean election was requested (`kafka-leader-election --election-type unclean`).
     pub(super) asked_for: bool,
 }
@@ -34,6 +39,9 @@ impl Losses {
     /// Detects unclean elections in a controller's newly committed metadata.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
+        let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);
+        self.offsets_partitions = self.offsets_partitions.max(count(OFFSETS_TOPIC));
+        self.transaction_partitions = self.transaction_partitions.max(count(TRANSACTION_STATE_TOPIC));
         for topic in image.topics() {
             for (&partition, new) in &topic.partitions {
                 let key = PartitionKey { topic_id: topic.id, partition };
@@ -68,19 +76,46 @@ impl Losses {
         }
     }
 
-    /// Whether no records have been lost so far.
-    pub(super) fn is_empty(&self) -> bool {
-        self.cuts.is_empty()
+    /// The offsets from which unclean elections may have lost records of this partition.
+    pub(in crate::sim) fn lost_from(&self, partition: &TopicPartition) -> impl Iterator<Item = i64> {
+        self.lost.get(partition).into_iter().flatten().copied()
     }
 
-    /// Whether no group coordinator records have been lost so far.
-    pub(super) fn groups_intact(&self) -> bool {
-        !self.of_groups
+    pub(super) fn affects_partition(&self, partition: &TopicPartition) -> bool {
+        self.lost.contains_key(partition)
     }
 
-    /// Whether no transaction coordinator records have been lost so far.
-    pub(super) fn transactions_intact(&self) -> bool {
-        !self.of_transactions
+    pub(super) fn affects_topic(&self, topic: &str) -> bool {
+        self.lost.keys().any(|partition| partition.topic == topic)
+    }
+
+    /// The partition of `__consumer_offsets` that stores a group.
+    pub(in crate::sim) fn offsets_partition(&self, group: &str) -> TopicPartition {
+        TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
+    }
+
+    /// Whether the group's coordinator may have lost records.
+    pub(super) fn affects_group(&self, group: &str) -> bool {
+        !self.lost.is_empty() && self.affects_partition(&self.offsets_partition(group))
+    }
+
+    /// Whether the coordinator of this transactional id may have lost records.
+    pub(in crate::sim) fn affects_transactional_id(&self, id: &str) -> bool {
+        let partition = partition_for(id, self.transaction_partitions);
+        self.affects_partition(&TopicPartition::new(TRANSACTION_STATE_TOPIC, partition))
+    }
+
+    /// Whether the transaction coordinator of this producer may have lost records.
+    pub(in crate::sim) fn affects_producer(&self, producer_id: i64) -> bool {
+        match self.transactional_ids.get(&producer_id) {
+            Some(id) => self.affects_transactional_id(id),
+            None => self.affects_topic(TRANSACTION_STATE_TOPIC),
+        }
+    }
+
+    /// Records the transactional id that a producer id belongs to.
+    pub(super) fn identify(&mut self, transactional_id: &str, producer_id: i64) {
+        self.transactional_ids.entry(producer_id).or_insert_with(|| transactional_id.to_owned());
     }
 
     /// Whether the leader of `epoch` is the first since an unclean election, so that its log defines the history.
@@ -88,9 +123,8 @@ impl Losses {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }
 
-    pub(super) fn cut(&mut self, topic: &str, key: PartitionKey, epoch: i32, at: i64) {
-        self.of_groups |= topic == OFFSETS_TOPIC;
-        self.of_transactions |= topic == TRANSACTION_STATE_TOPIC;
+    pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64) {
+        self.lost.entry(name.clone()).or_default().push(at);
         self.pending.remove(&key);
         self.cuts.entry(key).or_default().push((epoch, at));
     }

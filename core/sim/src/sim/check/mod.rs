@@ -1,7 +1,7 @@
 //! Invariant checkers, one per file, that observe the nodes from outside. Each keeps its own history, so the evidence
 //! survives when a node loses its state.
 //!
-//! ARCHITECTURE.md lists the bugs that were injected to verify that they fail.
+//! `docs/results/mutations.md` lists the bugs that were injected to verify that they fail.
 
 // The quorum and the controller.
 mod durability;
@@ -23,6 +23,7 @@ mod producer_state;
 mod producers;
 mod reads;
 mod retention;
+mod storage;
 mod transactions;
 
 // Groups.
@@ -36,10 +37,13 @@ mod responses;
 // The map in which checkers store their history.
 mod shared_map;
 
+mod exemption;
+
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
+pub(in crate::sim) use self::exemption::Exemption;
 use self::{committed::CheckContext, responses::Server};
 use crate::program::Process;
 use lab_client::client::{Consumer, Delivery, FetchedRecord, Producer};
@@ -76,9 +80,10 @@ pub struct Checks {
     committed: committed::Committed,
     compaction: compaction::Compaction,
     retention: retention::Retention,
+    storage: storage::Storage,
     acked: acked::Acked,
     reads: reads::Reads,
-    losses: losses::Losses,
+    pub(in crate::sim) losses: losses::Losses,
     groups: groups::Groups,
     deletions: deletions::Deletions,
     producers: producers::Producers,
@@ -116,6 +121,8 @@ pub struct Findings {
     pub lost: Vec<Lost>,
     /// The coverage points that were reached.
     pub came_by: Vec<&'static str>,
+    /// The names of the exemptions that waived a check.
+    pub exempted: Vec<&'static str>,
 }
 
 impl Findings {
@@ -126,6 +133,12 @@ impl Findings {
 
     fn add(&mut self, promise: &'static str, detail: String) {
         self.broken.push(Broken { promise, detail });
+    }
+
+    /// Records `exemption` if it `applies`, and returns `applies`.
+    fn waive(&mut self, exemption: Exemption, applies: bool) -> bool {
+        self.exempted.extend(applies.then(|| exemption.name()));
+        applies
     }
 }
 
@@ -139,6 +152,8 @@ struct PartitionFingerprint {
     log_start_offset: i64,
     log_end_offset: i64,
     cleaned_to: Option<i64>,
+    first_segment: Option<i64>,
+    truncations: u32,
     /// `retention.ms` and `retention.bytes`.
     retention: (i64, i64),
 }
@@ -153,6 +168,8 @@ impl PartitionFingerprint {
             log_start_offset: partition.log.log_start_offset(),
             log_end_offset: partition.log.log_end_offset(),
             cleaned_to: partition.log.cleaned_to(),
+            first_segment: partition.log.segment_base_offsets().next(),
+            truncations: partition.log.truncations(),
             retention: (partition.settings.log.retention_ms, partition.settings.log.retention_bytes),
         }
     }
@@ -216,6 +233,7 @@ impl Checks {
             self.metadata.image(id, broker.image(), found);
         }
         let changed = self.changed(id, broker);
+        self.storage.check((id, disk), &changed, now, &self.retention, found);
         self.retention.check(id, &changed, now, &self.committed, found);
         if changed.is_empty() {
             return;
@@ -236,10 +254,7 @@ impl Checks {
         let known = CheckContext { losses, producers, restarts: &self.restarts, ledger: &self.ledger };
         self.committed.check(id, &changed, disk, known, found);
         for (partition, output, counts) in self.committed.take_outputs() {
-            // After a loss, records are legitimately processed again.
-            if self.losses.is_empty() {
-                self.exactly_once.ended(&partition, output, counts, found);
-            }
+            self.exactly_once.ended(&partition, output, counts, &self.losses, found);
         }
         self.compaction.check(id, &changed, disk, now, &self.committed, found);
         self.high_watermark.check(id, broker, &changed, &self.losses, &self.ledger, found);
@@ -264,6 +279,7 @@ impl Checks {
             let passed = before[at..].iter().take_while(|old| old.key <= looks.key).count();
             if before[at..at + passed].iter().any(|old| old.key != looks.key) {
                 self.high_watermark.assigned(id, broker);
+                self.storage.retain_assigned(id, broker);
             }
             if before.splice(at..at + passed, [looks]).next_back() != Some(looks) {
                 changed.push(partition);
@@ -272,6 +288,7 @@ impl Checks {
         if before.len() > count {
             before.truncate(count);
             self.high_watermark.assigned(id, broker);
+            self.storage.retain_assigned(id, broker);
         }
         changed
     }
@@ -283,11 +300,11 @@ impl Checks {
             if !self.losses.is_first_after_unclean(p.key, leader_epoch) {
                 continue;
             }
-            let lost = self.committed.lose(p, disk);
+            let lost = self.committed.lose(p, disk, found);
             let from = lost.map_or(p.log.log_end_offset(), |(from, _)| from);
-            self.losses.cut(&p.name.topic, p.key, leader_epoch, from);
+            self.losses.cut(&p.name, p.key, leader_epoch, from);
             self.acked.lose(&p.name, from);
-            self.compaction.lose(p.key, from);
+            self.compaction.lose(p.key, leader_epoch, from, found);
             self.reads.lose(&p.name, from);
             if let Some((from, to)) = lost {
                 found.lost.push(Lost { partition: p.name.clone(), from, to, leader: id.0, leader_epoch });
@@ -305,6 +322,7 @@ impl Checks {
         self.high_watermark.ended(id);
         self.committed.ended(id);
         self.compaction.ended(id);
+        self.storage.ended(id);
         self.acked.ended(id);
         self.producers.ended(id);
         self.groups.ended(id);
@@ -317,8 +335,11 @@ impl Checks {
     /// Checks a producer after it handled an input, along with its delivery reports.
     pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
         told.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
-        if let Some(verdict) = producer.last_verdict().filter(|_| self.losses.transactions_intact()) {
-            self.committed.verdicts.compare(&id, verdict, found);
+        if let Some((transactional_id, producer_id)) = producer.transactional_identity() {
+            self.losses.identify(transactional_id, producer_id);
+        }
+        if let Some(verdict) = producer.last_verdict() {
+            self.committed.verdicts.compare(&id, verdict, &self.losses, found);
         }
     }
 
@@ -456,11 +477,12 @@ impl Checks {
     /// have caught up.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.check_quiescent(id, broker, disk, found);
-        self.retention.check_quiescent(id, broker, found);
-        self.groups.check_quiescent(id, broker, disk, found);
-        if self.losses.is_empty() {
-            self.exactly_once.check_quiescent(broker, &self.committed, &self.groups, &self.reads, found);
+        self.retention.check_quiescent(id, broker, disk, found);
+        for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
+            storage::audit(id, partition, disk, found);
         }
+        self.groups.check_quiescent(id, broker, disk, found);
+        self.exactly_once.check_quiescent(broker, self, found);
     }
 
     /// The number of batches acknowledged with acks=all.

@@ -1,12 +1,13 @@
 //! Retention is neither early nor stuck. The log start offset passes only what retention or DeleteRecords may remove, since a
 //! consumer positioned before it resets and can skip live records. An idle log is empty once `retention.ms` has passed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
 use super::{Findings, committed::Committed};
-use lab_common::id::NodeId;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_storage::disk::MemDisk;
 use lab_protocol::wire::{
     api::ApiKey,
     delete_records::DeleteRecordsRequest,
@@ -26,8 +27,8 @@ pub(super) struct Retention {
     /// The highest log start offset of any replica. Followers may adopt it without a reason of their own.
     starts: BTreeMap<PartitionKey, i64>,
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
-    /// Topics named in a DeleteRecords request.
-    trimmed: BTreeSet<String>,
+    /// The highest offset that a DeleteRecords request named for each partition.
+    trimmed: BTreeMap<TopicPartition, i64>,
     /// When each broker last handled an input.
     clocks: BTreeMap<NodeId, i64>,
 }
@@ -47,8 +48,25 @@ impl Retention {
             && let Ok((head, body)) = parse_request(frame)
             && let Ok(request) = decode_body::<DeleteRecordsRequest>(head.api_version, &body)
         {
-            self.trimmed.extend(request.topics.into_iter().map(|topic| topic.name));
+            for topic in request.topics {
+                for partition in topic.partitions {
+                    // -1 stands for the high watermark.
+                    let before = if partition.offset < 0 { i64::MAX } else { partition.offset };
+                    let known = self.trimmed.entry(TopicPartition::new(&topic.name, partition.partition_index));
+                    known.and_modify(|known| *known = before.max(*known)).or_insert(before);
+                }
+            }
         }
+    }
+
+    /// The highest log start offset of any replica so far.
+    pub(super) fn highest_start(&self, key: PartitionKey) -> i64 {
+        self.starts.get(&key).copied().unwrap_or(0)
+    }
+
+    /// The log start offset that a replica may adopt from its leader or from a DeleteRecords request.
+    pub(super) fn allowed_start(&self, partition: &Partition) -> i64 {
+        self.highest_start(partition.key).max(self.trimmed.get(&partition.name).copied().unwrap_or(0))
     }
 
     pub(super) fn check(
@@ -70,12 +88,13 @@ impl Retention {
                 retention_bytes: config.retention_bytes,
             };
             let before = self.replicas.insert((id, key), seen);
+            let allowed = self.allowed_start(partition);
             let known = self.starts.entry(key).or_insert(start);
             if start <= *known {
                 continue;
             }
             *known = start;
-            let Some(before) = before.filter(|_| !self.trimmed.contains(&partition.name.topic)) else { continue };
+            let Some(before) = before.filter(|_| start > allowed) else { continue };
             // No deleted segment can be older than the oldest record that it ever held.
             let Some(oldest) = committed.oldest_timestamp(key, before.first_segment..start) else { continue };
             if oldest < 0 {
@@ -92,15 +111,22 @@ impl Retention {
     }
 
     /// Checks a broker of a quiescent cluster.
-    pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, found: &mut Findings) {
+    pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
             let (Some(seen), Some(now_ms)) = (self.replicas.get(&(id, partition.key)), self.clocks.get(&id)) else {
                 continue;
             };
-            let Ok(retention_ms) = u64::try_from(seen.retention_ms) else { continue };
             let interval_ms = broker.replicas().retention_check_interval_ms(partition.settings.log.compacted);
             let idle_ms = u64::try_from(now_ms - seen.at_ms).unwrap_or(0);
-            let is_due = idle_ms > retention_ms.saturating_add(interval_ms).saturating_add(GRACE_MS);
+            let overdue_ms = interval_ms.saturating_add(GRACE_MS);
+            let then = now_ms.saturating_sub_unsigned(overdue_ms);
+            let dirty = partition.log.cleanable_range(disk, partition.last_stable_offset(), then);
+            if let Some(dirty) = dirty.filter(|_| idle_ms > overdue_ms) {
+                let detail = format!("{} on {id} has {dirty:?} after {idle_ms} ms idle", partition.name);
+                found.add("the cleaner finishes its work", detail);
+            }
+            let Ok(retention_ms) = u64::try_from(seen.retention_ms) else { continue };
+            let is_due = idle_ms > retention_ms.saturating_add(overdue_ms);
             let (start, end) = (partition.log.log_start_offset(), partition.log.log_end_offset());
             if is_due && start < end && partition.high_watermark() == end {
                 let detail = format!("{} on {id} keeps {start} to {end} after {idle_ms} ms idle", partition.name);

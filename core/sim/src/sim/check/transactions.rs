@@ -7,7 +7,7 @@ use std::{
     fmt::Display,
 };
 
-use super::Findings;
+use super::{Exemption, Findings, losses::Losses};
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::replica::partition::Partition;
 
@@ -21,8 +21,9 @@ pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
     /// Checks the outcome reported by a partition or the producer against earlier reports.
-    pub(super) fn compare(&mut self, who: &dyn Display, (of, committed): Verdict, found: &mut Findings) {
-        if self.0.insert(of, committed).is_some_and(|before| before != committed) {
+    pub(super) fn compare(&mut self, who: &dyn Display, (of, committed): Verdict, losses: &Losses, found: &mut Findings) {
+        let differs = self.0.insert(of, committed).is_some_and(|before| before != committed);
+        if differs && !found.waive(Exemption::LostTransactionState, losses.affects_producer(of.0)) {
             let detail = format!("producer {}, epoch {}: for {who} committed is {committed}", of.0, of.1);
             found.add("a transaction has one verdict", detail);
         }
@@ -36,15 +37,15 @@ pub(super) struct Transactions {
     open: BTreeMap<i64, (i16, Vec<i64>)>,
     /// The batches of open or aborted transactions.
     uncommitted: BTreeSet<i64>,
-    /// The batches of all transactions.
-    batches: Vec<i64>,
+    /// The batches of ended transactions, each with the offset of its marker, in the order of the markers.
+    decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
     /// Batches whose marker was above a new leader's high watermark, and whether that marker commits.
     inherited: BTreeMap<i64, bool>,
     /// The outcomes since the last drain.
     ended: Vec<Verdict>,
-    /// Whether records, and possibly markers, were lost. The invariants then no longer apply.
-    has_lost: bool,
+    /// The batches whose marker an unclean election may have lost. The invariants do not apply to them.
+    undecided: BTreeSet<i64>,
 }
 
 impl Transactions {
@@ -55,7 +56,6 @@ impl Transactions {
                 let (epoch, batches) = self.open.entry(header.producer_id).or_default();
                 *epoch = header.producer_epoch;
                 batches.push(header.base_offset);
-                self.batches.push(header.base_offset);
                 self.uncommitted.insert(header.base_offset);
             }
             return;
@@ -64,10 +64,11 @@ impl Transactions {
         let Some(marker) = EndMarker::read(header, &batch.records_bytes()) else { return };
         let Some((epoch, batches)) = self.open.remove(&marker.producer_id) else { return };
         batches.iter().for_each(|batch| _ = self.inherited.remove(batch));
-        if marker.committed && !self.has_lost {
+        self.decided.extend(batches.iter().map(|batch| (*batch, header.base_offset)));
+        if marker.committed {
             batches.iter().for_each(|batch| _ = self.uncommitted.remove(batch));
         }
-        if marker.producer_epoch > epoch && !self.has_lost {
+        if marker.producer_epoch > epoch {
             self.ended.push(((marker.producer_id, epoch), marker.committed));
         }
     }
@@ -98,11 +99,11 @@ impl Transactions {
 
     /// Whether a consumer may skip this batch.
     pub(super) fn is_skipped(&self, batch: i64, read_committed: bool) -> bool {
-        self.markers.contains(&batch) || (read_committed && self.uncommitted.contains(&batch))
+        self.markers.contains(&batch) || (read_committed && (self.uncommitted.contains(&batch) || self.undecided.contains(&batch)))
     }
 
     pub(super) fn is_uncommitted(&self, batch: i64) -> bool {
-        !self.has_lost && self.uncommitted.contains(&batch)
+        self.uncommitted.contains(&batch)
     }
 
     /// Checks the last stable offset of a leader whose high watermark covers the whole committed log.
@@ -113,17 +114,22 @@ impl Transactions {
         let start = partition.log.log_start_offset();
         let first = self.open.values().filter_map(|(_, batches)| batches.iter().find(|&&at| at >= start));
         let first = first.filter(|at| !self.inherited.contains_key(at)).min();
-        if let Some(first) = first.filter(|&&first| stable > first && !self.has_lost) {
+        if let Some(first) = first.filter(|&&first| stable > first) {
             let detail = format!("{}: {stable}, with a transaction open since {first}", partition.name);
             found.add("the last stable offset does not pass an open transaction", detail);
         }
     }
 
-    pub(super) fn lose(&mut self, from: i64) {
-        let has_any = !self.markers.is_empty() || !self.uncommitted.is_empty();
-        self.has_lost |= has_any;
+    /// Drops the history from `from` onwards. The transactions that are open at that offset become undecided: the old
+    /// leader may have ended them, and on the new one a later marker of their producer does.
+    pub(super) fn lose(&mut self, from: i64, found: &mut Findings) {
+        let reopened = self.decided.split_off(self.decided.partition_point(|(_, marker)| *marker < from));
+        let open = std::mem::take(&mut self.open).into_values().flat_map(|(_, batches)| batches);
+        self.undecided.extend(reopened.into_iter().map(|(batch, _)| batch).chain(open));
+        self.undecided.split_off(&from);
         self.markers.split_off(&from);
-        // A transaction whose commit marker was lost is open again.
-        self.uncommitted.extend(&self.batches);
+        self.inherited.split_off(&from);
+        self.uncommitted.retain(|batch| *batch < from && !self.undecided.contains(batch));
+        found.waive(Exemption::UndecidedTransaction, !self.undecided.is_empty());
     }
 }

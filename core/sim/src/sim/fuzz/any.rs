@@ -19,6 +19,7 @@ pub(super) fn generate(seed: u64) -> String {
     // A separate generator, so that the choices above stay the same for each seed.
     draw.rng = fastrand::Rng::with_seed(seed ^ 0x5E_6A);
     draw.segments_without_timestamps();
+    draw.storage_pressure();
     draw.text
 }
 
@@ -108,6 +109,27 @@ impl Generator {
             self.replace("internal.segment.bytes", &["500", "1000"]);
             self.replace("retention.ms", &["5000", "10000"]);
             self.replace("log.retention.check.interval.ms", &["2000"]);
+        }
+    }
+
+    /// Settings that make storage work hard within one run: a key map that fills up in every cleaning, dense indexes for
+    /// recovery and truncation to rebuild, and retention that overtakes a follower while it is down.
+    fn storage_pressure(&mut self) {
+        let is_compacted = self.text.contains("cleanup.policy");
+        if is_compacted && self.rng.u8(..100) < 40 {
+            self.replace("log.cleaner.dedupe.buffer.size", &["72", "120", "240"]);
+            self.replace("internal.segment.bytes", &["1000", "3000"]);
+        }
+        if self.rng.u8(..100) < 40 {
+            self.replace("index.interval.bytes", &["0", "100"]);
+        }
+        if !is_compacted && self.rng.u8(..100) < 30 {
+            self.replace("internal.segment.bytes", &["500", "1000", "3000"]);
+            self.replace("log.retention.check.interval.ms", &["500", "2000"]);
+            match self.rng.bool() {
+                true => self.replace("retention.ms", &["3000", "8000"]),
+                false => self.replace("retention.bytes", &["1000", "4000"]),
+            }
         }
     }
 

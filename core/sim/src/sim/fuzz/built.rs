@@ -53,6 +53,7 @@ pub(super) fn run(seed: u64) -> Outcome {
         frames: 0,
         acknowledged: 0,
         records_lost: 0,
+        exemptions: Vec::new(),
         hash: 0,
         violations: Vec::new(),
         link: String::new(),

@@ -113,6 +113,7 @@ impl World {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.cover(what));
         }
+        self.exempted.extend(found.exempted);
         for Lost { partition, from, to, leader, leader_epoch } in found.lost {
             self.records_lost += (to - from) as u64;
             self.record_event(ix, cause, || EventKind::RecordsLost { partition, from, to, leader, leader_epoch });

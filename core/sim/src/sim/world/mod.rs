@@ -105,6 +105,8 @@ pub struct World {
     /// The invariant checkers, or `None` if checking is off.
     pub(in crate::sim) checks: Option<Box<Checks>>,
     records_lost: u64,
+    /// The names of the exemptions that have waived a check.
+    pub(in crate::sim) exempted: std::collections::BTreeSet<&'static str>,
     /// The coverage of this run, or `None` if it is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
     /// The number of inputs checked so far.
@@ -225,6 +227,7 @@ impl World {
             topic_names: TopicNames::new(),
             checks: Some(Box::default()),
             records_lost: 0,
+            exempted: Default::default(),
             reach: None,
             checked: 0,
             guard: guard::Guard::default(),

@@ -149,6 +149,9 @@ impl Cleaning {
         }
         // Records that did not fit in the offset map remain dirty.
         self.cleaned.to = self.map.latest_offset() + 1;
+        if bug!(FullKeyMapIgnored) {
+            self.cleaned.to = self.cleanable.first_uncleanable_offset;
+        }
         log.cleaned_to = Some(self.cleaned.to);
         Ok(Step::Done)
     }
@@ -158,9 +161,9 @@ impl Cleaning {
         &mut self,
         log: &Log,
         disk: &mut dyn Disk,
-        handle_work_result: &WorkResult,
+        result: &WorkResult,
     ) -> DiskResult<()> {
-        match handle_work_result {
+        match result {
             WorkResult::Found(found) => {
                 self.add_keys(found);
                 Ok(())
@@ -170,9 +173,9 @@ impl Cleaning {
     }
 
     /// Adds a job's keys to the offset map. Ends the scan if the map fills up.
-    fn add_keys(&mut self, add_keys: &[Keys]) {
+    fn add_keys(&mut self, found: &[Keys]) {
         let map = Arc::make_mut(&mut self.map);
-        for batch in add_keys {
+        for batch in found {
             if !batch.keys.iter().all(|&(key, offset)| map.put(key, offset)) {
                 self.unread.clear();
                 self.position = 0;
@@ -183,12 +186,12 @@ impl Cleaning {
     }
 
     /// Appends the records that a filter job retained to the new segment.
-    fn append_filtered(&mut self, log: &Log, disk: &mut dyn Disk, append_filtered: &Filtered) -> DiskResult<()> {
-        self.cleaned.records_before += append_filtered.records_read;
-        self.cleaned.records_after += append_filtered.records_kept;
-        self.cleaned.bytes_after += append_filtered.bytes.len() as u64;
+    fn append_filtered(&mut self, log: &Log, disk: &mut dyn Disk, filtered: &Filtered) -> DiskResult<()> {
+        self.cleaned.records_before += filtered.records_read;
+        self.cleaned.records_after += filtered.records_kept;
+        self.cleaned.bytes_after += filtered.bytes.len() as u64;
         let Some(copying) = &mut self.copying else { return Ok(()) };
-        copying.append(disk, &append_filtered.bytes, log.config.index_interval_bytes)
+        copying.append(disk, &filtered.bytes, log.config.index_interval_bytes)
     }
 
     /// Replaces the old segments with the cleaned segment, which is now durable.

@@ -1,0 +1,35 @@
+//! The cases in which a check is waived, because Apache Kafka makes no guarantee there. The fuzzer reports how often each
+//! one applies.
+
+/// A reason to waive a check. The first five concern liveness (`fuzz/exemptions.rs`), and the others follow from an
+/// unclean election (`losses.rs`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::sim) enum Exemption {
+    HangingTransaction,
+    StuckCoordinator,
+    OffsetOfDeletedTopic,
+    StaticMemberReturned,
+    ClearedElr,
+    UndecidedTransaction,
+    LostTransactionState,
+    LostGroupState,
+    Reprocessing,
+    CompactedBeforeLoss,
+}
+
+impl Exemption {
+    pub(in crate::sim) fn name(self) -> &'static str {
+        match self {
+            Self::HangingTransaction => "hanging transaction",
+            Self::StuckCoordinator => "stuck coordinator",
+            Self::OffsetOfDeletedTopic => "offset of a deleted topic",
+            Self::StaticMemberReturned => "static member returned",
+            Self::ClearedElr => "cleared ELR",
+            Self::UndecidedTransaction => "undecided transaction",
+            Self::LostTransactionState => "lost transaction state",
+            Self::LostGroupState => "lost group state",
+            Self::Reprocessing => "reprocessing",
+            Self::CompactedBeforeLoss => "compacted before a loss",
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Situations from which Apache Kafka does not recover by itself. Each one exempts only the partition, producer or group
+//! that it affects from the liveness check.
+
+use std::collections::BTreeSet;
+
+use lab_client::client::ConsumerConfig;
+use lab_common::id::TopicPartition;
+use lab_runtime::{
+    command::AdminCommand,
+    view::{Action, ClusterView, ConsumerView, PositionView, ReplicaView},
+};
+
+use crate::{
+    program::Process,
+    sim::{
+        World,
+        check::{Checks, Exemption},
+    },
+};
+
+/// Decides on exemptions at one moment of a run, and collects those that applied.
+pub(super) struct Exemptions<'a> {
+    world: &'a World,
+    checks: &'a Checks,
+    pub(super) applied: BTreeSet<Exemption>,
+    /// The partitions in which a transaction is allowed to hang.
+    blocked: BTreeSet<TopicPartition>,
+    /// The transactional ids that are allowed to wait for their coordinator.
+    stuck: BTreeSet<String>,
+}
+
+impl<'a> Exemptions<'a> {
+    pub(super) fn of(world: &'a World) -> Self {
+        let checks = world.checks.as_deref().expect("the fuzzer runs with the checkers on");
+        Self { world, checks, applied: BTreeSet::new(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
+    }
+
+    /// Records `exemption` if it `applies`, and returns `applies`.
+    fn grant(&mut self, exemption: Exemption, applies: bool) -> bool {
+        if applies {
+            self.applied.insert(exemption);
+        }
+        applies
+    }
+
+    fn has_admin_command(&self, matches: impl Fn(&AdminCommand) -> bool) -> bool {
+        self.world.actions().iter().any(|(_, action)| matches!(action, Action::Admin { command } if matches(command)))
+    }
+
+    fn was_deleted(&self, name: &str) -> bool {
+        self.has_admin_command(|command| matches!(command, AdminCommand::DeleteTopic { topic } if topic == name))
+    }
+
+    /// A transaction hangs until it is aborted manually (KIP-664) if an unclean election lost its marker, which requires
+    /// that it began before the lost records, or if its coordinator lost the record of it.
+    pub(super) fn may_hang(&mut self, replica: &ReplicaView) -> bool {
+        let (name, losses) = (&replica.name, &self.checks.losses);
+        let began_before = |from: i64| replica.last_stable_offset <= from.max(replica.log_start_offset);
+        let lost_marker = losses.lost_from(name).any(began_before);
+        let applies = lost_marker || self.open_producers(name).any(|id| losses.affects_producer(id));
+        if applies {
+            self.blocked.insert(name.clone());
+        }
+        self.grant(Exemption::HangingTransaction, applies)
+    }
+
+    /// The producers with an open transaction in any replica of the partition.
+    fn open_producers(&self, name: &TopicPartition) -> impl Iterator<Item = i64> {
+        let brokers = self.world.nodes.iter().filter_map(|node| match &node.process {
+            Some(Process::Broker(broker)) => Some(broker),
+            _ => None,
+        });
+        let replicas = brokers.flat_map(|broker| broker.replicas().partitions()).filter(move |it| it.name == *name);
+        let producers = replicas.flat_map(|replica| replica.log.producers().iter());
+        producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, _)| id)
+    }
+
+    /// A coordinator that lost the end of its log resends an old marker, which is rejected, and the producer waits forever
+    /// (`sim/marker-of-a-lost-past.txt`).
+    pub(super) fn may_stay_prepared(&mut self, transactional_id: &str) -> bool {
+        let applies = self.checks.losses.affects_transactional_id(transactional_id);
+        if applies {
+            self.stuck.insert(transactional_id.to_owned());
+        }
+        self.grant(Exemption::StuckCoordinator, applies)
+    }
+
+    pub(super) fn is_stuck(&self, transactional_id: Option<&str>) -> bool {
+        transactional_id.is_some_and(|id| self.stuck.contains(id))
+    }
+
+    /// Whether a consumer may stay behind the end of a partition.
+    pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
+        // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
+        let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
+        let is_blocked = (consumer.reads_committed && self.blocked.contains(&at.name))
+            || offsets.is_some_and(|offsets| self.blocked.contains(&offsets));
+        let mut applications = view.applications().filter(|application| application.consumer.id == consumer.id);
+        if is_blocked || applications.any(|it| self.is_stuck(it.producer.transactional_id.as_deref())) {
+            return true;
+        }
+        // A member may have committed an old topic's offset for the new one. A consumer that starts there waits for a
+        // leader of that offset's epoch (`Metadata.updateLastSeenEpochIfNewer`), so it never fetches.
+        let has_old_epoch = consumer.group_id.is_some() && at.high_watermark < 0 && self.was_deleted(&at.name.topic);
+        self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
+    }
+
+    /// A static member that restarts causes no rebalance (KIP-814). Until the next one, no member reads the partitions that
+    /// were added while it led the group, or those that it was revoking (`sim/group-static-cooperative.txt`).
+    pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
+        let is_grown = |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);
+        let scenario = self.world.scenario();
+        let is_new = scenario.topics.iter().all(|it| it.name != name.topic || it.partitions <= name.partition);
+        let was_added = (is_new && self.has_admin_command(is_grown)) || self.was_deleted(&name.topic);
+        let is_cooperative = |it: &ConsumerConfig| it.partition_assignment_strategy.iter().all(|it| it.is_cooperative());
+        let mut members = scenario.consumers().filter(|it| it.group_id.as_deref() == Some(group));
+        let applies = members.any(|member| {
+            let has_returned = member.group_instance_id.is_some() && self.checks.has_just_returned(member.id);
+            has_returned && (was_added || is_cooperative(member))
+        });
+        self.grant(Exemption::StaticMemberReturned, applies)
+    }
+
+    /// Whether a partition stays leaderless until an operator requests an unclean election, because a change of its
+    /// topic's `min.insync.replicas` cleared the ELR and the last known leader (`ClearElrRecord`).
+    pub(super) fn needs_election(&mut self, view: &ClusterView) -> bool {
+        let applies = view.headline().iter().map(|it| &it.partition).any(|partition| {
+            let clears = |command: &AdminCommand| {
+                matches!(command, AdminCommand::Config { topic, key, .. }
+                    if *topic == partition.name.topic && key == "min.insync.replicas")
+            };
+            partition.isr.is_empty() && partition.elr.is_empty() && self.has_admin_command(clears)
+        });
+        self.grant(Exemption::ClearedElr, applies)
+    }
+}
