@@ -1,5 +1,9 @@
 //! Names of earlier releases, kept as aliases and wrappers. Each module below is re-exported where its names used to be.
 
+use std::time::Duration;
+
+use lab_core::{command::ConsumerCommand, seam::Machine};
+
 use crate::{
     admin::Client,
     clients::{RunningClient, RunningConsumer, RunningProducer, RunningTool},
@@ -8,8 +12,6 @@ use crate::{
     http::metrics::NodeMetrics,
     supervisor::Handle,
 };
-use lab_core::{command::ConsumerCommand, seam::Machine};
-use std::time::Duration;
 
 impl Client {
     #[deprecated(since = "0.3.0", note = "renamed to `with_timeout`")]

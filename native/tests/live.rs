@@ -238,7 +238,9 @@ fn assert_invalid_requests_are_rejected(page: &mut Page) {
     page.send(r#"{"id":3,"action":"power_loss","node":1}"#);
     page.send(r#"{"id":4,"frame":12345}"#);
     page.send(r#"{"id":5,"action":"dance"}"#);
-    for (id, words) in [(2, "there is no node 9"), (3, "cut the power"), (4, "no longer available"), (5, "invalid request")] {
+    for (id, words) in
+        [(2, "there is no node 9"), (3, "cut the power"), (4, "no longer available"), (5, "invalid request")]
+    {
         let error = page.until("a refusal", |page| page.response(id)).expect("it is refused");
         assert!(error.contains(words), "{error}");
     }

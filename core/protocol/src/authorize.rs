@@ -205,8 +205,9 @@ pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_common::id::Listener;
+
+    use super::*;
 
     /// APIs that Kafka serves without authorization. SASL precedes authentication, and delegation tokens belong to
     /// their owner.

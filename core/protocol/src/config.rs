@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::id::{Endpoint, NodeId, Uuid};
 use serde::{Deserialize, Serialize};
 
 use crate::authorize::Acl;
-use lab_common::id::{Endpoint, NodeId, Uuid};
 
 pub mod fields;
 pub mod table;

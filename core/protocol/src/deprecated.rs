@@ -1,8 +1,9 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
-use crate::wire::batch::{BatchBuilder, BatchHeader, HEADER_LEN};
 use bytes::Bytes;
+
+use crate::wire::batch::{BatchBuilder, BatchHeader, HEADER_LEN};
 
 impl BatchHeader {
     /// The header of `batch` with a `LogAppendTime` timestamp and a new checksum.

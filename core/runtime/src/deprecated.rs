@@ -1,6 +1,11 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
+use std::ops::Deref;
+
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::{api::Request, error::ErrorCode};
+
 use crate::{
     command::admin::{AdminCommand, AdminSender},
     net::{Connections, NetworkClient},
@@ -8,9 +13,6 @@ use crate::{
     seam::{Ctx, Part, Time},
     view::{ClientView, ClusterView, ConnectedClient, PartitionView, PositionView, RecordView, ReplicaView},
 };
-use lab_common::id::{NodeId, TopicPartition};
-use lab_protocol::wire::{api::Request, error::ErrorCode};
-use std::ops::Deref;
 
 impl ClusterView {
     #[deprecated(since = "0.2.0", note = "use `connected_clients`")]

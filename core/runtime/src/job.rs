@@ -2,13 +2,12 @@
 //! are sent on time.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
 use lab_storage::log::{
     cleaner::work::{Work, WorkResult},
     rejection::Rejection,
     validator::{RecordRules, ValidBatch, validate},
 };
+use serde::{Deserialize, Serialize};
 
 /// A background job. The simulator runs it inline and charges modelled time; the native driver runs it on a thread
 /// pool.

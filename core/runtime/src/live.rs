@@ -8,16 +8,15 @@
 mod clients;
 mod sections;
 
-use serde::{Deserialize, Serialize};
-
 pub use clients::add_clients;
+use lab_common::id::EventId;
 pub use sections::{Assembly, Changes, Section, Update};
+use serde::{Deserialize, Serialize};
 
 use crate::{
     trace::Event,
     view::{Action, TerminalCommand},
 };
-use lab_common::id::EventId;
 
 /// The response to `GET /api/session`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,8 +98,9 @@ pub fn from_hex(text: &str) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_common::id::NodeId;
+
+    use super::*;
 
     #[test]
     fn a_client_message_is_what_it_asks_with_an_id() {

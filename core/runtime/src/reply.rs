@@ -3,8 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-
-use crate::seam::{Ctx, Output, Part};
 use lab_common::id::{ConnId, EventId};
 use lab_protocol::{
     config::DEFAULT_LISTENER,
@@ -16,6 +14,8 @@ use lab_protocol::{
         records::Records,
     },
 };
+
+use crate::seam::{Ctx, Output, Part};
 
 /// A handle for sending the single response to a request. A delayed request holds it until it completes.
 #[derive(Clone, Debug, PartialEq)]

@@ -5,13 +5,6 @@
 //! `(config, seed, disk image, [(Now, Input)])` therefore determines every output, and a recording replays anywhere.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
-use crate::{
-    command::Command,
-    job::{Job, JobResult},
-    trace::EventKind,
-};
 use lab_common::id::{ConnId, Endpoint, EventId, NodeId, Token};
 pub use lab_common::{
     id::Listener,
@@ -19,6 +12,13 @@ pub use lab_common::{
 };
 pub use lab_storage::disk::Part;
 use lab_storage::disk::{Disk, DiskError, SyncTarget};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    command::Command,
+    job::{Job, JobResult},
+    trace::EventKind,
+};
 
 /// An event delivered to a node. Inputs own their data, and a list of them fully describes a node's run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -10,17 +10,15 @@ mod rule;
 mod settings;
 mod text;
 
-pub use leaders::{Leading, leaders};
-pub use names::Names;
-pub use payload::{Payload, RecordPreview};
-
-use serde::{Deserialize, Serialize};
-use strum::IntoStaticStr;
-
 use lab_common::{
     id::{EventId, NodeId, TopicPartition},
     time::Time,
 };
+pub use leaders::{Leading, leaders};
+pub use names::Names;
+pub use payload::{Payload, RecordPreview};
+use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 
 /// A recorded event.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -10,6 +10,17 @@ mod records;
 mod reduce;
 mod terminal;
 
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use lab_common::{
+    id::{NodeId, NodeKind, TopicPartition},
+    time::Time,
+};
+use lab_protocol::wire::batch::{Batch, EndMarker};
+use serde::{Deserialize, Serialize};
+use strum::{EnumString, IntoStaticStr};
+
 pub use self::{
     action::Action,
     clients::{
@@ -20,20 +31,8 @@ pub use self::{
     reduce::Headline,
     terminal::TerminalCommand,
 };
-pub use crate::trace::{Payload, RecordPreview};
-
-use std::collections::BTreeMap;
-
-use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-use strum::{EnumString, IntoStaticStr};
-
 use crate::trace::QuorumRole;
-use lab_common::{
-    id::{NodeId, NodeKind, TopicPartition},
-    time::Time,
-};
-use lab_protocol::wire::batch::{Batch, EndMarker};
+pub use crate::trace::{Payload, RecordPreview};
 
 /// The cluster at one instant.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

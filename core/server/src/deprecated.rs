@@ -1,21 +1,8 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
-use crate::{
-    coordinator::{Append, CoordinatorRecord, CoordinatorShard, WriteKind, runtime::CoordinatorRuntime},
-    group::{Continuation, Env, GroupCoordinator, Shard, effect::GroupResponse, offsets::Offsets, record::GroupRecord},
-    metadata::{image::MetadataImage, loggers::Loggers, quotas::QuotaEntity},
-    replica::{
-        PartitionKey,
-        fetch::PlannedPartition,
-        leader::{FollowerFetch, Leadership},
-        manager::{CompletedResponse, ReplicaManager},
-        partition::Partition,
-        purgatory::Purgatory,
-        session::{CaughtUp, Requester, SessionContext, Sessions},
-    },
-    transaction::{self, Markers, Producer, service::TransactionCoordinator},
-};
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use lab_common::id::{ConnId, NodeId, TopicPartition, Uuid};
 use lab_protocol::wire::{
@@ -32,7 +19,22 @@ use lab_runtime::{
     trace::EventKind,
 };
 use lab_storage::disk::DiskError;
-use std::collections::BTreeSet;
+
+use crate::{
+    coordinator::{Append, CoordinatorRecord, CoordinatorShard, WriteKind, runtime::CoordinatorRuntime},
+    group::{Continuation, Env, GroupCoordinator, Shard, effect::GroupResponse, offsets::Offsets, record::GroupRecord},
+    metadata::{image::MetadataImage, loggers::Loggers, quotas::QuotaEntity},
+    replica::{
+        PartitionKey,
+        fetch::PlannedPartition,
+        leader::{FollowerFetch, Leadership},
+        manager::{CompletedResponse, ReplicaManager},
+        partition::Partition,
+        purgatory::Purgatory,
+        session::{CaughtUp, Requester, SessionContext, Sessions},
+    },
+    transaction::{self, Markers, Producer, service::TransactionCoordinator},
+};
 
 /// These take precedence over the trait's methods, so they are not marked as deprecated.
 impl GroupRecord {

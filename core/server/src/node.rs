@@ -4,10 +4,6 @@
 use std::fmt::Write;
 
 use bytes::Bytes;
-use thiserror::Error;
-
-pub use crate::metadata::features::METADATA_VERSION_LEVEL;
-use crate::metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     config::NodeConfig,
@@ -19,6 +15,10 @@ use lab_protocol::{
     },
 };
 use lab_storage::disk::{Disk, DiskError};
+use thiserror::Error;
+
+pub use crate::metadata::features::METADATA_VERSION_LEVEL;
+use crate::metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord};
 
 pub const META_PROPERTIES: &str = "meta.properties";
 pub const BOOTSTRAP_CHECKPOINT: &str = "bootstrap.checkpoint";
@@ -211,8 +211,9 @@ pub fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_storage::disk::MemDisk;
+
+    use super::*;
 
     fn config() -> NodeConfig {
         NodeConfig { cluster_id: "lab".into(), node_id: NodeId(101), seed: 5, ..Default::default() }

@@ -1,6 +1,13 @@
 //! Methods of earlier releases, kept as wrappers. `lab-core` has the aliases of types, functions and modules.
 #![allow(deprecated, reason = "these names refer to each other")]
 
+use bytes::Bytes;
+use lab_client::client::{ClientConfig, Delivery, FetchedRecord};
+use lab_common::id::{ConnId, NodeId};
+use lab_runtime::seam::Time;
+use lab_server::broker::Broker;
+use lab_storage::disk::MemDisk;
+
 use crate::{
     goal::{Evidence, ProcessingAnomaly},
     program::Process,
@@ -9,12 +16,6 @@ use crate::{
         check::{Checks, Findings},
     },
 };
-use bytes::Bytes;
-use lab_client::client::{ClientConfig, Delivery, FetchedRecord};
-use lab_common::id::{ConnId, NodeId};
-use lab_runtime::seam::Time;
-use lab_server::broker::Broker;
-use lab_storage::disk::MemDisk;
 
 impl Scenario {
     #[deprecated(since = "0.2.0", note = "add `,quiet` to the scenario's text")]

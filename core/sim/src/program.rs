@@ -3,8 +3,6 @@
 #[cfg(test)]
 pub mod test_machine;
 
-use serde::{Deserialize, Serialize};
-
 use lab_client::{
     client::{
         Admin, AdminConfig, Application, ApplicationConfig, Client, ClientConfig, Consumer, ConsumerConfig, Producer,
@@ -16,6 +14,7 @@ use lab_common::id::NodeId;
 use lab_protocol::config::NodeConfig;
 use lab_runtime::seam::{Ctx, Input, Machine, Time};
 use lab_server::{broker::Broker, controller::Controller, node::StartError};
+use serde::{Deserialize, Serialize};
 
 /// A kind of state machine and its configuration. Together with a disk and a sequence of inputs, it fully determines
 /// the behavior.

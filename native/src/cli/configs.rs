@@ -25,6 +25,7 @@ pub(super) enum ConfigsCommand {
         all: bool,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -32,10 +33,12 @@ pub(super) enum ConfigsCommand {
     Set {
         #[command(flatten)]
         resource: Resource,
+        /// Settings to set
         #[arg(required = true, value_name = "KEY=VALUE", value_parser = pair)]
         pairs: Vec<(String, String)>,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -43,10 +46,12 @@ pub(super) enum ConfigsCommand {
     Unset {
         #[command(flatten)]
         resource: Resource,
+        /// Settings to reset to their defaults
         #[arg(required = true, value_name = "KEY")]
         keys: Vec<String>,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -55,6 +60,7 @@ pub(super) enum ConfigsCommand {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(super) struct Resource {
+    /// Topic name
     #[arg(long)]
     topic: Option<String>,
     /// Node ID of a broker

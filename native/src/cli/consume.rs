@@ -42,6 +42,7 @@ const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(super) struct ConsumeArgs {
+    /// Topic name
     topic: String,
     /// Join this consumer group and resume from its committed offsets
     #[arg(long, value_name = "GROUP", conflicts_with = "partition")]

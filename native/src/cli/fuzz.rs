@@ -43,8 +43,9 @@ pub(super) struct FuzzArgs {
     scenario: String,
     /// Print how often each event, error and invariant branch was covered. With 1,000 seeds or more, fail if one was
     /// never covered
-    #[arg(long)]
+    #[arg(long, visible_alias = "coverage")]
     reach: bool,
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }

@@ -29,27 +29,33 @@ pub(super) enum GroupsCommand {
     List {
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
     /// Show a group's members, committed offsets and lag
     Describe {
+        /// Group ID
         group: String,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
     /// Delete a group that has no members, with its offsets
     Delete {
+        /// Group ID
         group: String,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
     /// Reset the committed offsets of a group that has no members
     ResetOffsets {
+        /// Group ID
         group: String,
         /// Where to reset to: earliest, latest, an offset, or @ and a timestamp in Unix milliseconds
         #[arg(long, value_parser = offset)]
@@ -62,6 +68,7 @@ pub(super) enum GroupsCommand {
         dry_run: bool,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },

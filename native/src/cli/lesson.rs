@@ -45,7 +45,7 @@ pub(super) struct CheckArgs {
     /// Number of moments in each run at which each question is asked
     #[arg(long, default_value_t = 40)]
     moments: usize,
-    /// Run the right scripts and the exercises on real clusters, in a temporary directory and on free ports
+    /// Run the solution scripts and the exercises on real clusters, in a temporary directory and on free ports
     #[arg(long)]
     native: bool,
     /// With --native: run only the exercises

@@ -25,6 +25,7 @@ pub(super) enum LogCommand {
         /// Decode the records as cluster metadata [default: if the path contains __cluster_metadata]
         #[arg(long)]
         metadata: bool,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },

@@ -33,6 +33,7 @@ const BLANK_LINE: &str = "no key separator in a blank line";
 
 #[derive(Debug, Args)]
 pub(super) struct ProduceArgs {
+    /// Topic name
     topic: String,
     /// Partition to write to [default: chosen by the key, as in Kafka's producer]
     #[arg(long, value_parser = clap::value_parser!(i32).range(0..))]

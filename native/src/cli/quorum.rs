@@ -16,6 +16,7 @@ pub(super) enum QuorumCommand {
     Describe {
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },

@@ -22,6 +22,7 @@ pub(super) struct ReplayArgs {
     /// Fail unless the run ends with this hash
     #[arg(long, value_name = "HEX")]
     hash: Option<String>,
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }

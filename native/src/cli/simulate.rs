@@ -24,6 +24,7 @@ pub(super) struct SimArgs {
     /// Name or text of a scenario
     #[arg(long, default_value = "three-brokers", value_name = "NAME")]
     scenario: String,
+    /// Seed of the run; the same seed gives the same run
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// Simulated time to run for
@@ -38,6 +39,7 @@ pub(super) struct SimArgs {
     /// Record each incarnation of each node into this directory, for `kafka-lab replay`
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }

@@ -16,11 +16,13 @@ pub(super) enum TopicsCommand {
     List {
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
     /// Create a topic
     Create {
+        /// Topic name
         topic: String,
         /// Number of partitions [default: the cluster's num.partitions]
         #[arg(long, default_value_t = -1, hide_default_value = true, allow_negative_numbers = true)]
@@ -33,6 +35,7 @@ pub(super) enum TopicsCommand {
         config: Vec<(String, String)>,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
@@ -42,14 +45,17 @@ pub(super) enum TopicsCommand {
         topics: Vec<String>,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },
     /// Delete a topic with all its records
     Delete {
+        /// Topic name
         topic: String,
         #[command(flatten)]
         bootstrap: Bootstrap,
+        /// Print JSON
         #[arg(long)]
         json: bool,
     },

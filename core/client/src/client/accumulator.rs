@@ -4,12 +4,11 @@
 use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
-
-use super::producer::Record;
-use lab_common::bug;
-use lab_common::id::EventId;
+use lab_common::{bug, id::EventId};
 use lab_protocol::wire::batch::{self, BatchBuilder};
 use lab_runtime::view::RecordPreview;
+
+use super::producer::Record;
 
 /// An upper bound on a record's size excluding its key, value and headers, as in Kafka.
 const RECORD_OVERHEAD: usize = 21;

@@ -3,8 +3,6 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-
-use super::{AdminConfig, links::Links};
 use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
     error::ErrorCode,
@@ -15,6 +13,8 @@ use lab_runtime::{
     net::NetworkEvent,
     seam::{Ctx, Input, Machine, Output, Time},
 };
+
+use super::{AdminConfig, links::Links};
 
 #[derive(Clone, Debug)]
 pub struct Admin {

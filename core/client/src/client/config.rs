@@ -1,11 +1,11 @@
 //! Client configuration: Kafka's keys and defaults (`ProducerConfig`, `ConsumerConfig` of 4.3.1), milliseconds and bytes.
 
-use serde::{Deserialize, Serialize};
-
-use super::PollingConfig;
 use lab_common::id::{Endpoint, NodeId, TopicPartition};
 use lab_protocol::assign::Assignor;
 use lab_runtime::{command::OffsetReset, net::NetworkSettings};
+use serde::{Deserialize, Serialize};
+
+use super::PollingConfig;
 
 /// The `acks` setting: how many replicas must have a record before the leader responds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

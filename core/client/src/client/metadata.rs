@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::links::{Links, Peer};
 use lab_common::id::{Endpoint, NodeId, TopicPartition, Uuid};
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -12,6 +10,8 @@ use lab_protocol::wire::{
     metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse},
 };
 use lab_runtime::{net::backoff_ms, seam::Ctx, trace::EventKind};
+
+use super::links::{Links, Peer};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MetadataSettings {

@@ -1,14 +1,15 @@
 //! The client types, with a common interface for configuration, names, views and results. A new type needs a state
 //! machine in its own module, and a variant in [`ClientConfig`], [`ClientView`] and `Program`.
 
-use super::{
-    APPLICATION_SETTINGS, Application, ApplicationConfig, CONSUMER_SETTINGS, Consumer, ConsumerConfig, Delivery,
-    FetchedRecord, PRODUCER_SETTINGS, Producer, ProducerConfig,
-};
 use lab_common::id::{Endpoint, NodeId, NodeKind};
 use lab_runtime::{
     seam::Machine,
     view::{ApplicationView, ClientView, ConsumerView, ProcessState, ProducerView},
+};
+
+use super::{
+    APPLICATION_SETTINGS, Application, ApplicationConfig, CONSUMER_SETTINGS, Consumer, ConsumerConfig, Delivery,
+    FetchedRecord, PRODUCER_SETTINGS, Producer, ProducerConfig,
 };
 
 /// The interface that every client offers in addition to being a state machine.

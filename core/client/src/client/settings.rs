@@ -1,8 +1,9 @@
 //! Gets and sets client settings as text, under Kafka's names, for scenarios and the CLI.
 
-use super::{Acks, ConsumerConfig, OffsetCommits, PollingConfig, ProducerConfig};
 use lab_protocol::assign::Assignor;
 use lab_runtime::command::OffsetReset;
+
+use super::{Acks, ConsumerConfig, OffsetCommits, PollingConfig, ProducerConfig};
 
 /// The settings that [`ProducerConfig::set`] accepts. The last four are specific to Kafka Lab and control the simulated
 /// application.

@@ -7,12 +7,6 @@
 use std::{collections::BTreeMap, fmt};
 
 use bytes::Bytes;
-
-use super::{
-    admin::{AdminError, Destination, Transport},
-    streams::Out,
-};
-use crate::client::{AdminConfig, Links};
 use lab_common::{id::Endpoint, printable::printable};
 use lab_protocol::wire::{
     api::Request,
@@ -24,6 +18,12 @@ use lab_runtime::{
     net::{NetworkEvent, NetworkSettings},
     seam::{Ctx, Input},
 };
+
+use super::{
+    admin::{AdminError, Destination, Transport},
+    streams::Out,
+};
+use crate::client::{AdminConfig, Links};
 
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;

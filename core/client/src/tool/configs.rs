@@ -2,6 +2,9 @@
 
 use std::fmt::Write;
 
+use lab_common::printable::printable;
+use lab_protocol::wire::{describe_configs::DescribeConfigsResourceResult as Config, error::ErrorCode};
+
 use super::{
     Run, Spec,
     admin::{self, BROKER, TOPIC, Transport},
@@ -10,8 +13,6 @@ use super::{
     flags::Flags,
     streams::Out,
 };
-use lab_common::printable::printable;
-use lab_protocol::wire::{describe_configs::DescribeConfigsResourceResult as Config, error::ErrorCode};
 
 pub(super) const CONFIGS: Spec = Spec {
     name: "kafka-configs",

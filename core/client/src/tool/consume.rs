@@ -6,14 +6,15 @@
 mod format;
 mod options;
 
-use self::format::Format;
-use super::{INTERRUPT, Run, Spec, cluster::Stop, flags::Flags, streams::Out};
-use crate::client::{AdminConfig, Consumer, FetchedRecord};
 use lab_common::printable::printable;
 use lab_runtime::{
     command::{Command, OffsetReset},
     seam::{Ctx, Input, Machine, Output, Time},
 };
+
+use self::format::Format;
+use super::{INTERRUPT, Run, Spec, cluster::Stop, flags::Flags, streams::Out};
+use crate::client::{AdminConfig, Consumer, FetchedRecord};
 
 pub(super) const CONSOLE_CONSUMER: Spec = Spec {
     name: "kafka-console-consumer",

@@ -1,10 +1,11 @@
 //! Finds the coordinator of a group or a transactional ID.
 
+use lab_protocol::wire::find_coordinator::{Coordinator, GROUP, TRANSACTION};
+
 use super::{
     admin::{self, Transport},
     cluster::{Cluster, Stop},
 };
-use lab_protocol::wire::find_coordinator::{Coordinator, GROUP, TRANSACTION};
 
 pub(super) fn coordinator_of_group(group: &str, cluster: &mut Cluster<'_, '_>) -> Result<Coordinator, Stop> {
     find(GROUP, group, cluster)

@@ -3,6 +3,9 @@
 
 use std::fmt::Write;
 
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode};
+use lab_runtime::command::admin::elect;
 use serde::Deserialize;
 
 use super::{
@@ -14,9 +17,6 @@ use super::{
     json::Entry,
     streams::Out,
 };
-use lab_common::{id::TopicPartition, printable::printable};
-use lab_protocol::wire::{elect_leaders::ElectLeadersRequest, error::ErrorCode};
-use lab_runtime::command::admin::elect;
 
 pub(super) const LEADER_ELECTION: Spec = Spec {
     name: "kafka-leader-election",

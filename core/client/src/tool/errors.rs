@@ -1,8 +1,9 @@
 //! Kafka's default error messages, used when a server sends an error code without a message
 //! (`org.apache.kafka.common.protocol.Errors`).
 
-use super::cluster::ToolError;
 use lab_protocol::wire::error::ErrorCode::{self, *};
+
+use super::cluster::ToolError;
 
 /// The errors that tools encounter, each with its exception class and default message.
 const ERRORS: &[(ErrorCode, &str, &str)] = &[

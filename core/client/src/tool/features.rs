@@ -2,6 +2,12 @@
 
 use std::{collections::BTreeMap, fmt::Write};
 
+use lab_common::printable::printable;
+use lab_protocol::{
+    features::level_name,
+    wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest},
+};
+
 use super::{
     Run, Spec,
     admin::{Destination, Transport},
@@ -10,9 +16,6 @@ use super::{
     streams::Out,
     versions::api_versions_of,
 };
-use lab_common::printable::printable;
-use lab_protocol::features::level_name;
-use lab_protocol::wire::update_features::{FeatureUpdateKey, UpdateFeaturesRequest};
 
 pub(super) const FEATURES: Spec = Spec {
     name: "kafka-features",

@@ -2,15 +2,16 @@
 
 use std::fmt;
 
-use super::{
-    admin::{GroupDescription, Member, PartitionOffsets},
-    streams::MAX_WIDTH,
-    topics::ids,
-};
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{
     describe_topic_partitions::DescribeTopicPartitionsResponsePartition, find_coordinator::Coordinator,
     list_partition_reassignments::OngoingPartitionReassignment,
+};
+
+use super::{
+    admin::{GroupDescription, Member, PartitionOffsets},
+    streams::MAX_WIDTH,
+    topics::ids,
 };
 
 const NOTHING: &str = "-";

@@ -7,6 +7,13 @@ mod reset;
 
 use std::{collections::BTreeSet, fmt::Write};
 
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    error::ErrorCode,
+    list_groups::ListedGroup,
+    offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
+};
+
 use super::{
     Run, Spec,
     admin::{self, AdminError, CommittedOffsets, Destination, Transport},
@@ -15,12 +22,6 @@ use super::{
     errors::exception,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
-};
-use lab_common::{id::TopicPartition, printable::printable};
-use lab_protocol::wire::{
-    error::ErrorCode,
-    list_groups::ListedGroup,
-    offset_delete::{OffsetDeleteRequest, OffsetDeleteRequestPartition, OffsetDeleteRequestTopic},
 };
 
 pub(super) const CONSUMER_GROUPS: Spec = Spec {

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use lab_common::id::TopicPartition;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
@@ -10,7 +11,6 @@ use super::{
     cluster::{Stop, failed},
     host::Host,
 };
-use lab_common::id::TopicPartition;
 
 /// JSON text, from a file or from the command line.
 #[derive(Clone, Debug, Default)]

@@ -3,6 +3,8 @@
 
 use std::fmt::Write;
 
+use lab_protocol::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResult};
+
 use super::{
     Run, Spec,
     admin::{Destination, Transport},
@@ -13,7 +15,6 @@ use super::{
     streams::Out,
     topics::ids,
 };
-use lab_protocol::wire::describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResult};
 
 pub(super) const LOG_DIRS: Spec = Spec {
     name: "kafka-log-dirs",

@@ -47,6 +47,11 @@ mod versions;
 pub use complete::complete;
 pub use help::catalog;
 pub use host::Host;
+use lab_common::printable::printable;
+use lab_runtime::{
+    command::Command,
+    seam::{Ctx, Input, Machine, Output, Time},
+};
 pub use lines::{Line, LineSplitter};
 use serde::{Deserialize, Serialize};
 pub use streams::Stream;
@@ -60,11 +65,6 @@ use self::{
     streams::Out,
 };
 use crate::client::AdminConfig;
-use lab_common::printable::printable;
-use lab_runtime::{
-    command::Command,
-    seam::{Ctx, Input, Machine, Output, Time},
-};
 
 /// All available tools.
 const TOOLS: [&Spec; 16] = [

@@ -3,6 +3,9 @@
 
 use std::{fmt::Write, ops::Range};
 
+use lab_common::{id::TopicPartition, pattern::Pattern, printable::printable};
+use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
+
 use super::{
     Run, Spec,
     admin::{self, EARLIEST, LATEST, Leaders, OnPartitionError, Transport},
@@ -12,8 +15,6 @@ use super::{
     pattern::topic_filter,
     streams::Out,
 };
-use lab_common::{id::TopicPartition, pattern::Pattern, printable::printable};
-use lab_protocol::wire::{api::ApiKey, error::ErrorCode};
 
 pub(super) const GET_OFFSETS: Spec = Spec {
     name: "kafka-get-offsets",

@@ -1,7 +1,8 @@
 //! Regular expressions for topic names (Kafka: `TopicFilter.IncludeList`).
 
-use super::cluster::{Stop, failed};
 use lab_common::pattern::Pattern;
+
+use super::cluster::{Stop, failed};
 
 /// Compiles a topic filter, in which a comma is another `|`, and spaces and enclosing quotes are dropped.
 pub(super) fn topic_filter(text: &str) -> Result<Pattern, Stop> {

@@ -4,6 +4,13 @@ mod reader;
 
 use std::collections::BTreeMap;
 
+use lab_common::printable::printable;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
+    command::Command,
+    seam::{Ctx, Input, Machine, Output, Time},
+};
+
 use self::reader::Reader;
 use super::{
     END_OF_INPUT, INTERRUPT, Run, Spec,
@@ -15,12 +22,6 @@ use super::{
     streams::Out,
 };
 use crate::client::{Acks, AdminConfig, Producer, ProducerConfig, Record, SendError};
-use lab_common::printable::printable;
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{
-    command::Command,
-    seam::{Ctx, Input, Machine, Output, Time},
-};
 
 pub(super) const CONSOLE_PRODUCER: Spec = Spec {
     name: "kafka-console-producer",

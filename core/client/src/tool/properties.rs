@@ -2,14 +2,15 @@
 
 use std::str::FromStr;
 
+use lab_common::printable::printable;
+use lab_protocol::assign::Assignor;
+
 use super::{
     cluster::{AdminSettings, Stop, failed},
     flags::Flags,
     streams::Out,
 };
 use crate::client::{ConsumerConfig, ProducerConfig};
-use lab_common::printable::printable;
-use lab_protocol::assign::Assignor;
 
 /// The flags that give client properties, in rising precedence. The first four name files.
 const SOURCES: [&str; 7] = [

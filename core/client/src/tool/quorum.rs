@@ -3,6 +3,12 @@
 
 use std::fmt::Write;
 
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    describe_quorum::{Node, ReplicaState, ResponsePartitionData},
+    error::ErrorCode,
+};
+
 use super::{
     Run, Spec,
     admin::{self, Quorum, Transport},
@@ -10,11 +16,6 @@ use super::{
     errors::exception,
     flags::Flags,
     streams::Out,
-};
-use lab_common::printable::printable;
-use lab_protocol::wire::{
-    describe_quorum::{Node, ReplicaState, ResponsePartitionData},
-    error::ErrorCode,
 };
 
 pub(super) const METADATA_QUORUM: Spec = Spec {

@@ -7,6 +7,14 @@ use std::{
     fmt::Write,
 };
 
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{
+    alter_partition_reassignments::AlterPartitionReassignmentsRequest,
+    describe_log_dirs::DescribeLogDirsResult,
+    list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
+    metadata::MetadataResponse,
+};
+use lab_runtime::command::admin::reassign;
 use serde::Deserialize;
 
 use super::{
@@ -19,14 +27,6 @@ use super::{
     streams::Out,
     topics::ids,
 };
-use lab_common::{id::TopicPartition, printable::printable};
-use lab_protocol::wire::{
-    alter_partition_reassignments::AlterPartitionReassignmentsRequest,
-    describe_log_dirs::DescribeLogDirsResult,
-    list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
-    metadata::MetadataResponse,
-};
-use lab_runtime::command::admin::reassign;
 
 pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     name: "kafka-reassign-partitions",

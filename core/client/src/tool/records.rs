@@ -2,6 +2,9 @@
 
 use std::fmt::Write;
 
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::command::admin::delete_records;
 use serde::Deserialize;
 
 use super::{
@@ -13,9 +16,6 @@ use super::{
     json::Entry,
     streams::Out,
 };
-use lab_common::{id::TopicPartition, printable::printable};
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::command::admin::delete_records;
 
 pub(super) const DELETE_RECORDS: Spec = Spec {
     name: "kafka-delete-records",

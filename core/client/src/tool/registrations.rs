@@ -2,6 +2,11 @@
 
 use std::fmt::Write;
 
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    describe_cluster::DescribeClusterRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest,
+};
+
 use super::{
     Run, Spec,
     admin::{Destination, Transport},
@@ -9,10 +14,6 @@ use super::{
     errors::exception,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
-};
-use lab_common::printable::printable;
-use lab_protocol::wire::{
-    describe_cluster::DescribeClusterRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest,
 };
 
 pub(super) const CLUSTER: Spec = Spec {

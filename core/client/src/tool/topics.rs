@@ -4,6 +4,13 @@ mod describe;
 
 use std::fmt::Write;
 
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
+    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig},
+    error::ErrorCode,
+};
+
 use super::{
     Run, Spec,
     admin::{self, AdminError, Destination, Transport, first},
@@ -11,12 +18,6 @@ use super::{
     flags::Flags,
     pattern::topic_filter,
     streams::Out,
-};
-use lab_common::printable::printable;
-use lab_protocol::wire::{
-    create_partitions::{CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic},
-    create_topics::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig},
-    error::ErrorCode,
 };
 
 pub(super) const TOPICS: Spec = Spec {

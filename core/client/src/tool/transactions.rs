@@ -5,14 +5,6 @@ mod hanging;
 
 use std::fmt::Write;
 
-use super::{
-    Run, Spec,
-    admin::{Destination, Transport, first},
-    cluster::{Cluster, Stop, ToolError, check, failed, misused},
-    coordinator::coordinator_of_transactions,
-    flags::Flags,
-    streams::{MAX_WIDTH, Out},
-};
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::{
     describe_producers::{DescribeProducersRequest, ProducerState, TopicRequest},
@@ -22,6 +14,15 @@ use lab_protocol::wire::{
     list_transactions::ListTransactionsRequest,
     metadata::MetadataResponse,
     write_txn_markers::{WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest},
+};
+
+use super::{
+    Run, Spec,
+    admin::{Destination, Transport, first},
+    cluster::{Cluster, Stop, ToolError, check, failed, misused},
+    coordinator::coordinator_of_transactions,
+    flags::Flags,
+    streams::{MAX_WIDTH, Out},
 };
 
 pub(super) const TRANSACTIONS: Spec = Spec {

@@ -3,17 +3,18 @@
 
 use std::fmt::Write;
 
+use lab_common::printable::printable;
+use lab_protocol::wire::{
+    api::ApiKey,
+    api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
+};
+
 use super::{
     Run, Spec,
     admin::{Destination, Transport},
     cluster::{Cluster, Stop, check},
     flags::Flags,
     streams::Out,
-};
-use lab_common::printable::printable;
-use lab_protocol::wire::{
-    api::ApiKey,
-    api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse},
 };
 
 pub(super) const BROKER_API_VERSIONS: Spec = Spec {

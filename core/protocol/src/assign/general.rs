@@ -4,8 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Assignment, Member};
 use lab_common::{hash::java_hash, id::TopicPartition};
+
+use super::{Assignment, Member};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,

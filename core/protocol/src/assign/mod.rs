@@ -14,13 +14,13 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
 
 use crate::wire::{
     consumer_protocol::{ConsumerProtocolSubscription, TopicPartitions},
     primitive::{Format, Reader, Value, Writer},
 };
-use lab_common::id::TopicPartition;
 
 /// The partitions assigned to each member, by member ID.
 pub type Assignment = BTreeMap<String, Vec<TopicPartition>>;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::{bug, id::TopicPartition};
+
 use super::{Assignment, Member, empty_assignment, in_order};
-use lab_common::bug;
-use lab_common::id::TopicPartition;
 
 pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
     let mut assignment = empty_assignment(members);

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Assignment, Member, empty_assignment, in_order};
 use lab_common::id::TopicPartition;
+
+use super::{Assignment, Member, empty_assignment, in_order};
 
 pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
     let mut assignment = empty_assignment(members);

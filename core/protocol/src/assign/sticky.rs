@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use lab_common::{bug, hash::java_hash, id::TopicPartition};
+
 use super::{Assignment, Member, empty_assignment, general::General};
-use lab_common::bug;
-use lab_common::{hash::java_hash, id::TopicPartition};
 
 /// The generation of a member that reports none.
 const NO_GENERATION: i32 = -1;

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Assignor, Member};
 use lab_common::id::TopicPartition;
+
+use super::{Assignor, Member};
 
 fn partition(text: &str) -> TopicPartition {
     let (topic, partition) = text.rsplit_once('-').unwrap();

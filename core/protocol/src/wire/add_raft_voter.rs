@@ -1,8 +1,7 @@
 //! AddRaftVoter (key 80): adds a voter to the quorum (KIP-853).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 80, versions = "0-1", flexible = "0+")]

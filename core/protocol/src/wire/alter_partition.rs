@@ -1,8 +1,7 @@
 //! AlterPartition (key 56): a leader requests an ISR change from the controller (KIP-497).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 56, versions = "2-3", flexible = "0+")]

@@ -6,6 +6,7 @@
 use std::{fmt::Write as _, ops::Range};
 
 use bytes::Bytes;
+use lab_common::id::Uuid;
 
 use super::{
     api::ApiKey,
@@ -15,7 +16,6 @@ use super::{
     schema::{Field, Kind, Schema},
 };
 use crate::wire::error::ErrorCode;
-use lab_common::id::Uuid;
 
 /// Whether a frame is a request or a response, which its bytes alone do not reveal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,12 +3,10 @@
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
+use lab_common::id::Listener;
 use serde::{Deserialize, Serialize};
 
-use super::message::Message;
-use super::primitive::DecodeError;
-use super::schema::Schema;
-use lab_common::id::Listener;
+use super::{message::Message, primitive::DecodeError, schema::Schema};
 
 /// A request message, associated with its response type.
 pub trait Request: Message {

@@ -1,8 +1,7 @@
 //! BeginQuorumEpoch (key 53): a new quorum leader announces its epoch (KIP-595).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 53, versions = "0-1", flexible = "1+")]

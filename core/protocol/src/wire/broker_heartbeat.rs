@@ -1,8 +1,7 @@
 //! BrokerHeartbeat (key 63, KIP-631).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 63, versions = "0-2", flexible = "0+")]

@@ -1,8 +1,7 @@
 //! BrokerRegistration (key 62, KIP-631).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 62, versions = "0-4", flexible = "0+")]

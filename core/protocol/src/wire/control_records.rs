@@ -1,9 +1,9 @@
 //! Values of the control records of the metadata log (KIP-595, KIP-630, KIP-853).
 
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 use super::schema::Schema;
-use lab_common::id::Uuid;
 
 /// Returns the name of a control record type and, if known, the schema of its value.
 pub fn by_type(code: i16) -> Option<(&'static str, Option<&'static Schema>)> {

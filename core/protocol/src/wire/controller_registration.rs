@@ -1,8 +1,7 @@
 //! ControllerRegistration (key 70): a controller registers its endpoints and supported features (KIP-919).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 70, versions = "0", flexible = "0+")]

@@ -1,8 +1,7 @@
 //! CreateTopics (key 19).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 19, versions = "2-7", flexible = "5+")]

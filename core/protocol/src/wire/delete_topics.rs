@@ -1,8 +1,7 @@
 //! DeleteTopics (key 20).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 20, versions = "1-6", flexible = "4+")]

@@ -1,8 +1,7 @@
 //! DescribeQuorum (key 55, KIP-595).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 55, versions = "0-2", flexible = "0+")]

@@ -1,8 +1,7 @@
 //! DescribeTopicPartitions (key 75): paginated topic descriptions (KIP-966).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 75, versions = "0", flexible = "0+")]

@@ -1,8 +1,7 @@
 //! EndQuorumEpoch (key 54): a resigning quorum leader names its successors (KIP-595).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 54, versions = "0-1", flexible = "1+")]

@@ -1,9 +1,9 @@
 //! Fetch (key 1): reads from a log, for consumers, follower replicas and quorum observers.
 
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 use super::records::Records;
-use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 1, versions = "4-18", flexible = "12+")]

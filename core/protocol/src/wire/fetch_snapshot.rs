@@ -1,10 +1,9 @@
 //! FetchSnapshot (key 59): chunks of a metadata snapshot (KIP-630).
 
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 use super::records::Records;
-
-use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 59, versions = "0-1", flexible = "0+")]

@@ -1,6 +1,7 @@
 //! Encodes and decodes frames: a header followed by a message. The driver handles the length prefix.
 
 use bytes::Bytes;
+use lab_common::part::Part;
 use thiserror::Error;
 
 use super::{
@@ -9,7 +10,6 @@ use super::{
     message::Message,
     primitive::{DecodeError, EncodeError, Reader, Writer},
 };
-use lab_common::part::Part;
 
 /// The parsed header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,8 +1,7 @@
 //! GetTelemetrySubscriptions (key 71, KIP-714).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 71, versions = "0", flexible = "0+")]

@@ -2,10 +2,10 @@
 //! value with its version (Kafka: `GroupCoordinatorRecordSerde`). Types 3 and up belong to newer group types.
 
 use bytes::Bytes;
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 use super::schema::Schema;
-use lab_common::id::Uuid;
 
 /// Keys and values, in pairs.
 pub const SCHEMAS: &[&Schema] =

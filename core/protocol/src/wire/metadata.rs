@@ -1,8 +1,7 @@
 //! Metadata (key 3): brokers, topics, leaders.
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 3, versions = "0-13", flexible = "9+")]

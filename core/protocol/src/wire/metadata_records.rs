@@ -1,10 +1,10 @@
 //! Records of `__cluster_metadata`. Replaying them yields the cluster's metadata (KIP-631).
 
 use bytes::Bytes;
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 use super::schema::Schema;
-use lab_common::id::Uuid;
 
 /// Returns the schema of the record type `api_key`, if it is defined here.
 pub fn schema(api_key: i16) -> Option<&'static Schema> {

@@ -1,8 +1,7 @@
 //! OffsetCommit (key 8): commits a group's offsets.
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 8, versions = "2-10", flexible = "8+")]

@@ -1,8 +1,7 @@
 //! OffsetFetch (key 9): returns a group's committed offsets, for several groups at once from version 8 (KIP-709).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 9, versions = "1-10", flexible = "6+")]

@@ -1,9 +1,9 @@
 //! Produce (key 0): record batches to the leaders of their partitions.
 
+use lab_common::id::Uuid;
 use lab_derive::Message;
 
 use super::records::Records;
-use lab_common::id::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 0, versions = "3-13", flexible = "9+")]

@@ -1,9 +1,8 @@
 //! PushTelemetry (key 72, KIP-714).
 
 use bytes::Bytes;
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 72, versions = "0", flexible = "0+")]

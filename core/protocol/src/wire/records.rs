@@ -1,10 +1,12 @@
 //! The record data of Produce, Fetch and FetchSnapshot, which brokers can pass on without decoding.
 
 use bytes::{Bytes, BytesMut};
-
-use super::primitive::{DecodeError, EncodeError, Format, Reader, Value, Writer};
-use super::schema::Kind;
 use lab_common::part::Part;
+
+use super::{
+    primitive::{DecodeError, EncodeError, Format, Reader, Value, Writer},
+    schema::Kind,
+};
 
 /// Opaque record data. Decoding yields `Bytes`, a zero-copy slice of the frame. A sender may supply `Parts`, which are
 /// sent unchanged.

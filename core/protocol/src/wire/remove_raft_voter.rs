@@ -1,8 +1,7 @@
 //! RemoveRaftVoter (key 81): removes a voter from the quorum (KIP-853).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 81, versions = "0", flexible = "0+")]

@@ -1,8 +1,7 @@
 //! UpdateRaftVoter (key 82): updates a voter's endpoints (KIP-853).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 82, versions = "0", flexible = "0+")]

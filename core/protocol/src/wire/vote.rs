@@ -1,8 +1,7 @@
 //! Vote (key 52): requests a vote or pre-vote from a voter (KIP-595, KIP-996).
 
-use lab_derive::Message;
-
 use lab_common::id::Uuid;
+use lab_derive::Message;
 
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 52, versions = "0-2", flexible = "0+")]

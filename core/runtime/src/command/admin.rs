@@ -1,8 +1,6 @@
 //! Admin operations on a running cluster, each sent as the same request that Kafka's tools use.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     alter_partition_reassignments::{AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic},
@@ -15,6 +13,7 @@ use lab_protocol::wire::{
     incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
     records::Records,
 };
+use serde::{Deserialize, Serialize};
 
 const TIMEOUT_MS: i32 = 30_000;
 

@@ -1,8 +1,7 @@
 //! Commands for a simulated consumer application, and their text form in links and scripts.
 
-use serde::{Deserialize, Serialize};
-
 use lab_common::id::TopicPartition;
+use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -111,12 +111,13 @@ fn match_connections<'a>(
 
 #[cfg(test)]
 mod tests {
+    use lab_common::id::{NodeId, TopicPartition};
+
     use super::*;
     use crate::{
         seam::Time,
         view::{BrokerView, NodeView},
     };
-    use lab_common::id::{NodeId, TopicPartition};
 
     fn at(partitions: &[(i32, i64)]) -> Vec<PositionView> {
         let position = |&(partition, position)| PositionView {

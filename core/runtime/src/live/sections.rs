@@ -1,5 +1,6 @@
 //! Incremental view updates: the view is split into sections, and only changed sections are sent.
 
+use lab_common::id::{NodeId, NodeKind, TopicPartition};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -9,7 +10,6 @@ use crate::{
         ReplicaView,
     },
 };
-use lab_common::id::{NodeId, NodeKind, TopicPartition};
 
 /// The sections that changed between two versions of a view.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

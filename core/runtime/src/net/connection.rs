@@ -2,9 +2,10 @@
 
 use std::collections::VecDeque;
 
+use lab_common::id::ConnId;
+
 use super::api_versions::NodeApiVersions;
 use crate::seam::Time;
-use lab_common::id::ConnId;
 
 /// A node that the client has connected to or tried to connect to.
 #[derive(Clone, Debug)]

@@ -5,6 +5,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
+use lab_common::id::{ConnId, EventId, NodeId};
+use lab_protocol::wire::api::Request;
 
 use super::{
     Session,
@@ -15,8 +17,6 @@ use crate::{
     seam::{Ctx, Output, Part, Time},
     trace::EventKind,
 };
-use lab_common::id::{ConnId, EventId, NodeId};
-use lab_protocol::wire::api::Request;
 
 /// Maximum number of frames queued behind the current request. A driver stops reading when it is muted, so only frames
 /// that it had already read can arrive after that.

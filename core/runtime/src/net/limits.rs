@@ -2,8 +2,9 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use crate::seam::{Listener, Time};
 use lab_protocol::config::value::items;
+
+use crate::seam::{Listener, Time};
 
 /// Kafka measures the creation rate over ten seconds, so this much of the allowance can be spent in one burst.
 const RATE_WINDOW_US: u64 = 10_000_000;

@@ -18,6 +18,5 @@ pub use api_versions::assumed_version;
 pub use backoff::backoff_ms;
 pub use connections::Connections;
 pub use limits::Limits;
-pub use network_client::CLIENT_SOFTWARE_VERSION;
-pub use network_client::{ClientRequest, NetworkClient, NetworkEvent, NetworkSettings};
+pub use network_client::{CLIENT_SOFTWARE_VERSION, ClientRequest, NetworkClient, NetworkEvent, NetworkSettings};
 pub use session::Session;

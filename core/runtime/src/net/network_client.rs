@@ -8,12 +8,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{
-    api_versions::{NodeApiVersions, assumed_version},
-    connection::{ConnectionState, InFlight, Node},
-};
-use crate::seam::{Ctx, Input, Part, Time};
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::wire::{
     api::{ApiKey, Request},
@@ -22,6 +16,12 @@ use lab_protocol::wire::{
     frame,
     message::Message,
 };
+
+use super::{
+    api_versions::{NodeApiVersions, assumed_version},
+    connection::{ConnectionState, InFlight, Node},
+};
+use crate::seam::{Ctx, Input, Part, Time};
 
 /// The version that clients report in ApiVersions. It is part of simulated frames, so it changes only when the clients'
 /// requests do; that keeps the hashes of links and recordings valid across releases.

@@ -2,12 +2,13 @@
 
 use std::collections::VecDeque;
 
+use lab_common::id::{ConnId, Endpoint, NodeId};
+
 use super::{
     NetworkClient, NetworkEvent, backoff_ms,
     connection::{Connection, ConnectionState},
 };
 use crate::seam::{Ctx, Output, Time};
-use lab_common::id::{ConnId, Endpoint, NodeId};
 
 impl<T> NetworkClient<T> {
     /// Returns whether requests can be sent to `node` now. If there is no connection, starts one unless the node is in

@@ -2,14 +2,14 @@
 //! (Kafka: `Processor.parseRequestHeader`, `RequestContext.parseRequest`).
 
 use bytes::Bytes;
+use lab_common::{id::ConnId, printable::printable};
+use lab_protocol::wire::frame::{RequestHead, parse_request};
 
 use super::Connections;
 use crate::{
     seam::{Ctx, Listener},
     trace::EventKind,
 };
-use lab_common::{id::ConnId, printable::printable};
-use lab_protocol::wire::frame::{RequestHead, parse_request};
 
 /// Longer client ids are truncated in the log.
 const CLIENT_ID_MAX_CHARS: usize = 100;

@@ -4,9 +4,6 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-
-use super::{NetworkClient, NetworkEvent, NetworkSettings};
-use crate::seam::{Ctx, Input, Now, Outbox, Output, Part, Time};
 use lab_common::id::{ConnId, Endpoint, NodeId};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -18,6 +15,9 @@ use lab_protocol::wire::{
 };
 use lab_storage::disk::MemDisk;
 use lab_testkit::CommandArgs;
+
+use super::{NetworkClient, NetworkEvent, NetworkSettings};
+use crate::seam::{Ctx, Input, Now, Outbox, Output, Part, Time};
 
 #[test]
 fn text_files() {

@@ -1,7 +1,8 @@
 //! Classifies events for display, and by partition.
 
-use crate::trace::EventKind;
 use lab_common::id::TopicPartition;
+
+use crate::trace::EventKind;
 
 impl EventKind {
     /// Whether the event is a user action.

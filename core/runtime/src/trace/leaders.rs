@@ -1,10 +1,11 @@
 //! Reconstructs a partition's leadership history, including periods of unavailability, from events.
 
-use super::{Event, EventKind};
 use lab_common::{
     id::{NodeId, TopicPartition},
     time::Time,
 };
+
+use super::{Event, EventKind};
 
 /// A leadership change: its time, and the new leader with its epoch if known. The leader is `None` while the partition
 /// is unavailable.

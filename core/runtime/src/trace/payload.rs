@@ -1,10 +1,9 @@
 //! Summaries of the records in a frame, for display.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::batch::Batch;
+use serde::{Deserialize, Serialize};
 
 /// The start of a record's key and value, enough to recognize it on screen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,7 +1,8 @@
 //! Maps events to the settings that influenced them, so that an explanation can point to a configuration change.
 
-use crate::trace::{Elected, ElectionBasis, EventKind};
 use lab_protocol::wire::error::ErrorCode;
+
+use crate::trace::{Elected, ElectionBasis, EventKind};
 
 impl EventKind {
     /// Returns the dynamic topic settings, with their broker defaults, that influenced this event. Empty if none did.

@@ -3,9 +3,10 @@
 //! The caption under the cluster diagram, the "Why?" explanations, screen reader announcements and trace files all use
 //! the same text, so they stay consistent.
 
-use crate::trace::{Event, EventKind, Names, QuorumRole};
 use lab_common::id::{NodeId, NodeKind, TopicPartition};
 use lab_protocol::wire::error::ErrorCode;
+
+use crate::trace::{Event, EventKind, Names, QuorumRole};
 
 impl Event {
     /// Describes the event in one sentence that starts with the actor and has no full stop: "Broker 2 opened epoch 4 of
@@ -403,9 +404,10 @@ fn capitalize(text: String) -> String {
 
 #[cfg(test)]
 mod tests {
+    use lab_common::{id::EventId, time::Time};
+
     use super::*;
     use crate::trace::{Elected, ElectionBasis, ElectionTrigger};
-    use lab_common::{id::EventId, time::Time};
 
     /// A cluster whose IDs do not reveal node kinds: two brokers have IDs that the lab would give to controllers or
     /// clients.

@@ -1,9 +1,9 @@
 //! User actions on a cluster.
 
+use lab_common::id::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{AdminCommand, ConsumerCommand};
-use lab_common::id::NodeId;
 
 /// A user action. The simulator supports all of them; other backends report unsupported ones in the returned text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

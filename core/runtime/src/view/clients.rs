@@ -1,14 +1,14 @@
 //! Views of a cluster's clients. The lab's own clients, simulated or real, report their state; external clients are
 //! known only through the brokers.
 
-use serde::{Deserialize, Serialize};
-use strum::IntoStaticStr;
-
-use super::{PendingBatch, PositionView, ProcessState};
 use lab_common::{
     id::{NodeId, NodeKind, TopicPartition},
     time::Time,
 };
+use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
+
+use super::{PendingBatch, PositionView, ProcessState};
 
 /// One client. A new kind needs a variant here and an entry in [`Self::who`] and in [`by_kind`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,9 +1,9 @@
 //! Records that are not in a log yet: the batches in a producer's buffer.
 
+use lab_common::{id::TopicPartition, time::Time};
 use serde::{Deserialize, Serialize};
 
 use crate::trace::RecordPreview;
-use lab_common::{id::TopicPartition, time::Time};
 
 /// A batch in a producer's buffer that has not been acknowledged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

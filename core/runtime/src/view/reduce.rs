@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_common::id::{NodeId, NodeKind, TopicPartition};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -9,7 +10,6 @@ use super::{
     ProcessState, ProducerView, ReplicaView, TransactionView, clients::host_of,
 };
 use crate::trace::Names;
-use lab_common::id::{NodeId, NodeKind, TopicPartition};
 
 /// A partition's summary: its state according to the active controller, with its leader's offsets.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

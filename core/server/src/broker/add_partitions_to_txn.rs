@@ -3,8 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use super::{Broker, api::Api, metadata::is_internal, transactions::downgrade_fenced_error};
-use crate::transaction::{EPOCH_BUMP, Producer, Requester, add_partitions::Add};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     authorize::Resource,
@@ -17,6 +15,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api, metadata::is_internal, transactions::downgrade_fenced_error};
+use crate::transaction::{EPOCH_BUMP, Producer, Requester, add_partitions::Add};
 
 /// The first version that is sent by brokers rather than clients.
 const FIRST_BROKER_VERSION: i16 = 4;

@@ -3,6 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use lab_protocol::{
+    authorize::Resource,
+    config::value,
+    wire::{error::ErrorCode, frame, records::Records},
+};
+use lab_runtime::seam::Ctx;
+
 use super::{Broker, api::RawRequest};
 use crate::metadata::{
     alter_configs::{
@@ -13,12 +20,6 @@ use crate::metadata::{
     dynamic_config,
     image::{ConfigResource, ResourceType},
 };
-use lab_protocol::{
-    authorize::Resource,
-    config::value,
-    wire::{error::ErrorCode, frame, records::Records},
-};
-use lab_runtime::seam::Ctx;
 
 const LOGGER: i8 = 8;
 

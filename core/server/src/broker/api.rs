@@ -5,9 +5,6 @@
 //! it is allowed.
 
 use bytes::Bytes;
-
-use super::Broker;
-use crate::{metadata::alter_configs::AlterRequest, security};
 use lab_protocol::{
     authorize::{self, Resource},
     wire::{
@@ -59,6 +56,9 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Listener},
 };
+
+use super::Broker;
+use crate::{metadata::alter_configs::AlterRequest, security};
 
 /// A request that the broker handles itself.
 pub(super) trait Api: Request {

@@ -1,12 +1,13 @@
 //! ApiVersions: lists the API versions that this broker supports (KIP-35, KIP-511).
 
-use super::{Broker, api::Api};
-use crate::controller::api_versions;
 use lab_protocol::wire::api_versions::ApiVersionsRequest;
 use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Listener},
 };
+
+use super::{Broker, api::Api};
+use crate::controller::api_versions;
 
 impl Api for ApiVersionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

@@ -4,8 +4,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use crate::metadata::image::MetadataImage;
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::{
     config::NodeConfig,
@@ -15,6 +13,8 @@ use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
     seam::{Ctx, Input, Time},
 };
+
+use crate::metadata::image::MetadataImage;
 
 /// The delay before reconnecting after a connection is lost.
 const RECONNECT_BACKOFF_MS: u64 = 50;

@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use super::Broker;
-use crate::{
-    metadata::image::MetadataImage,
-    replica::{PartitionKey, fetch::PlannedPartition},
-};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{api::ApiKey, api_versions::ApiVersionsRequest, frame::RequestHead};
 use lab_runtime::{
     seam::Time,
     view::{ConnectionView, PositionView},
+};
+
+use super::Broker;
+use crate::{
+    metadata::image::MetadataImage,
+    replica::{PartitionKey, fetch::PlannedPartition},
 };
 
 const SOFTWARE_CHARS: usize = 80;

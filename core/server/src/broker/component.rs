@@ -1,9 +1,10 @@
 //! The interface between the broker and its components, and the loops that call it: the connection router, the event
 //! loop and the next deadline. The components are listed in [`COMPONENTS`].
 
-use super::{Broker, COMPONENTS, observer::Delta};
 use lab_common::id::ConnId;
 use lab_runtime::seam::{Ctx, Input, Time};
+
+use super::{Broker, COMPONENTS, observer::Delta};
 
 /// A part of the broker with its own timers, connections or pending work.
 ///

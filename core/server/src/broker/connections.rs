@@ -2,13 +2,6 @@
 //! (Kafka: `SocketServer`, `KafkaRequestHandler`).
 
 use bytes::Bytes;
-
-use super::{
-    Broker, COMPONENTS,
-    api::{self, RawRequest},
-    component::Component,
-};
-use crate::{controller, metadata::configs::Layers};
 use lab_common::id::{ConnId, EventId};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -20,6 +13,13 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Listener, Output, Time},
 };
+
+use super::{
+    Broker, COMPONENTS,
+    api::{self, RawRequest},
+    component::Component,
+};
+use crate::{controller, metadata::configs::Layers};
 
 /// The longest interval between two checks for idle connections.
 pub(super) const IDLE_CHECK_MS: u64 = 60_000;

@@ -6,7 +6,6 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-
 use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
 use lab_protocol::{
     config::NodeConfig,

@@ -1,7 +1,6 @@
 //! The broker's three channels to the controller, and the dispatch of each response or timeout to the code that sent
 //! the request. `controller_channel` implements one channel.
 
-use super::{Broker, component::Component, controller_channel::ControllerChannel, forward::Forwarded};
 use lab_common::id::ConnId;
 use lab_protocol::{
     config::NodeConfig,
@@ -13,6 +12,8 @@ use lab_protocol::{
     },
 };
 use lab_runtime::seam::{Ctx, Input, Time};
+
+use super::{Broker, component::Component, controller_channel::ControllerChannel, forward::Forwarded};
 
 #[derive(Clone, Debug)]
 pub(super) struct ControllerChannels {

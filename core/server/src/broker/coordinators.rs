@@ -3,15 +3,16 @@
 
 use std::collections::BTreeSet;
 
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::seam::Ctx;
+use lab_storage::log::Origin;
+
 use super::Broker;
 use crate::{
     coordinator::{Append, CoordinatorRuntime, CoordinatorShard, Effect, WriteKind},
     metadata::image::MetadataImage,
     replica::{PartitionKey, produce::PlannedBatch},
 };
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::seam::Ctx;
-use lab_storage::log::Origin;
 
 /// The maximum number of log bytes replayed in one step, so that the broker keeps serving requests during a load.
 const REPLAY_BYTES: usize = 1 << 20;

@@ -1,7 +1,5 @@
 //! DeleteRecords: advances a partition's log start offset (`KafkaApis.handleDeleteRecordsRequest`).
 
-use super::{Broker, api::Api, dedup::Deduplicator, metadata::is_internal};
-use crate::replica::delete_records::PlannedDeletion;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -10,6 +8,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api, dedup::Deduplicator, metadata::is_internal};
+use crate::replica::delete_records::PlannedDeletion;
 
 impl Api for DeleteRecordsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

@@ -1,6 +1,5 @@
 //! DescribeCluster: lists the brokers, including fenced ones on request (KIP-700, KIP-1073).
 
-use super::{Broker, api::Api};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -9,6 +8,8 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api};
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;

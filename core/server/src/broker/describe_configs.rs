@@ -1,10 +1,5 @@
 //! DescribeConfigs and ListConfigResources, served from this broker's state by `metadata::describe_configs`.
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-};
-use crate::metadata::describe_configs::{self, DescribeContext};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -14,6 +9,12 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+};
+use crate::metadata::describe_configs::{self, DescribeContext};
 
 impl Api for DescribeConfigsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

@@ -1,8 +1,6 @@
 //! DescribeProducers: returns a partition's producer state (KIP-664; Kafka: `KafkaApis.handleDescribeProducersRequest`,
 //! `Partition.activeProducerState`).
 
-use super::{Broker, api::Api};
-use crate::{metadata::topic_name, replica::PartitionKey};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -15,6 +13,9 @@ use lab_protocol::{
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
 use lab_storage::log::ProducerEntry;
+
+use super::{Broker, api::Api};
+use crate::{metadata::topic_name, replica::PartitionKey};
 
 impl Api for DescribeProducersRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

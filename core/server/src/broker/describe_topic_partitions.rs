@@ -2,12 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use super::{Broker, api::Api, metadata};
-use crate::metadata::{
-    image::{MetadataImage, TopicImage},
-    registration::{NO_LEADER, PartitionRegistration, numbers},
-    topic_name,
-};
 use lab_common::id::NodeId;
 use lab_protocol::{
     authorize::Resource,
@@ -20,6 +14,13 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api, metadata};
+use crate::metadata::{
+    image::{MetadataImage, TopicImage},
+    registration::{NO_LEADER, PartitionRegistration, numbers},
+    topic_name,
+};
 
 /// `max.request.partition.size.limit`.
 const PARTITIONS_MAX: usize = 2000;

@@ -3,12 +3,6 @@
 //! Reading the log, and delaying the response until there is enough data, are in `replica/fetch.rs`.
 
 use bytes::Bytes;
-
-use super::{Broker, api::Api};
-use crate::replica::{
-    fetch::{FetchPlan, PlannedPartition, Replica},
-    session::{self, Requester},
-};
 use lab_common::id::NodeId;
 use lab_protocol::{
     authorize::Resource,
@@ -19,6 +13,12 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api};
+use crate::replica::{
+    fetch::{FetchPlan, PlannedPartition, Replica},
+    session::{self, Requester},
+};
 
 const BY_ID_SINCE: i16 = 13;
 /// The first version that carries the replica's identity in `ReplicaState` (KIP-903).

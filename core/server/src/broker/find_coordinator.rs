@@ -2,8 +2,6 @@
 //! `__transaction_state` partition. Each topic is created on first use (`KafkaApis.getCoordinator`,
 //! `AutoTopicCreationManager`).
 
-use super::{Broker, api::Api};
-use crate::{coordinator::placement, group::OFFSETS_TOPIC, transaction::TRANSACTION_STATE_TOPIC};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     authorize::Resource,
@@ -14,6 +12,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api};
+use crate::{coordinator::placement, group::OFFSETS_TOPIC, transaction::TRANSACTION_STATE_TOPIC};
 
 const BATCHED_SINCE: i16 = 4;
 /// The first version that can request a share coordinator (KIP-932).

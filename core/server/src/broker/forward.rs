@@ -2,18 +2,6 @@
 //! `ForwardingManager`). Clients therefore need not know which node is the controller.
 
 use bytes::{Bytes, BytesMut};
-
-use super::{
-    Broker,
-    alter_configs::{LocalResults, merged},
-    api::RawRequest,
-    controller_channel::ControllerRequest,
-    controller_requests::Purpose,
-};
-use crate::{
-    controller,
-    metadata::alter_configs::{AlterRequest, Rejection, ResourceResult},
-};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -30,6 +18,18 @@ use lab_protocol::{
 use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Part},
+};
+
+use super::{
+    Broker,
+    alter_configs::{LocalResults, merged},
+    api::RawRequest,
+    controller_channel::ControllerRequest,
+    controller_requests::Purpose,
+};
+use crate::{
+    controller,
+    metadata::alter_configs::{AlterRequest, Rejection, ResourceResult},
 };
 
 /// A client request that is being forwarded to the controller.

@@ -1,6 +1,5 @@
 //! DescribeGroups, ListGroups and DeleteGroups (`KafkaApis.handleDescribeGroupsRequest` and its siblings).
 
-use super::{Broker, api::Api};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -11,6 +10,8 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api};
 
 impl Api for DescribeGroupsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

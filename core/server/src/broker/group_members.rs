@@ -1,10 +1,6 @@
 //! JoinGroup, SyncGroup, Heartbeat and LeaveGroup: the group membership requests (`KafkaApis.handleJoinGroupRequest`
 //! and its siblings). The protocol logic is in `group`.
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -16,6 +12,11 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+};
 
 /// The first SyncGroup version in which a member must state its protocol type and name (KIP-559).
 const PROTOCOL_IN_SYNC_SINCE: i16 = 5;

@@ -3,10 +3,6 @@
 
 use std::sync::Arc;
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-};
 use lab_common::id::Uuid;
 use lab_protocol::{
     authorize::{self, Resource},
@@ -27,6 +23,11 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+};
 
 /// The first version that identifies topics by ID (KIP-848).
 const BY_ID_SINCE: i16 = 10;

@@ -1,11 +1,5 @@
 //! Connects the group coordinator to the broker, and sends its responses.
 
-use super::{Broker, component::Component, coordinators::Coordinator, observer::Delta};
-use crate::{
-    coordinator::CoordinatorRuntime,
-    group::{Caller, Effect, GroupResponse, Shard, multi_group::Gathered},
-    metadata::image::MetadataImage,
-};
 use lab_protocol::wire::{
     delete_groups::DeleteGroupsRequest, heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest,
     offset_fetch::OffsetFetchRequest, sync_group::SyncGroupRequest, txn_offset_commit::TxnOffsetCommitRequest,
@@ -13,6 +7,13 @@ use lab_protocol::wire::{
 use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
+};
+
+use super::{Broker, component::Component, coordinators::Coordinator, observer::Delta};
+use crate::{
+    coordinator::CoordinatorRuntime,
+    group::{Caller, Effect, GroupResponse, Shard, multi_group::Gathered},
+    metadata::image::MetadataImage,
 };
 
 pub(super) struct GroupsComponent;

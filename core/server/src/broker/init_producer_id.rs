@@ -4,10 +4,6 @@
 
 use std::collections::VecDeque;
 
-use super::{
-    Broker, api::Api, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose,
-};
-use crate::transaction::{Producer, init_producer_id::Init};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -21,6 +17,11 @@ use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };
+
+use super::{
+    Broker, api::Api, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose,
+};
+use crate::transaction::{Producer, init_producer_id::Init};
 
 const RETRY_MS: u64 = 100;
 

@@ -1,8 +1,6 @@
 //! The broker lifecycle: register, catch up with the metadata log, get unfenced, send heartbeats, and hand over
 //! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
-use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
-use crate::metadata::features;
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
     broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse, Feature, Listener},
@@ -12,6 +10,9 @@ use lab_runtime::{
     seam::{Ctx, Output, Time},
     trace::EventKind,
 };
+
+use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
+use crate::metadata::features;
 
 /// The initial and maximum backoff before a rejected registration is retried.
 const RETRY_MS: std::ops::RangeInclusive<u64> = 100..=1000;

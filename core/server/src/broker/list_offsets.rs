@@ -1,8 +1,6 @@
 //! ListOffsets: finds the earliest or latest offset, or one by timestamp (KIP-79, KIP-734). Clients see only committed
 //! offsets.
 
-use super::{Broker, api::Api, dedup::Deduplicator};
-use crate::replica::PartitionKey;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -18,6 +16,9 @@ use lab_storage::{
     disk::Disk,
     log::{LookupError, TimestampOffset},
 };
+
+use super::{Broker, api::Api, dedup::Deduplicator};
+use crate::replica::PartitionKey;
 
 const CONSUMER_REPLICA: i32 = -1;
 const DEBUGGING_REPLICA: i32 = -2;

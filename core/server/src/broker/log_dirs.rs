@@ -3,11 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-};
-use crate::replica::{PartitionKey, partition::Partition};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -23,6 +18,12 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+};
+use crate::replica::{PartitionKey, partition::Partition};
 
 /// The maximum length of `topic-partition`. A future log's directory name adds an ID and a suffix, and must fit in 255
 /// characters (`ReplicaManager.alterReplicaLogDirs`).

@@ -3,12 +3,6 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Broker, api::Api, controller_requests::Purpose};
-use crate::metadata::{
-    image::{MetadataImage, TopicImage},
-    registration::{NO_LEADER, PartitionRegistration, numbers},
-    topic_name,
-};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -22,6 +16,13 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api, controller_requests::Purpose};
+use crate::metadata::{
+    image::{MetadataImage, TopicImage},
+    registration::{NO_LEADER, PartitionRegistration, numbers},
+    topic_name,
+};
 
 /// The first version that supports topic IDs. In earlier versions the field must be zero.
 const BY_ID_SINCE: i16 = 12;

@@ -68,6 +68,15 @@ use std::{
     sync::Arc,
 };
 
+use lab_common::id::Token;
+use lab_protocol::config::NodeConfig;
+pub use lab_runtime::reply::Reply;
+use lab_runtime::{
+    net::Connections,
+    seam::{Ctx, Input, Machine, Time},
+};
+use lab_storage::log::checkpoint;
+
 use self::{
     clients::Client, component::Component, connections::IDLE_CHECK_MS, controller_requests::ControllerChannels,
     init_producer_id::ProducerIds, lifecycle::Lifecycle, observer::MetadataLoader, produce::PendingValidation,
@@ -80,14 +89,6 @@ use crate::{
     raft::Raft,
     replica::manager::ReplicaManager,
 };
-use lab_common::id::Token;
-use lab_protocol::config::NodeConfig;
-pub use lab_runtime::reply::Reply;
-use lab_runtime::{
-    net::Connections,
-    seam::{Ctx, Input, Machine, Time},
-};
-use lab_storage::log::checkpoint;
 
 /// The directory of the broker's replica of the metadata log. In a combined node, the controller has a separate one.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";

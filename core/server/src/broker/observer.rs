@@ -4,6 +4,14 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use lab_common::{
+    bug,
+    id::{ConnId, NodeId, Uuid},
+};
+use lab_runtime::{
+    seam::{Ctx, Input, Time},
+    trace::EventKind,
+};
 
 use super::{Broker, COMPONENTS, component::Component};
 use crate::{
@@ -13,12 +21,6 @@ use crate::{
     },
     raft::RaftEvent,
     replica::PartitionKey,
-};
-use lab_common::bug;
-use lab_common::id::{ConnId, NodeId, Uuid};
-use lab_runtime::{
-    seam::{Ctx, Input, Time},
-    trace::EventKind,
 };
 
 /// The progress of replaying the metadata log.

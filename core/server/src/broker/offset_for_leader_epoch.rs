@@ -1,8 +1,6 @@
 //! OffsetForLeaderEpoch: returns the end offset of a leader epoch, which consumers use to detect log truncation
 //! (KIP-320).
 
-use super::{Broker, api::Api};
-use crate::replica::PartitionKey;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -14,6 +12,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api};
+use crate::replica::PartitionKey;
 
 impl Api for OffsetForLeaderEpochRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

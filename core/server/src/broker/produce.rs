@@ -4,15 +4,6 @@
 //! Appending, and delaying an acks=all response until the ISR has the records, are in `replica/produce.rs`.
 
 use bytes::Bytes;
-
-use super::{Broker, api::Api, dedup::Deduplicator, metadata::is_internal};
-use crate::{
-    metadata::image::TopicImage,
-    replica::{
-        PartitionKey,
-        produce::{PlannedAppend, PlannedBatch, PlannedTopic, ProduceOutcome, ProducePlan},
-    },
-};
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::{
     authorize::Resource,
@@ -31,6 +22,15 @@ use lab_runtime::{
 use lab_storage::log::{
     RecordRules,
     rejection::{Rejection, is_transactional, request_level_rejection, single_batch},
+};
+
+use super::{Broker, api::Api, dedup::Deduplicator, metadata::is_internal};
+use crate::{
+    metadata::image::TopicImage,
+    replica::{
+        PartitionKey,
+        produce::{PlannedAppend, PlannedBatch, PlannedTopic, ProduceOutcome, ProducePlan},
+    },
 };
 
 /// The first version that identifies topics by ID.

@@ -1,11 +1,6 @@
 //! DescribeClientQuotas and DescribeUserScramCredentials, served from the metadata image (Kafka:
 //! `KafkaApis.handleDescribeClientQuotasRequest`, `handleDescribeUserScramCredentialsRequest`).
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-};
-use crate::metadata::{quotas, scram};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -15,6 +10,12 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+};
+use crate::metadata::{quotas, scram};
 
 impl Api for DescribeClientQuotasRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

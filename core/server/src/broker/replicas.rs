@@ -1,11 +1,12 @@
 //! Connects the replica manager to the broker: drives its fetchers and timers, and sends its AlterPartition requests
 //! and its responses to delayed requests.
 
-use super::{Broker, component::Component, controller_requests::Purpose};
-use crate::replica::manager::CompletedResponse;
 use lab_common::id::ConnId;
 use lab_protocol::wire::{delete_records::DeleteRecordsRequest, fetch::FetchRequest};
 use lab_runtime::seam::{Ctx, Input, Time};
+
+use super::{Broker, component::Component, controller_requests::Purpose};
+use crate::replica::manager::CompletedResponse;
 
 pub(super) struct ReplicasComponent;
 

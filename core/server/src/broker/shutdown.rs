@@ -3,9 +3,10 @@
 //! Every wait is bounded. Kafka's broker waits for the controller indefinitely, and hangs if the quorum stopped first.
 //! This one exits after a few seconds, and its partitions get new leaders when its broker session expires.
 
-use super::{Broker, component::Component};
 use lab_runtime::seam::{Ctx, Output, Time};
 use lab_storage::log::checkpoint;
+
+use super::{Broker, component::Component};
 
 /// The longest wait for a controller response during the leadership handover.
 const SILENCE_MAX_MS: u64 = 2000;

@@ -2,7 +2,6 @@
 //! without a plug-in). As in Kafka, the broker does not advertise these APIs, but responds if a client calls them
 //! anyway.
 
-use super::{Broker, api::Api};
 use lab_common::id::Uuid;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -10,6 +9,8 @@ use lab_protocol::wire::{
     push_telemetry::{PushTelemetryRequest, PushTelemetryResponse},
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Broker, api::Api};
 
 const PUSH_INTERVAL_MS: i32 = 300_000;
 /// `telemetry.max.bytes`.

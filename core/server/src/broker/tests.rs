@@ -1,9 +1,6 @@
 //! Tests of a single broker with no controller or peers. Cluster tests are in `sim`.
 
 use bytes::Bytes;
-
-use super::Broker;
-use crate::node;
 use lab_common::id::{ConnId, Endpoint, NodeId, Uuid};
 use lab_protocol::{
     config::{NodeConfig, Voter},
@@ -19,6 +16,9 @@ use lab_protocol::{
 };
 use lab_runtime::seam::{Ctx, Input, Listener, Machine, Now, Outbox, Output, Part, Time};
 use lab_storage::disk::MemDisk;
+
+use super::Broker;
+use crate::node;
 
 const CONN: ConnId = ConnId(1);
 

@@ -6,25 +6,6 @@ use std::{
     sync::Arc,
 };
 
-use super::{
-    Broker,
-    add_partitions_to_txn::PendingAddPartitions,
-    api::{Api, Guarded},
-    component::Component,
-    coordinators::Coordinator,
-    txn_markers::MarkerChannel,
-    verification::Verifier,
-    write_txn_markers::PendingMarkers,
-};
-use crate::{
-    coordinator::CoordinatorRuntime,
-    group::OFFSETS_TOPIC,
-    metadata::image::MetadataImage,
-    transaction::{
-        EPOCH_BUMP, Effect, Producer, Requester, Shard, TransactionCoordinator, TransactionState, add_partitions::Add,
-        end::End, init_producer_id::Init,
-    },
-};
 use lab_common::{
     id::{ConnId, TopicPartition},
     pattern::Pattern,
@@ -46,6 +27,26 @@ use lab_protocol::{
 use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Input, Time},
+};
+
+use super::{
+    Broker,
+    add_partitions_to_txn::PendingAddPartitions,
+    api::{Api, Guarded},
+    component::Component,
+    coordinators::Coordinator,
+    txn_markers::MarkerChannel,
+    verification::Verifier,
+    write_txn_markers::PendingMarkers,
+};
+use crate::{
+    coordinator::CoordinatorRuntime,
+    group::OFFSETS_TOPIC,
+    metadata::image::MetadataImage,
+    transaction::{
+        EPOCH_BUMP, Effect, Producer, Requester, Shard, TransactionCoordinator, TransactionState, add_partitions::Add,
+        end::End, init_producer_id::Init,
+    },
 };
 
 /// The first versions that support `PRODUCER_FENCED`. Older clients get `INVALID_PRODUCER_EPOCH`.

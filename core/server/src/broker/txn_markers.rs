@@ -3,13 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    Broker,
-    broker_channel::{BrokerChannel, BrokerResponse},
+use lab_common::{
+    bug,
+    id::{ConnId, NodeId, TopicPartition},
 };
-use crate::transaction::Markers;
-use lab_common::bug;
-use lab_common::id::{ConnId, NodeId, TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -20,6 +17,12 @@ use lab_protocol::{
     },
 };
 use lab_runtime::seam::{Ctx, Input, Time};
+
+use super::{
+    Broker,
+    broker_channel::{BrokerChannel, BrokerResponse},
+};
+use crate::transaction::Markers;
 
 /// The backoff before a marker is resent.
 const RETRY_MS: u64 = 50;

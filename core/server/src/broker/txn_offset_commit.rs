@@ -1,11 +1,5 @@
 //! TxnOffsetCommit: commits a group's offsets as part of a transaction (`KafkaApis.handleTxnOffsetCommitRequest`).
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-    verification::{PendingWrite, SupportedOperation, Verification},
-};
-use crate::{group::OFFSETS_TOPIC, metadata::image::MetadataImage, replica::PartitionKey, transaction::Producer};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     authorize::Resource,
@@ -19,6 +13,13 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+    verification::{PendingWrite, SupportedOperation, Verification},
+};
+use crate::{group::OFFSETS_TOPIC, metadata::image::MetadataImage, replica::PartitionKey, transaction::Producer};
 
 impl Api for TxnOffsetCommitRequest {
     fn handle(mut self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {

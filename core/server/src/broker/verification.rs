@@ -4,17 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    Broker,
-    broker_channel::{BrokerChannel, BrokerResponse},
+use lab_common::{
+    bug,
+    id::{ConnId, TopicPartition},
 };
-use crate::{
-    coordinator::placement,
-    replica::produce::ProducePlan,
-    transaction::{Producer, TRANSACTION_STATE_TOPIC},
-};
-use lab_common::bug;
-use lab_common::id::{ConnId, TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -29,6 +22,16 @@ use lab_runtime::{
     seam::{Ctx, Input, Time},
 };
 use lab_storage::log::rejection::Rejection;
+
+use super::{
+    Broker,
+    broker_channel::{BrokerChannel, BrokerResponse},
+};
+use crate::{
+    coordinator::placement,
+    replica::produce::ProducePlan,
+    transaction::{Producer, TRANSACTION_STATE_TOPIC},
+};
 
 const REQUEST_VERSION: i16 = 5;
 /// The backoff before verifying a Produce request again while the previous transaction is still completing. The client

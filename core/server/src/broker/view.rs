@@ -1,8 +1,9 @@
 //! Snapshots of a broker's state, for display.
 
-use super::Broker;
 use lab_runtime::{seam::Now, view::BrokerView};
 use lab_storage::disk::Disk;
+
+use super::Broker;
 
 impl Broker {
     /// Returns the broker's full local state. It may be stale: a deposed leader still reports itself as leader.

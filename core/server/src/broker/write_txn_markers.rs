@@ -3,17 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    Broker,
-    api::{Api, Guarded},
-};
-use crate::{
-    group::{MarkerPart, OFFSETS_TOPIC},
-    replica::{
-        PartitionKey,
-        produce::{ACKS_ALL, PlannedAppend, PlannedBatch, PlannedTopic, ProduceOutcome, ProducePlan},
-    },
-};
 use lab_common::id::{ConnId, TopicPartition};
 use lab_protocol::{
     authorize::Resource,
@@ -29,6 +18,18 @@ use lab_protocol::{
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
 use lab_storage::log::Origin;
+
+use super::{
+    Broker,
+    api::{Api, Guarded},
+};
+use crate::{
+    group::{MarkerPart, OFFSETS_TOPIC},
+    replica::{
+        PartitionKey,
+        produce::{ACKS_ALL, PlannedAppend, PlannedBatch, PlannedTopic, ProduceOutcome, ProducePlan},
+    },
+};
 
 /// The log rejects a marker with an unknown transaction version (`TransactionVersion.TV_UNKNOWN`).
 const TV_UNKNOWN: i8 = -1;

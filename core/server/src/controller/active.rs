@@ -3,15 +3,6 @@
 
 use std::collections::VecDeque;
 
-use super::{
-    Controller,
-    api::{Command, Decision, State},
-    election, features,
-    heartbeat::{self, Sessions},
-    index::Index,
-    write::{Batch, MAX_RECORDS, SessionExpiry},
-};
-use crate::{metadata::image::MetadataImage, raft::NotLeader};
 use lab_common::bug;
 use lab_protocol::{
     authorize::{self, Resource},
@@ -22,6 +13,16 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Part, Time},
 };
+
+use super::{
+    Controller,
+    api::{Command, Decision, State},
+    election, features,
+    heartbeat::{self, Sessions},
+    index::Index,
+    write::{Batch, MAX_RECORDS, SessionExpiry},
+};
+use crate::{metadata::image::MetadataImage, raft::NotLeader};
 
 #[derive(Clone, Debug)]
 pub(super) struct Active {

@@ -2,6 +2,16 @@
 //! `ReplicationControlManager.alterPartition`). The checks follow Kafka's order, because leaders react differently to
 //! each error.
 
+use lab_common::{bug, id::NodeId};
+use lab_protocol::wire::{
+    alter_partition::{
+        AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData,
+        ResponseTopicData,
+    },
+    error::ErrorCode,
+};
+use lab_runtime::trace::ElectionTrigger;
+
 use super::{
     api::{Command, Decision, State},
     election::{self, PartitionChange},
@@ -11,16 +21,6 @@ use crate::metadata::{
     image::TopicImage,
     registration::{NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
 };
-use lab_common::bug;
-use lab_common::id::NodeId;
-use lab_protocol::wire::{
-    alter_partition::{
-        AlterPartitionRequest, AlterPartitionResponse, BrokerState, PartitionData, ResponsePartitionData,
-        ResponseTopicData,
-    },
-    error::ErrorCode,
-};
-use lab_runtime::trace::ElectionTrigger;
 
 impl Command for AlterPartitionRequest {
     const OF_USERS: bool = false;

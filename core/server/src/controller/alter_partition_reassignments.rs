@@ -2,6 +2,16 @@
 //! `ReplicationControlManager.alterPartitionReassignments`). A reassignment completes automatically: on each partition
 //! change, the controller checks whether all target replicas are in sync (`election`).
 
+use lab_common::id::NodeId;
+use lab_protocol::wire::{
+    alter_partition_reassignments::{
+        AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
+        ReassignablePartitionResponse, ReassignableTopic, ReassignableTopicResponse,
+    },
+    error::ErrorCode,
+};
+use lab_runtime::trace::ElectionTrigger;
+
 use super::{
     api::{ApiError, Command, Decision, State, error, top_level_message},
     election::{Election, PartitionChange},
@@ -13,15 +23,6 @@ use crate::metadata::{
     image::TopicImage,
     registration::{PartitionRegistration, nodes},
 };
-use lab_common::id::NodeId;
-use lab_protocol::wire::{
-    alter_partition_reassignments::{
-        AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, ReassignablePartition,
-        ReassignablePartitionResponse, ReassignableTopic, ReassignableTopicResponse,
-    },
-    error::ErrorCode,
-};
-use lab_runtime::trace::ElectionTrigger;
 
 impl Command for AlterPartitionReassignmentsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

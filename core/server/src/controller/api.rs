@@ -1,13 +1,6 @@
 //! The interface of the active controller's request handlers: each makes a decision from the state, or builds an error
 //! response.
 
-use super::{heartbeat::Sessions, index::Index, write::Batch};
-use crate::metadata::{
-    configs,
-    image::{MetadataImage, TopicImage},
-    loggers::Loggers,
-    registration::BrokerRegistration,
-};
 use lab_common::id::{EventId, NodeId};
 use lab_protocol::{
     authorize::{self, Resource},
@@ -18,6 +11,14 @@ use lab_protocol::{
     },
 };
 use lab_runtime::seam::Time;
+
+use super::{heartbeat::Sessions, index::Index, write::Batch};
+use crate::metadata::{
+    configs,
+    image::{MetadataImage, TopicImage},
+    loggers::Loggers,
+    registration::BrokerRegistration,
+};
 
 /// The inputs to a decision, including the committed metadata and this leader's uncommitted records.
 pub(super) struct State<'a> {

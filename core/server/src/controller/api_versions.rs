@@ -1,12 +1,13 @@
 //! ApiVersions (key 18) on the controller's listener (KIP-511, KIP-584; Kafka: `ControllerApis`).
 
-use crate::metadata::{features::SUPPORTED, image::MetadataImage};
 use lab_protocol::wire::{
     api::ApiKey,
     api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey},
     error::ErrorCode,
 };
 use lab_runtime::seam::Listener;
+
+use crate::metadata::{features::SUPPORTED, image::MetadataImage};
 
 /// Builds the response that lists `listener`'s APIs and features, for a supported request version.
 pub fn describe(

@@ -2,11 +2,6 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use super::{
-    api::{ApiError, Command, Decision, State, error},
-    write::Batch,
-};
-use crate::metadata::quotas::{EntityType, QuotaEntity};
 use lab_protocol::wire::{
     alter_client_quotas::{
         AlterClientQuotasRequest, AlterClientQuotasResponse, EntityData, EntryData, OpData, ResponseEntityData,
@@ -14,6 +9,12 @@ use lab_protocol::wire::{
     },
     error::ErrorCode,
 };
+
+use super::{
+    api::{ApiError, Command, Decision, State, error},
+    write::Batch,
+};
+use crate::metadata::quotas::{EntityType, QuotaEntity};
 
 /// The value type of a quota key (`QuotaConfig`).
 #[derive(Clone, Copy)]

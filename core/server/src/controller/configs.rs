@@ -4,19 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    api::{ApiError, Command, Decision, State, error},
-    write::Batch,
-};
-use crate::metadata::{
-    alter_configs::{
-        APPEND, AlterRequest, DELETE, KeyChange, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list, repeated,
-    },
-    client_metrics,
-    configs::{self, MIN_INSYNC_REPLICAS},
-    image::{ConfigResource, ResourceType},
-    topic_name,
-};
 use lab_common::{hash::hash_map_slot, id::NodeId};
 use lab_protocol::{
     authorize::Resource,
@@ -31,6 +18,20 @@ use lab_protocol::{
         incremental_alter_configs::IncrementalAlterConfigsRequest,
         metadata_records::{ClearElrRecord, ConfigRecord},
     },
+};
+
+use super::{
+    api::{ApiError, Command, Decision, State, error},
+    write::Batch,
+};
+use crate::metadata::{
+    alter_configs::{
+        APPEND, AlterRequest, DELETE, KeyChange, ResourceChange, ResourceResult, SET, SUBTRACT, changed_list, repeated,
+    },
+    client_metrics,
+    configs::{self, MIN_INSYNC_REPLICAS},
+    image::{ConfigResource, ResourceType},
+    topic_name,
 };
 
 const LOGGER: i8 = 8;

@@ -1,13 +1,6 @@
 //! CreatePartitions (key 37): adds partitions to a topic, with its existing replication factor (Kafka:
 //! `ReplicationControlManager.createPartitions`).
 
-use super::{
-    api::{ApiError, Command, Decision, State, error},
-    partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
-    placement::{self, MAX_PLACEABLE_PARTITIONS},
-    write::{Batch, MAX_RECORDS},
-};
-use crate::metadata::registration::PartitionRegistration;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -17,6 +10,14 @@ use lab_protocol::{
         error::ErrorCode,
     },
 };
+
+use super::{
+    api::{ApiError, Command, Decision, State, error},
+    partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
+    placement::{self, MAX_PLACEABLE_PARTITIONS},
+    write::{Batch, MAX_RECORDS},
+};
+use crate::metadata::registration::PartitionRegistration;
 
 impl Command for CreatePartitionsRequest {
     /// Each topic is authorized separately.

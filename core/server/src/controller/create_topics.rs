@@ -2,19 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    api::{ApiError, Command, Decision, State, error},
-    configs,
-    partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
-    placement::{self, MAX_PLACEABLE_PARTITIONS},
-    write::{Batch, MAX_RECORDS},
-};
-use crate::metadata::{
-    alter_configs::is_message_too_long,
-    configs::{Source, inherited_raw},
-    registration::PartitionRegistration,
-    topic_name,
-};
 use lab_common::id::Uuid;
 use lab_protocol::{
     authorize::Resource,
@@ -27,6 +14,20 @@ use lab_protocol::{
         error::ErrorCode,
         metadata_records::TopicRecord,
     },
+};
+
+use super::{
+    api::{ApiError, Command, Decision, State, error},
+    configs,
+    partitions::{DUPLICATE_NAME, all_fenced, assigned_partition, new_partition, repeated},
+    placement::{self, MAX_PLACEABLE_PARTITIONS},
+    write::{Batch, MAX_RECORDS},
+};
+use crate::metadata::{
+    alter_configs::is_message_too_long,
+    configs::{Source, inherited_raw},
+    registration::PartitionRegistration,
+    topic_name,
 };
 
 const METADATA_TOPIC: &str = "__cluster_metadata";

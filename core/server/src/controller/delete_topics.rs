@@ -2,12 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    api::{Command, Decision, State},
-    partitions::DUPLICATE_NAME,
-    write::Batch,
-};
-use crate::metadata::image::TopicImage;
 use lab_common::id::Uuid;
 use lab_protocol::{
     authorize::Resource,
@@ -17,6 +11,13 @@ use lab_protocol::{
         metadata_records::RemoveTopicRecord,
     },
 };
+
+use super::{
+    api::{Command, Decision, State},
+    partitions::DUPLICATE_NAME,
+    write::Batch,
+};
+use crate::metadata::image::TopicImage;
 
 impl Command for DeleteTopicsRequest {
     /// A principal without Delete on the cluster may still have it on individual topics

@@ -1,6 +1,5 @@
 //! DescribeCluster (key 60) on the controller listener: lists the quorum's voters (KIP-700, KIP-919).
 
-use super::Controller;
 use lab_protocol::{
     authorize::{Resource, authorized_operations},
     config::Voter,
@@ -10,6 +9,8 @@ use lab_protocol::{
     },
 };
 use lab_runtime::reply::Reply;
+
+use super::Controller;
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;

@@ -1,17 +1,18 @@
 //! ElectLeaders (key 43): a preferred election restores the preferred leader, and an unclean election picks any live
 //! replica if none is in sync (KIP-460; Kafka: `ReplicationControlManager.electLeaders`).
 
-use super::{
-    api::{ApiError, Command, Decision, State, top_level_message},
-    election::{Election, PartitionChange},
-    write::Batch,
-};
 use lab_common::id::NodeId;
 use lab_protocol::wire::{
     elect_leaders::{ElectLeadersRequest, ElectLeadersResponse, PartitionResult, ReplicaElectionResult},
     error::ErrorCode,
 };
 use lab_runtime::trace::ElectionTrigger;
+
+use super::{
+    api::{ApiError, Command, Decision, State, top_level_message},
+    election::{Election, PartitionChange},
+    write::Batch,
+};
 
 impl Command for ElectLeadersRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

@@ -1,6 +1,13 @@
 //! Computes every change to a partition's leader, ISR and ELR (Kafka: `PartitionChangeBuilder`,
 //! `ReplicationControlManager.generateLeaderAndIsrUpdates`; KIP-966).
 
+use lab_common::{
+    bug,
+    id::{NodeId, Uuid},
+};
+use lab_protocol::wire::metadata_records::PartitionChangeRecord;
+use lab_runtime::trace::{Elected, ElectionBasis, ElectionTrigger};
+
 use super::{
     api::State,
     index,
@@ -12,10 +19,6 @@ use crate::metadata::{
     image::{MetadataImage, TopicImage},
     registration::{NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
 };
-use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
-use lab_protocol::wire::metadata_records::PartitionChangeRecord;
-use lab_runtime::trace::{Elected, ElectionBasis, ElectionTrigger};
 
 /// Kafka: `PartitionChangeBuilder.Election`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

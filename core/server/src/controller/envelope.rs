@@ -2,8 +2,6 @@
 //! Kafka: `EnvelopeUtils`).
 
 use bytes::Bytes;
-
-use super::Controller;
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -15,6 +13,8 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::Controller;
 
 impl Controller {
     /// Handles the enclosed request as if the client had sent it directly. Returns `None` if the envelope itself is

@@ -2,18 +2,19 @@
 
 use std::ops::RangeInclusive;
 
-use super::write::Batch;
-use crate::metadata::{
-    configs,
-    image::{ConfigResource, MetadataImage, ResourceType},
-    record::MetadataRecord,
-};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
         error::ErrorCode,
         metadata_records::{BeginTransactionRecord, ConfigRecord, EndTransactionRecord},
     },
+};
+
+use super::write::Batch;
+use crate::metadata::{
+    configs,
+    image::{ConfigResource, MetadataImage, ResourceType},
+    record::MetadataRecord,
 };
 
 /// Checks that every finalized level is in the node's supported range. A feature that the node does not list is

@@ -6,20 +6,23 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    api::{Command, Decision, State},
-    election,
-    write::Batch,
+use lab_common::{
+    bug,
+    id::{EventId, NodeId},
 };
-use crate::metadata::{image::MetadataImage, registration::BrokerRegistration};
-use lab_common::bug;
-use lab_common::id::{EventId, NodeId};
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
     error::ErrorCode,
     metadata_records::BrokerRegistrationChangeRecord,
 };
 use lab_runtime::{seam::Time, trace::ElectionTrigger};
+
+use super::{
+    api::{Command, Decision, State},
+    election,
+    write::Batch,
+};
+use crate::metadata::{image::MetadataImage, registration::BrokerRegistration};
 
 /// A broker's soft state. It is not in the metadata log, and each new active controller rebuilds it.
 #[derive(Clone, Debug)]

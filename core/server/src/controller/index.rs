@@ -5,11 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_common::id::{NodeId, Uuid};
+
 use crate::metadata::{
     image::{Change, MetadataImage, TopicImage},
     registration::{NO_LEADER, PartitionRegistration},
 };
-use lab_common::id::{NodeId, Uuid};
 
 /// A topic ID and partition index.
 pub(super) type Key = (Uuid, i32);

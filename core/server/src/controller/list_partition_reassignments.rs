@@ -3,8 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use super::api::{Command, Decision, State, top_level_message};
-use crate::metadata::{image::TopicImage, registration::numbers};
 use lab_protocol::wire::{
     error::ErrorCode,
     list_partition_reassignments::{
@@ -12,6 +10,9 @@ use lab_protocol::wire::{
         OngoingTopicReassignment,
     },
 };
+
+use super::api::{Command, Decision, State, top_level_message};
+use crate::metadata::{image::TopicImage, registration::numbers};
 
 impl Command for ListPartitionReassignmentsRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

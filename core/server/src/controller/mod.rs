@@ -53,21 +53,6 @@ mod tests;
 use std::sync::Arc;
 
 use bytes::Bytes;
-
-use self::{active::Active, api::Command, snapshots::Snapshots};
-use crate::{
-    metadata::{
-        configs::Layers,
-        describe_configs::{self, DescribeContext},
-        image::{Change, MetadataImage},
-        loggers::Loggers,
-        record::MetadataRecord,
-        scram,
-    },
-    node::{StartError, check_formatted, read_bootstrap},
-    raft::{self, Raft, RaftEvent},
-    security,
-};
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::{
     authorize::{self, Resource},
@@ -99,6 +84,21 @@ use lab_runtime::{
     net::{Connections, Limits, Session},
     reply::Reply,
     seam::{Ctx, Input, Listener, Machine, Output, Part, Time},
+};
+
+use self::{active::Active, api::Command, snapshots::Snapshots};
+use crate::{
+    metadata::{
+        configs::Layers,
+        describe_configs::{self, DescribeContext},
+        image::{Change, MetadataImage},
+        loggers::Loggers,
+        record::MetadataRecord,
+        scram,
+    },
+    node::{StartError, check_formatted, read_bootstrap},
+    raft::{self, Raft, RaftEvent},
+    security,
 };
 
 /// The directory of the controller's metadata log.

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::error::ErrorCode;
+
 use super::api::{ApiError, State, error};
 use crate::metadata::{
     image::MetadataImage,
     registration::{PartitionRegistration, RECOVERED, nodes},
 };
-use lab_common::id::{NodeId, Uuid};
-use lab_protocol::wire::error::ErrorCode;
 
 pub(super) const DUPLICATE_NAME: &str = "Duplicate topic name.";
 

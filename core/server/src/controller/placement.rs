@@ -6,9 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use super::api::{ApiError, State, error};
 use lab_common::{id::NodeId, random};
 use lab_protocol::wire::error::ErrorCode;
+
+use super::api::{ApiError, State, error};
 
 /// The most partitions of one topic that Kafka can place before rejecting the request. With more it runs out of memory.
 pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;

@@ -1,16 +1,16 @@
 //! AllocateProducerIds (key 67): allocates blocks of producer IDs to brokers (KIP-730; Kafka:
 //! `ProducerIdControlManager`).
 
-use super::{
-    api::{Command, Decision, State},
-    write::Batch,
-};
-use lab_common::bug;
-use lab_common::id::NodeId;
+use lab_common::{bug, id::NodeId};
 use lab_protocol::wire::{
     allocate_producer_ids::{AllocateProducerIdsRequest, AllocateProducerIdsResponse},
     error::ErrorCode,
     metadata_records::ProducerIdsRecord,
+};
+
+use super::{
+    api::{Command, Decision, State},
+    write::Batch,
 };
 
 /// Kafka: `ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`.

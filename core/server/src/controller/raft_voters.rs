@@ -4,8 +4,6 @@
 //! UpdateRaftVoter succeeds but changes nothing.
 
 use bytes::Bytes;
-
-use super::{Controller, api::top_level_message};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     authorize::Resource,
@@ -22,6 +20,8 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Part},
 };
+
+use super::{Controller, api::top_level_message};
 
 /// The listener for which a voter must provide an endpoint.
 const LISTENER: &str = "CONTROLLER";

@@ -1,9 +1,9 @@
 //! Partition reassignment (KIP-455). While it runs, the partition has both its old and its new replicas (Kafka:
 //! `PartitionReassignmentReplicas`, `PartitionReassignmentRevert`).
 
+use lab_common::{bug, id::NodeId};
+
 use crate::metadata::registration::PartitionRegistration;
-use lab_common::bug;
-use lab_common::id::NodeId;
 
 /// All replicas of a partition, and those being added and removed. If both lists are empty, no reassignment is in
 /// progress.

@@ -3,20 +3,23 @@
 
 use std::collections::BTreeSet;
 
-use super::{
-    api::{Command, Decision, State},
-    election, features,
-    write::Batch,
+use lab_common::{
+    bug,
+    id::{NodeId, Uuid},
 };
-use crate::metadata::{configs, registration::BrokerRegistration};
-use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse},
     error::ErrorCode,
     metadata_records::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord},
 };
 use lab_runtime::trace::ElectionTrigger;
+
+use super::{
+    api::{Command, Decision, State},
+    election, features,
+    write::Batch,
+};
+use crate::metadata::{configs, registration::BrokerRegistration};
 
 /// The epoch used when there is no previous registration. It never matches a clean shutdown marker.
 const UNKNOWN_EPOCH: i64 = -2;

@@ -2,10 +2,10 @@
 //! `SnapshotGenerator`).
 
 use bytes::Bytes;
-
-use super::Controller;
 use lab_protocol::config::NodeConfig;
 use lab_runtime::seam::{Ctx, Time};
+
+use super::Controller;
 
 /// The approximate size of a record in the log, excluding its value.
 const RECORD_OVERHEAD: u64 = 20;

@@ -2,11 +2,6 @@
 //! `ReplicationControlManager.unregisterBroker`). Its replicas stay in the assignments until they are reassigned. A
 //! running broker is not consulted: its heartbeats are rejected until it restarts and registers again.
 
-use super::{
-    api::{Command, Decision, State, top_level_message},
-    election,
-    write::Batch,
-};
 use lab_common::id::NodeId;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -14,6 +9,12 @@ use lab_protocol::wire::{
     unregister_broker::{UnregisterBrokerRequest, UnregisterBrokerResponse},
 };
 use lab_runtime::trace::ElectionTrigger;
+
+use super::{
+    api::{Command, Decision, State, top_level_message},
+    election,
+    write::Batch,
+};
 
 impl Command for UnregisterBrokerRequest {
     fn decide(&self, _version: i16, state: &mut State<'_>) -> Decision<Self::Response> {

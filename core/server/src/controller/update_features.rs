@@ -4,6 +4,12 @@
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
+use lab_protocol::wire::{
+    error::ErrorCode,
+    metadata_records::FeatureLevelRecord,
+    update_features::{UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse},
+};
+
 use super::{
     api::{Command, Decision, State, top_level_message},
     features,
@@ -14,11 +20,6 @@ use crate::metadata::{
     configs,
     features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, SUPPORTED},
     registration::SupportedFeature,
-};
-use lab_protocol::wire::{
-    error::ErrorCode,
-    metadata_records::FeatureLevelRecord,
-    update_features::{UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse},
 };
 
 /// Kafka: `FeatureUpdate.UpgradeType`.

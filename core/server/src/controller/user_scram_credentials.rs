@@ -4,13 +4,6 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use hmac::{Hmac, KeyInit, Mac};
-use sha2::{Digest, Sha256, Sha512};
-
-use super::{
-    api::{ApiError, Command, Decision, State, error},
-    write::Batch,
-};
-use crate::metadata::scram::ScramCredential;
 use lab_protocol::wire::{
     alter_user_scram_credentials::{
         AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, AlterUserScramCredentialsResult,
@@ -19,6 +12,13 @@ use lab_protocol::wire::{
     error::ErrorCode,
     metadata_records::RemoveUserScramCredentialRecord,
 };
+use sha2::{Digest, Sha256, Sha512};
+
+use super::{
+    api::{ApiError, Command, Decision, State, error},
+    write::Batch,
+};
+use crate::metadata::scram::ScramCredential;
 
 const SHA_256: i8 = 1;
 const SHA_512: i8 = 2;

@@ -1,10 +1,6 @@
 //! Snapshots of a controller's state for display: its quorum role, the tail of its log, and its cluster state if it is
 //! active.
 
-use super::{Controller, active::Active};
-use crate::metadata::{
-    image::MetadataImage, quotas::QuotaEntity, record::MetadataRecord, registration::NO_LEADER_CHANGE,
-};
 use lab_common::id::{NodeId, TopicPartition, Uuid};
 use lab_protocol::wire::{
     batch::{Batch, ControlType},
@@ -15,6 +11,11 @@ use lab_runtime::{
     view::{ActiveView, ControllerView, MetadataRecordView, PartitionView, RegistrationView},
 };
 use lab_storage::disk::{Disk, DiskError};
+
+use super::{Controller, active::Active};
+use crate::metadata::{
+    image::MetadataImage, quotas::QuotaEntity, record::MetadataRecord, registration::NO_LEADER_CHANGE,
+};
 
 /// The number of records shown from the end of the log.
 const TAIL: i64 = 32;

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::id::{EventId, NodeId, TopicPartition, Uuid};
+use lab_runtime::{
+    seam::Outbox,
+    trace::{Elected, EventKind},
+};
+
 use super::index::Index;
 use crate::metadata::{
     configs::{is_sensitive, without_effect},
     image::{Change, ConfigResource, MetadataImage},
     record::MetadataRecord,
     registration::{BrokerRegistration, PartitionRegistration},
-};
-use lab_common::id::{EventId, NodeId, TopicPartition, Uuid};
-use lab_runtime::{
-    seam::Outbox,
-    trace::{Elected, EventKind},
 };
 
 /// The maximum number of records in one batch, and in one user operation (Kafka:

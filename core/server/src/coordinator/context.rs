@@ -3,14 +3,14 @@
 
 use std::collections::VecDeque;
 
-use super::{Append, CoordinatorRecord, CoordinatorShard, Env, WriteKind, error::client_error};
-use lab_common::bug;
-use lab_common::id::EventId;
+use lab_common::{bug, id::EventId};
 use lab_protocol::wire::{
     batch::{Batch, EndMarker},
     error::ErrorCode,
 };
 use lab_runtime::seam::Time;
+
+use super::{Append, CoordinatorRecord, CoordinatorShard, Env, WriteKind, error::client_error};
 
 #[derive(Clone, Debug)]
 pub struct CoordinatorContext<S: CoordinatorShard> {

@@ -1,13 +1,14 @@
 //! The environment of a coordinator operation, and the effects that it can emit.
 
-use super::{CoordinatorRecord, CoordinatorShard, timers::Timers};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::EventId;
 use lab_protocol::{
     config::NodeConfig,
     wire::batch::{BatchBuilder, EndMarker, NO_SEQUENCE},
 };
 use lab_runtime::seam::{Ctx, Time};
+
+use super::{CoordinatorRecord, CoordinatorShard, timers::Timers};
+use crate::metadata::image::MetadataImage;
 
 /// The services available to every shard operation.
 pub struct Env<'a, 'c, S: CoordinatorShard> {

@@ -4,13 +4,14 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Append, CoordinatorContext, CoordinatorShard, Effect, Env, placement, timers::Timers};
-use crate::metadata::image::MetadataImage;
 use lab_protocol::{
     config::NodeConfig,
     wire::{batch::Batch, error::ErrorCode},
 };
 use lab_runtime::seam::{Ctx, Time};
+
+use super::{Append, CoordinatorContext, CoordinatorShard, Effect, Env, placement, timers::Timers};
+use crate::metadata::image::MetadataImage;
 
 #[derive(Clone, Debug)]
 pub struct CoordinatorRuntime<S: CoordinatorShard> {

@@ -3,12 +3,12 @@
 use std::fmt;
 
 use bytes::Bytes;
-
-use super::Env;
 use lab_protocol::{
     config::NodeConfig,
     wire::{error::ErrorCode, primitive::DecodeError},
 };
+
+use super::Env;
 
 /// A record in a coordinator's topic, with the encoding of its key and its value or tombstone.
 pub trait CoordinatorRecord: Clone + fmt::Debug {

@@ -1,7 +1,8 @@
 //! DeleteGroups: deletes empty groups and their offsets (KIP-229; `GroupCoordinatorShard.deleteGroups`).
 
-use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, group_records::GroupMetadataKey};
+
+use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 
 impl Shard {
     /// Deletes `groups`, which all belong to this shard.

@@ -1,10 +1,11 @@
 //! DescribeGroups: a group's state and members (`GroupMetadataManager.describeGroups`).
 
+use lab_protocol::wire::{describe_groups::DescribedGroup, error::ErrorCode};
+
 use super::{
     classic::{ClassicGroup, State},
     shard::Shard,
 };
-use lab_protocol::wire::{describe_groups::DescribedGroup, error::ErrorCode};
 
 /// First version in which an unknown group is an error (KIP-1043). Earlier versions report it as `Dead`.
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 6;

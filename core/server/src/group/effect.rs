@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::MarkerPart;
 use lab_protocol::wire::{
     delete_groups::{DeletableGroupResult, DeleteGroupsResponse},
     error::ErrorCode,
@@ -18,6 +16,8 @@ use lab_protocol::wire::{
     txn_offset_commit::TxnOffsetCommitResponse,
 };
 use lab_runtime::reply::Reply;
+
+use super::MarkerPart;
 
 #[derive(Clone, Debug)]
 pub enum Effect {

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use lab_common::{bug, id::Uuid};
+
 use super::{
     Continuation, Env,
     classic::{ClassicGroup, State},
@@ -11,8 +13,6 @@ use super::{
     offsets::OffsetAndMetadata,
     shard::Shard,
 };
-use lab_common::bug;
-use lab_common::id::Uuid;
 
 /// Maximum number of tombstones per write.
 const RECORDS_MAX: usize = 1000;

@@ -1,8 +1,9 @@
 //! ListGroups: the groups that this broker coordinates, by state and type (KIP-518, KIP-848;
 //! `GroupMetadataManager.listGroups`).
 
-use super::shard::Shard;
 use lab_protocol::wire::list_groups::{ListGroupsRequest, ListedGroup};
+
+use super::shard::Shard;
 
 impl Shard {
     pub(super) fn list<'a>(&'a self, request: &'a ListGroupsRequest) -> impl Iterator<Item = ListedGroup> + 'a {

@@ -38,14 +38,14 @@ mod view;
 #[cfg(test)]
 mod tests;
 
+use lab_runtime::reply::Reply;
+
 pub use self::{
     effect::{Continuation, Effect, GroupResponse, Part},
     service::GroupCoordinator,
     shard::Shard,
     txn_offset_commit::MarkerPart,
 };
-
-use lab_runtime::reply::Reply;
 
 /// The topic in which group coordinators store their state.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";

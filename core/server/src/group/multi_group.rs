@@ -3,8 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::{Continuation, Effect, GroupCoordinator, Part, offset_fetch};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::EventId;
 use lab_protocol::{
     authorize::Resource,
@@ -16,6 +14,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{Continuation, Effect, GroupCoordinator, Part, offset_fetch};
+use crate::metadata::image::MetadataImage;
 
 /// A multi-group response that is still collecting its parts.
 #[derive(Clone, Debug)]

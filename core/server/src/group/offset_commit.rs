@@ -1,13 +1,6 @@
 //! OffsetCommit: stores a group's consumed offsets (`OffsetMetadataManager.commitOffset`).
 
-use super::{
-    Continuation, Env,
-    classic::{ClassicGroup, State},
-    record::GroupRecord,
-    shard::Shard,
-};
-use lab_common::bug;
-use lab_common::id::TopicPartition;
+use lab_common::{bug, id::TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -17,6 +10,13 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{reply::Reply, trace::EventKind};
+
+use super::{
+    Continuation, Env,
+    classic::{ClassicGroup, State},
+    record::GroupRecord,
+    shard::Shard,
+};
 
 /// First version that returns `GROUP_ID_NOT_FOUND` for an unknown group (KIP-848).
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 9;

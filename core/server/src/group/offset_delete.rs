@@ -1,7 +1,6 @@
 //! OffsetDelete: deletes the offsets of topics that the group does not subscribe to (KIP-496;
 //! `OffsetMetadataManager.deleteOffsets`).
 
-use super::{Continuation, Env, classic::State, record::GroupRecord, shard::Shard};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -9,6 +8,8 @@ use lab_protocol::wire::{
     offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse},
 };
 use lab_runtime::reply::Reply;
+
+use super::{Continuation, Env, classic::State, record::GroupRecord, shard::Shard};
 
 impl Shard {
     /// Handles OffsetDelete. `response` lists the request's partitions in the same order; those that already have an

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::shard::Shard;
-use lab_common::bug;
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    bug,
+    id::{TopicPartition, Uuid},
+};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -15,6 +16,8 @@ use lab_protocol::{
         },
     },
 };
+
+use super::shard::Shard;
 
 impl Shard {
     /// Returns the group's offsets for `topics`, or for all authorized topics if it is `None`. With `latest`, includes

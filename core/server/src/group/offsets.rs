@@ -3,10 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::txn_offset_commit::PendingOffsets;
-use lab_common::bug;
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    bug,
+    id::{TopicPartition, Uuid},
+};
 use lab_protocol::wire::group_records::{OffsetCommitKey, OffsetCommitValue};
+
+use super::txn_offset_commit::PendingOffsets;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetAndMetadata {

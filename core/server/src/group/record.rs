@@ -2,13 +2,13 @@
 //! (`GroupCoordinatorRecordHelpers`, `GroupCoordinatorRecordSerde`).
 
 use bytes::Bytes;
-
-use crate::coordinator::CoordinatorRecord;
 use lab_protocol::wire::{
     group_records::{GroupMetadataKey, GroupMetadataValue, OffsetCommitKey, OffsetCommitValue},
     message::Message,
     primitive::{DecodeError, Reader, Writer},
 };
+
+use crate::coordinator::CoordinatorRecord;
 
 const OFFSET_COMMIT: i16 = 1;
 /// The key type that Kafka used for offset commits up to 0.8.2.

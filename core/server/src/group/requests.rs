@@ -3,13 +3,6 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{
-    Caller, Continuation, Env, GroupCoordinator, GroupResponse, UNKNOWN_MEMBER_ID,
-    classic::{ClassicGroup, leave::leave_response, rebalance::join_error},
-    record::GroupRecord,
-    shard::Shard,
-};
-use crate::metadata::image::MetadataImage;
 use lab_protocol::wire::{
     error::ErrorCode,
     heartbeat::{HeartbeatRequest, HeartbeatResponse},
@@ -20,6 +13,14 @@ use lab_protocol::wire::{
     sync_group::{SyncGroupRequest, SyncGroupResponse},
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Caller, Continuation, Env, GroupCoordinator, GroupResponse, UNKNOWN_MEMBER_ID,
+    classic::{ClassicGroup, leave::leave_response, rebalance::join_error},
+    record::GroupRecord,
+    shard::Shard,
+};
+use crate::metadata::image::MetadataImage;
 
 impl GroupCoordinator {
     pub fn join(&mut self, ctx: &mut Ctx, image: &MetadataImage, caller: Caller, request: &JoinGroupRequest) {

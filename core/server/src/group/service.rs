@@ -3,6 +3,13 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use lab_common::id::Uuid;
+use lab_protocol::config::NodeConfig;
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Time},
+};
+
 use super::{
     Effect, GroupResponse, Shard,
     multi_group::PendingResponse,
@@ -11,12 +18,6 @@ use super::{
 use crate::{
     coordinator::{CoordinatorContext, CoordinatorRuntime},
     metadata::image::MetadataImage,
-};
-use lab_common::id::Uuid;
-use lab_protocol::config::NodeConfig;
-use lab_runtime::{
-    reply::Reply,
-    seam::{Ctx, Time},
 };
 
 #[derive(Clone, Debug)]

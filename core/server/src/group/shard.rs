@@ -5,6 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::bug;
+use lab_protocol::{
+    config::NodeConfig,
+    wire::{batch::Batch, error::ErrorCode},
+};
+use lab_runtime::trace::EventKind;
+
 use super::{
     Continuation, Env, OFFSETS_TOPIC,
     classic::ClassicGroup,
@@ -14,12 +21,6 @@ use super::{
     timer::{GroupTimer, GroupTimerKind},
 };
 use crate::coordinator::{self, CoordinatorShard};
-use lab_common::bug;
-use lab_protocol::{
-    config::NodeConfig,
-    wire::{batch::Batch, error::ErrorCode},
-};
-use lab_runtime::trace::EventKind;
 
 #[derive(Clone, Debug, Default)]
 pub struct Shard {

@@ -5,11 +5,6 @@ mod script;
 
 use std::{collections::BTreeMap, fmt::Write as _, sync::Arc};
 
-use super::{Effect, GroupCoordinator, GroupResponse, Shard, multi_group::Gathered, record::GroupRecord};
-use crate::{
-    coordinator::{self, Append, WriteKind},
-    metadata::image::MetadataImage,
-};
 use lab_common::id::{NodeId, NodeKind};
 use lab_protocol::{
     config::NodeConfig,
@@ -20,6 +15,12 @@ use lab_runtime::{
     seam::{Ctx, Now, Outbox, Output, Time},
 };
 use lab_storage::disk::MemDisk;
+
+use super::{Effect, GroupCoordinator, GroupResponse, Shard, multi_group::Gathered, record::GroupRecord};
+use crate::{
+    coordinator::{self, Append, WriteKind},
+    metadata::image::MetadataImage,
+};
 
 struct World {
     coordinator: GroupCoordinator,

@@ -2,14 +2,6 @@
 //! committed offsets, until their transaction commits (KIP-98, KIP-447;
 //! `OffsetMetadataManager.commitTransactionalOffset`, `replayEndTransactionMarker`).
 
-use super::{
-    Continuation, Effect, Env, GroupCoordinator, GroupResponse,
-    classic::{ClassicGroup, State},
-    offset_commit,
-    record::GroupRecord,
-    shard::Shard,
-};
-use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 use lab_common::id::{ConnId, TopicPartition};
 use lab_protocol::wire::{
     batch::EndMarker,
@@ -18,6 +10,15 @@ use lab_protocol::wire::{
     txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitResponse},
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Continuation, Effect, Env, GroupCoordinator, GroupResponse,
+    classic::{ClassicGroup, State},
+    offset_commit,
+    record::GroupRecord,
+    shard::Shard,
+};
+use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 
 /// Identifies one part of a pending WriteTxnMarkers request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,17 +1,18 @@
 //! Builds the views of groups that the UI displays.
 
-use super::{
-    GroupCoordinator,
-    classic::{ClassicGroup, State},
-    shard::Shard,
-};
-use crate::coordinator::CoordinatorContext;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_protocol::{
     assign,
     wire::consumer_protocol::{self, ConsumerProtocolAssignment},
 };
 use lab_runtime::view::{GroupState, GroupView, MemberView, PositionView};
+
+use super::{
+    GroupCoordinator,
+    classic::{ClassicGroup, State},
+    shard::Shard,
+};
+use crate::coordinator::CoordinatorContext;
 
 impl From<State> for GroupState {
     fn from(state: State) -> Self {

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use super::alter_configs::Rejection;
 use lab_common::pattern::{Pattern, PatternError};
 use lab_protocol::{
     config::{
@@ -12,6 +11,8 @@ use lab_protocol::{
     },
     wire::error::ErrorCode,
 };
+
+use super::alter_configs::Rejection;
 
 const PARAMETERS: [&str; 6] = [
     "client_instance_id",

@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 
-use super::image::{ConfigResource, MetadataImage};
 pub use lab_protocol::config::table::Kind;
 use lab_protocol::config::{
     NodeConfig, fields,
     table::{self, ConfigKey, Scope, Synonym},
     value,
 };
+
+use super::image::{ConfigResource, MetadataImage};
 
 pub const MIN_INSYNC_REPLICAS: &str = "min.insync.replicas";
 pub const UNCLEAN_LEADER_ELECTION_ENABLE: &str = "unclean.leader.election.enable";

@@ -2,12 +2,6 @@
 //! configuration, and ListConfigResources (key 74) (KIP-226, KIP-1142; Kafka: `ConfigHelper`,
 //! `KafkaApis.handleListConfigResources`).
 
-use super::{
-    configs::{self, Layers, Source, Value},
-    image::{ConfigResource, MetadataImage, ResourceType},
-    loggers::Loggers,
-    topic_name,
-};
 use lab_protocol::{
     authorize::{self, Resource},
     config::{
@@ -24,6 +18,13 @@ use lab_protocol::{
         error::ErrorCode,
         list_config_resources::{self, ListConfigResourcesRequest, ListConfigResourcesResponse},
     },
+};
+
+use super::{
+    configs::{self, Layers, Source, Value},
+    image::{ConfigResource, MetadataImage, ResourceType},
+    loggers::Loggers,
+    topic_name,
 };
 
 const LOGGER: i8 = 8;

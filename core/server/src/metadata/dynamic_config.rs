@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 use lab_protocol::{
     config::{
         table::{self, Scope, Update},
@@ -11,6 +10,8 @@ use lab_protocol::{
     },
     wire::error::ErrorCode,
 };
+
+use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 
 /// The keys that can be set with a listener prefix at cluster level as well as per broker.
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =

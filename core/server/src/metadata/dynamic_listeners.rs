@@ -4,11 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_protocol::config::value::{items, trim};
+
 use super::{
     configs::Layers,
     dynamic_config::{CLUSTER_LEVEL_LISTENER_KEYS, require},
 };
-use lab_protocol::config::value::{items, trim};
 
 const LISTENERS: &str = "listeners";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
@@ -184,8 +185,9 @@ pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_protocol::config::NodeConfig;
+
+    use super::*;
 
     #[test]
     fn listeners_that_would_not_be_applied_are_rejected() {

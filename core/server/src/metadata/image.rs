@@ -6,6 +6,12 @@ use std::{
     sync::Arc,
 };
 
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::{
+    authorize::Resource,
+    config::{NodeConfig, table::Scope},
+    wire::metadata_records::{ConfigRecord, FeatureLevelRecord, ProducerIdsRecord, TopicRecord},
+};
 use thiserror::Error;
 
 use super::{
@@ -14,12 +20,6 @@ use super::{
     record::MetadataRecord,
     registration::{BrokerRegistration, ControllerRegistration, PartitionRegistration},
     scram::{ScramCredential, ScramCredentials},
-};
-use lab_common::id::{NodeId, Uuid};
-use lab_protocol::{
-    authorize::Resource,
-    config::{NodeConfig, table::Scope},
-    wire::metadata_records::{ConfigRecord, FeatureLevelRecord, ProducerIdsRecord, TopicRecord},
 };
 
 /// The type of a config resource. The discriminants are Kafka's (`ConfigResource.Type`).

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::alter_configs::{APPEND, DELETE, KeyChange, Rejection, SET, SUBTRACT};
 use lab_common::id::NodeId;
 use lab_protocol::{config::value, wire::error::ErrorCode};
 use lab_runtime::trace::EventKind;
+
+use super::alter_configs::{APPEND, DELETE, KeyChange, Rejection, SET, SUBTRACT};
 
 pub const ROOT: &str = "root";
 const WITHOUT_EFFECT: &str = "the lab's logging ignores this level, so it has no effect";

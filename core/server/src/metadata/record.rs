@@ -2,8 +2,6 @@
 //! (Kafka: `MetadataRecordSerde`, KIP-631).
 
 use bytes::Bytes;
-use thiserror::Error;
-
 use lab_protocol::wire::{
     message::Message,
     metadata_records::{
@@ -15,6 +13,7 @@ use lab_protocol::wire::{
     },
     primitive::{DecodeError, Reader, Writer},
 };
+use thiserror::Error;
 
 const FRAME_VERSION: u32 = 1;
 
@@ -160,9 +159,10 @@ impl MetadataRecord {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_common::id::Uuid;
     use lab_protocol::wire::metadata_records::EntityData;
+
+    use super::*;
 
     fn bytes(hex: &str) -> Bytes {
         let digits: Vec<u8> = hex.bytes().filter(u8::is_ascii_hexdigit).collect();

@@ -1,7 +1,9 @@
 //! Broker, controller and partition registrations in the metadata image, and how change records update them.
 
-use lab_common::bug;
-use lab_common::id::{Endpoint, NodeId, Uuid};
+use lab_common::{
+    bug,
+    id::{Endpoint, NodeId, Uuid},
+};
 use lab_protocol::wire::metadata_records::{
     BrokerRegistrationChangeRecord, PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord,
     RegisterControllerRecord,

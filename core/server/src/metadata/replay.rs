@@ -2,17 +2,18 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use lab_common::id::{NodeId, Uuid};
+use lab_protocol::wire::metadata_records::{
+    BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, FeatureLevelRecord, PartitionChangeRecord,
+    PartitionRecord, RemoveTopicRecord, RemoveUserScramCredentialRecord, TopicRecord,
+};
+
 use super::{
     image::{Change, ConfigResource, MetadataImage, ReplayError, ResourceType, TopicImage},
     quotas::QuotaEntity,
     record::MetadataRecord,
     registration::{BrokerRegistration, ControllerRegistration, PartitionRegistration},
     scram::ScramCredential,
-};
-use lab_common::id::{NodeId, Uuid};
-use lab_protocol::wire::metadata_records::{
-    BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, FeatureLevelRecord, PartitionChangeRecord,
-    PartitionRecord, RemoveTopicRecord, RemoveUserScramCredentialRecord, TopicRecord,
 };
 
 impl MetadataImage {

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
 use lab_protocol::wire::{
     describe_user_scram_credentials::{
         CredentialInfo, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,

@@ -1,12 +1,6 @@
 //! BeginQuorumEpoch and EndQuorumEpoch, with which a leader announces its election and its resignation. Covers both
 //! sending and handling.
 
-use super::{
-    Raft, Role,
-    quorum_state_file::ReplicaKey,
-    requests::{InFlight, RequestKind},
-    respond::{LISTENER, TOPIC},
-};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     begin_quorum_epoch::{self as begin, BeginQuorumEpochRequest, BeginQuorumEpochResponse},
@@ -14,6 +8,13 @@ use lab_protocol::wire::{
     error::ErrorCode,
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Raft, Role,
+    quorum_state_file::ReplicaKey,
+    requests::{InFlight, RequestKind},
+    respond::{LISTENER, TOPIC},
+};
 
 impl Raft {
     /// Sends BeginQuorumEpoch to every voter that has not fetched recently. It takes the place of Raft's heartbeat.

@@ -1,10 +1,5 @@
 //! DescribeQuorum: the leader's view of every replica's progress (`LeaderState.describeQuorum`).
 
-use super::{
-    Raft, Role,
-    leader::Progress,
-    respond::{LISTENER, TOPIC},
-};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     describe_quorum::{
@@ -14,6 +9,12 @@ use lab_protocol::wire::{
     error::ErrorCode,
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    Raft, Role,
+    leader::Progress,
+    respond::{LISTENER, TOPIC},
+};
 
 /// `DescribeQuorumRequest.getPartitionLevelErrorResponse`.
 fn unknown_partition_response(asked: &TopicData) -> ResponseTopicData {

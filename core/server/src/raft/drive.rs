@@ -1,10 +1,11 @@
 //! The Raft client's poll step: fires timers and, after every input, does the work that the new state requires.
 
-use super::{ElectionState, Raft, Role};
 use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };
+
+use super::{ElectionState, Raft, Role};
 
 impl Raft {
     /// Runs all pending work. Called at the end of every input.

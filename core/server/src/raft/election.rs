@@ -3,14 +3,7 @@
 //! `can_grant_vote` decides a vote. The response is not sent until the vote is durable: `Raft::respond` in `respond.rs`
 //! holds it. A candidate's own requests wait in the same way, in `drive.rs`.
 
-use super::{
-    Raft, Role,
-    quorum_state_file::{ElectionState, ReplicaKey},
-    requests::{InFlight, RequestKind},
-    respond::TOPIC,
-};
-use lab_common::bug;
-use lab_common::id::NodeId;
+use lab_common::{bug, id::NodeId};
 use lab_protocol::wire::{
     error::ErrorCode,
     vote::{
@@ -18,6 +11,13 @@ use lab_protocol::wire::{
     },
 };
 use lab_runtime::{reply::Reply, seam::Ctx, trace::EventKind};
+
+use super::{
+    Raft, Role,
+    quorum_state_file::{ElectionState, ReplicaKey},
+    requests::{InFlight, RequestKind},
+    respond::TOPIC,
+};
 
 impl Raft {
     /// Sends Vote requests to the voters that have not responded yet. A pre-vote uses the current epoch.

@@ -1,9 +1,8 @@
 //! The events that the Raft client reports to the controller or broker that embeds it.
 
 use bytes::Bytes;
-use thiserror::Error;
-
 use lab_common::id::{Endpoint, NodeId};
+use thiserror::Error;
 
 /// An event from the Raft client. Drain these with [`super::Raft::take_events`] after every call; they are in order.
 #[derive(Clone, Debug, PartialEq)]

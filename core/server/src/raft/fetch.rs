@@ -2,10 +2,10 @@
 //! replicas' progress (`KafkaRaftClient.handleFetchRequest`).
 
 use bytes::Bytes;
-
-use super::{Raft, Role, quorum_state_file::ReplicaKey, respond::TOPIC};
-use lab_common::bug;
-use lab_common::id::{EventId, NodeId, Uuid};
+use lab_common::{
+    bug,
+    id::{EventId, NodeId, Uuid},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     fetch::{
@@ -18,6 +18,8 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Time},
 };
+
+use super::{Raft, Role, quorum_state_file::ReplicaKey, respond::TOPIC};
 
 /// The maximum size of a response, regardless of the request (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 pub(super) const FETCH_MAX_BYTES: i32 = 8 << 20;

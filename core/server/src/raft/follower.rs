@@ -2,6 +2,17 @@
 //! (`KafkaRaftClient.handleFetchResponse`).
 
 use bytes::Bytes;
+use lab_common::{
+    bug,
+    id::{NodeId, Uuid},
+};
+use lab_protocol::wire::{
+    batch::batches,
+    error::ErrorCode,
+    fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData, ReplicaState},
+    fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse, PartitionSnapshot, SnapshotId, TopicSnapshot},
+};
+use lab_runtime::{seam::Ctx, trace::EventKind};
 
 use super::{
     Raft, Role,
@@ -11,15 +22,6 @@ use super::{
     snapshot::SnapshotKey,
     view::batch_texts,
 };
-use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
-use lab_protocol::wire::{
-    batch::batches,
-    error::ErrorCode,
-    fetch::{FetchPartition, FetchRequest, FetchResponse, FetchTopic, PartitionData, ReplicaState},
-    fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse, PartitionSnapshot, SnapshotId, TopicSnapshot},
-};
-use lab_runtime::{seam::Ctx, trace::EventKind};
 
 /// `KafkaRaftClient.MAX_FETCH_WAIT_MS`.
 const FETCH_WAIT_MS: i32 = 500;

@@ -4,13 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-
-use super::{
-    NotLeader, Raft, Role,
-    quorum_state_file::{ElectionState, ReplicaKey},
+use lab_common::{
+    bug,
+    id::{NodeId, Uuid},
 };
-use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -22,6 +19,11 @@ use lab_protocol::{
 use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
+};
+
+use super::{
+    NotLeader, Raft, Role,
+    quorum_state_file::{ElectionState, ReplicaKey},
 };
 
 /// A leader resigns if no majority fetches within this many tenths of the fetch timeout.

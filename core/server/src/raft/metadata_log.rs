@@ -3,9 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
-
-use super::snapshot::{self, Snapshot, SnapshotKey};
-use crate::node::StartError;
 use lab_common::id::Token;
 use lab_protocol::{
     config::NodeConfig,
@@ -19,6 +16,9 @@ use lab_storage::{
     disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget},
     log::{AppendError, Flush, Log, LogConfig, OpenFrom},
 };
+
+use super::snapshot::{self, Snapshot, SnapshotKey};
+use crate::node::StartError;
 
 /// `metadata.log.segment.bytes`.
 const SEGMENT_BYTES: u32 = 1 << 30;

@@ -41,8 +41,9 @@ mod tests;
 use std::{collections::BTreeMap, sync::Arc};
 
 use bytes::Bytes;
-
-use crate::node::StartError;
+pub use event::{NotLeader, RaftEvent};
+use fetch::ParkedFetch;
+use follower::SnapshotDownload;
 use lab_common::id::{ConnId, Endpoint, NodeId, Token};
 use lab_protocol::{
     config::NodeConfig,
@@ -54,19 +55,16 @@ use lab_runtime::{
     seam::{Ctx, Input, Time},
 };
 use lab_storage::disk::Disk;
-
-pub use event::{NotLeader, RaftEvent};
-pub use quorum_state_file::ReplicaKey;
-pub use respond::refusal;
-pub use view::RaftView;
-
-use fetch::ParkedFetch;
-use follower::SnapshotDownload;
 use metadata_log::MetadataLog;
+pub use quorum_state_file::ReplicaKey;
 use quorum_state_file::{ElectionState, Store};
 use requests::{InFlight, Peer};
 use respond::HeldResponse;
+pub use respond::refusal;
 use state::Role;
+pub use view::RaftView;
+
+use crate::node::StartError;
 
 /// One replica of the metadata quorum: a voter or an observer.
 #[derive(Clone, Debug)]

@@ -6,12 +6,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
-use lab_common::bug;
-use lab_common::id::{NodeId, Token, Uuid};
+use lab_common::{
+    bug,
+    id::{NodeId, Token, Uuid},
+};
 use lab_runtime::seam::{Outbox, Time};
 use lab_storage::disk::{Disk, DiskError, DiskResult, SyncTarget};
+use serde::{Deserialize, Serialize};
 
 /// A replica's identity in the quorum (KIP-853): its id and the directory its log lives in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

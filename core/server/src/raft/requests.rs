@@ -6,8 +6,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::Raft;
 use lab_common::id::{Endpoint, NodeId};
 use lab_protocol::{
     config::NodeConfig,
@@ -20,6 +18,8 @@ use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
     seam::{Ctx, Input, Time},
 };
+
+use super::Raft;
 
 /// The cap on exponential backoff, so that a dead voter is not retried fifty times a second.
 const BACKOFF_MAX_MS: u64 = 500;

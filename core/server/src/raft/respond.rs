@@ -3,7 +3,6 @@
 //! This is the gate that keeps a vote from being sent before it is on disk, so that a voter that restarts cannot vote
 //! twice in one epoch.
 
-use super::Raft;
 use lab_common::id::{ConnId, EventId, NodeId, Uuid};
 use lab_protocol::wire::{
     api::{ApiKey, Request},
@@ -19,6 +18,8 @@ use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Output, Part},
 };
+
+use super::Raft;
 
 /// Name of the one partition that the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`, partition 0).
 pub(super) const TOPIC: &str = "__cluster_metadata";

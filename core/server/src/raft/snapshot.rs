@@ -4,8 +4,6 @@
 //! position in the metadata log: `<end offset, 20 digits>-<epoch, 10 digits>.checkpoint`.
 
 use bytes::{Bytes, BytesMut};
-
-use super::{Raft, RaftEvent, respond::TOPIC};
 use lab_common::id::NodeId;
 use lab_protocol::wire::{
     batch::{BatchBuilder, ControlType, batches},
@@ -23,6 +21,8 @@ use lab_runtime::{
     seam::{Ctx, Part},
 };
 use lab_storage::disk::{Disk, DiskResult};
+
+use super::{Raft, RaftEvent, respond::TOPIC};
 
 /// Records of a checkpoint come in batches of about this size.
 const BATCH_BYTES: usize = 1 << 20;

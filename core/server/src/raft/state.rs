@@ -11,14 +11,15 @@
 
 use std::collections::BTreeSet;
 
-use super::{ElectionState, Raft, RaftEvent, leader::Leader, quorum_state_file::ReplicaKey};
-use crate::node::StartError;
 use lab_common::id::{Endpoint, NodeId};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     seam::{Ctx, Time},
     trace::{EventKind, QuorumRole},
 };
+
+use super::{ElectionState, Raft, RaftEvent, leader::Leader, quorum_state_file::ReplicaKey};
+use crate::node::StartError;
 
 /// A replica's role in the current epoch, with its volatile state. The durable epoch, leader and vote are in
 /// [`ElectionState`].

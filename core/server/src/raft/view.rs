@@ -1,17 +1,16 @@
 //! A view of this replica's state for display, and the delivery of committed records.
 
 use bytes::Bytes;
-
-use super::{Raft, RaftEvent, Role};
-use crate::metadata::record::MetadataRecord;
-use lab_common::bug;
-use lab_common::id::NodeId;
+use lab_common::{bug, id::NodeId};
 use lab_protocol::wire::batch::{Batch, ControlType, Record};
 use lab_runtime::{
     seam::{Ctx, Time},
     trace::QuorumRole,
 };
 use lab_storage::disk::Disk;
+
+use super::{Raft, RaftEvent, Role};
+use crate::metadata::record::MetadataRecord;
 
 /// The most bytes read for one delivery, so that starting on a long log does not stall the state machine.
 const DELIVER_BYTES: usize = 1 << 20;

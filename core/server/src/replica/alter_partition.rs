@@ -3,15 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{
-    PartitionKey,
-    leader::{IsrChange, PendingIsr},
-    manager::{ReplicaManager, active_epoch},
-};
-use crate::metadata::{
-    image::MetadataImage,
-    registration::{RECOVERED, nodes},
-};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     alter_partition::{
@@ -22,6 +13,16 @@ use lab_protocol::wire::{
 use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
+};
+
+use super::{
+    PartitionKey,
+    leader::{IsrChange, PendingIsr},
+    manager::{ReplicaManager, active_epoch},
+};
+use crate::metadata::{
+    image::MetadataImage,
+    registration::{RECOVERED, nodes},
 };
 
 /// The retry backoff, as in Kafka.

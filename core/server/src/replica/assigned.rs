@@ -3,6 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::id::{EventId, TopicPartition};
+use lab_runtime::seam::Ctx;
+use lab_storage::{
+    disk::{Disk, DiskResult},
+    log::Log,
+};
+
 use super::{
     PartitionKey, directories,
     manager::{ReplicaManager, Unclaimed},
@@ -11,12 +18,6 @@ use super::{
     walk::STEP,
 };
 use crate::metadata::image::MetadataImage;
-use lab_common::id::{EventId, TopicPartition};
-use lab_runtime::seam::Ctx;
-use lab_storage::{
-    disk::{Disk, DiskResult},
-    log::Log,
-};
 
 /// Partitions whose metadata change has not been applied yet, with the causing event. Deletions sort first, because a
 /// new replica may need the same directory.

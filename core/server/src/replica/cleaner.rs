@@ -3,12 +3,6 @@
 
 use std::{collections::BTreeSet, ops::Bound};
 
-use super::{
-    PartitionKey,
-    manager::ReplicaManager,
-    walk::{STEP, Walk},
-};
-use crate::metadata::{configs::Layers, image::MetadataImage};
 use lab_common::id::{EventId, Token};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
@@ -23,6 +17,13 @@ use lab_storage::{
         cleaner::{Cleanable, Cleaning, OffsetMap, Step, unreadable},
     },
 };
+
+use super::{
+    PartitionKey,
+    manager::ReplicaManager,
+    walk::{STEP, Walk},
+};
+use crate::metadata::{configs::Layers, image::MetadataImage};
 
 #[derive(Clone, Debug)]
 pub(super) struct LogCleaner {

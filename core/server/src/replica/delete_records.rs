@@ -1,12 +1,6 @@
 //! DeleteRecords: the leader advances its log start offset and responds once every live replica has done the same
 //! (`ReplicaManager.deleteRecords`, `DelayedDeleteRecords`, KIP-107). The next retention check deletes the segments.
 
-use super::{
-    PartitionKey,
-    manager::{CompletedResponse, ReplicaManager},
-    purgatory::{ParkedDeletion, WaitingDeletion},
-};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::Uuid;
 use lab_protocol::wire::{
     delete_records::{
@@ -15,6 +9,13 @@ use lab_protocol::wire::{
     error::ErrorCode,
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
+
+use super::{
+    PartitionKey,
+    manager::{CompletedResponse, ReplicaManager},
+    purgatory::{ParkedDeletion, WaitingDeletion},
+};
+use crate::metadata::image::MetadataImage;
 
 /// The special offset that deletes all records below the high watermark.
 const HIGH_WATERMARK: i64 = -1;

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use super::PartitionKey;
-use crate::metadata::topic_name;
 use lab_common::id::{TopicPartition, Uuid};
 use lab_storage::{
     disk::{Disk, DiskResult},
     log::checkpoint,
 };
+
+use super::PartitionKey;
+use crate::metadata::topic_name;
 
 const DELETE_SUFFIX: &str = "-delete";
 const STRAY_SUFFIX: &str = "-stray";

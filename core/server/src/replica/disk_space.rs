@@ -3,12 +3,13 @@
 //! Kafka halts when its only log directory fails (`LogManager.handleLogDirFailure`). This broker stays up, so that it keeps
 //! serving reads of partitions without another in-sync replica and recovers without a restart.
 
-use super::{manager::ReplicaManager, partition::Partition};
 use lab_runtime::{
     seam::{Ctx, Time},
     trace::EventKind,
 };
 use lab_storage::disk::DiskError;
+
+use super::{manager::ReplicaManager, partition::Partition};
 
 /// The file that is written and removed to test for free space.
 const PROBE_FILE: &str = ".probe";

@@ -4,13 +4,14 @@
 
 use std::collections::BTreeMap;
 
-use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 use lab_common::id::{Token, TopicPartition};
 use lab_runtime::seam::Ctx;
 use lab_storage::{
     disk::{Disk, DiskError, DiskResult},
     log::{Flush, checkpoint},
 };
+
+use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
 /// The flushes in progress.
 #[derive(Clone, Debug, Default)]

@@ -4,17 +4,10 @@
 
 use std::{cmp::Ordering, sync::Arc};
 
-use super::{
-    PartitionKey,
-    leader::FollowerFetch,
-    manager::{CompletedResponse, ReplicaManager},
-    partition::Partition,
-    purgatory::ParkedFetch,
-    session::{CaughtUp, Requester, SessionContext},
+use lab_common::{
+    bug,
+    id::{NodeId, Uuid},
 };
-use crate::metadata::image::MetadataImage;
-use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     error::ErrorCode,
     fetch::{
@@ -31,6 +24,16 @@ use lab_storage::{
     disk::Disk,
     log::{AbortedTxn, Backlog, ReadError},
 };
+
+use super::{
+    PartitionKey,
+    leader::FollowerFetch,
+    manager::{CompletedResponse, ReplicaManager},
+    partition::Partition,
+    purgatory::ParkedFetch,
+    session::{CaughtUp, Requester, SessionContext},
+};
+use crate::metadata::image::MetadataImage;
 
 /// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;

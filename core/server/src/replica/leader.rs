@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use super::mutations;
-use lab_common::bug;
-use lab_common::id::NodeId;
+use lab_common::{bug, id::NodeId};
 use lab_runtime::seam::Time;
+
+use super::mutations;
 
 /// The state of a remote replica, derived from its fetch requests.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -7,6 +7,24 @@ use std::{
     sync::Arc,
 };
 
+use lab_common::{
+    bug,
+    id::{ConnId, EventId, NodeId, TopicPartition, Uuid},
+};
+use lab_protocol::{
+    config::NodeConfig,
+    wire::{delete_records::DeleteRecordsResponse, error::ErrorCode, fetch::FetchResponse, produce::ProduceResponse},
+};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Time},
+    trace::EventKind,
+};
+use lab_storage::{
+    disk::{Disk, DiskError, DiskResult},
+    log::{Log, OpenFrom, checkpoint},
+};
+
 use super::{
     PartitionKey,
     alter_partition::AlterPartitionManager,
@@ -24,21 +42,6 @@ use super::{
     walk::{STEP, Walk},
 };
 use crate::metadata::image::MetadataImage;
-use lab_common::bug;
-use lab_common::id::{ConnId, EventId, NodeId, TopicPartition, Uuid};
-use lab_protocol::{
-    config::NodeConfig,
-    wire::{delete_records::DeleteRecordsResponse, error::ErrorCode, fetch::FetchResponse, produce::ProduceResponse},
-};
-use lab_runtime::{
-    reply::Reply,
-    seam::{Ctx, Time},
-    trace::EventKind,
-};
-use lab_storage::{
-    disk::{Disk, DiskError, DiskResult},
-    log::{Log, OpenFrom, checkpoint},
-};
 
 /// `log.flush.offset.checkpoint.interval.ms` and the related checkpoint intervals.
 const LOG_CHECKPOINT_INTERVAL_MS: u64 = 60_000;

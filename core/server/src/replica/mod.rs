@@ -33,8 +33,9 @@ mod fetcher;
 pub mod produce;
 mod walk;
 
-use crate::metadata::image::MetadataImage;
 use lab_common::id::{NodeId, Uuid};
+
+use crate::metadata::image::MetadataImage;
 
 /// Identifies a partition by topic id, so that a recreated topic is distinct from the deleted one of the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,9 +1,10 @@
 //! Deliberately wrong variants of the high watermark rule, for mutation testing (`lab_common::zoo`). The real rule is
 //! [`Leadership::replicated_to`].
 
-use super::leader::{ActiveEpoch, Follower, Leadership, is_eligible};
 use lab_common::{bug, id::NodeId};
 use lab_runtime::seam::Time;
+
+use super::leader::{ActiveEpoch, Follower, Leadership, is_eligible};
 
 /// Whether a mutation of the rule is enabled. It is a constant `false` in builds without mutations.
 pub(super) fn breaks_high_watermark() -> bool {

@@ -2,14 +2,10 @@
 
 use std::collections::VecDeque;
 
-use super::{
-    PartitionKey,
-    leader::{ActiveEpoch, FollowerFetch, Leadership, PendingIsr},
-    settings::Settings,
+use lab_common::{
+    bug,
+    id::{NodeId, TopicPartition, Uuid},
 };
-use crate::metadata::registration::PartitionRegistration;
-use lab_common::bug;
-use lab_common::id::{NodeId, TopicPartition, Uuid};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     seam::{Ctx, Time},
@@ -17,6 +13,13 @@ use lab_runtime::{
     view::{FollowerView, RecordView, ReplicaView},
 };
 use lab_storage::{disk::DiskError, log::Log};
+
+use super::{
+    PartitionKey,
+    leader::{ActiveEpoch, FollowerFetch, Leadership, PendingIsr},
+    settings::Settings,
+};
+use crate::metadata::registration::PartitionRegistration;
 
 /// The largest compacted log that is read in full to find its last records for the view.
 const TAIL_BYTES: u64 = 64 << 10;

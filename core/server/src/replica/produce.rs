@@ -3,16 +3,10 @@
 //! A delayed acks=all request is stored in `purgatory.rs` and completed here, in `try_complete_produces`.
 
 use bytes::Bytes;
-
-use super::{
-    PartitionKey,
-    manager::{CompletedResponse, ReplicaManager},
-    partition::Partition,
-    purgatory::{ParkedProduce, WaitingPartition},
+use lab_common::{
+    bug,
+    id::{NodeId, TopicPartition, Uuid},
 };
-use crate::metadata::image::MetadataImage;
-use lab_common::bug;
-use lab_common::id::{NodeId, TopicPartition, Uuid};
 use lab_protocol::wire::{
     error::ErrorCode,
     produce::{
@@ -29,6 +23,14 @@ use lab_storage::{
         validator::{RecordRules, ValidBatch, validate},
     },
 };
+
+use super::{
+    PartitionKey,
+    manager::{CompletedResponse, ReplicaManager},
+    partition::Partition,
+    purgatory::{ParkedProduce, WaitingPartition},
+};
+use crate::metadata::image::MetadataImage;
 
 pub const ACKS_ALL: i16 = -1;
 

@@ -10,13 +10,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_common::id::{ConnId, TopicPartition};
+use lab_protocol::wire::{delete_records::DeleteRecordsResponse, produce::ProduceResponse};
+use lab_runtime::{reply::Reply, seam::Time};
+
 use super::{
     PartitionKey,
     fetch::{FetchPlan, PlannedPartition},
 };
-use lab_common::id::{ConnId, TopicPartition};
-use lab_protocol::wire::{delete_records::DeleteRecordsResponse, produce::ProduceResponse};
-use lab_runtime::{reply::Reply, seam::Time};
 
 /// An acks=all produce whose records are in the leader's log and not yet on every in-sync replica.
 #[derive(Clone, Debug)]

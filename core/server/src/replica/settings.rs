@@ -1,11 +1,12 @@
 //! The effective configuration of a partition: the topic's value, else the broker's, else Kafka's default.
 
-use crate::metadata::{configs, image::MetadataImage};
 use lab_protocol::{
     config::NodeConfig,
     wire::batch::{Codec, Compression},
 };
 use lab_storage::log::LogConfig;
+
+use crate::metadata::{configs, image::MetadataImage};
 
 /// A partition's settings for record validation, replication and retention (Kafka: `LogConfig`).
 #[derive(Clone, Debug, PartialEq)]

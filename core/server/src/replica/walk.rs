@@ -1,8 +1,9 @@
 //! A periodic scan of all partitions in bounded steps. With more partitions the scan takes more ticks, but no tick
 //! takes longer.
 
-use super::PartitionKey;
 use lab_runtime::seam::Time;
+
+use super::PartitionKey;
 
 /// Partitions visited in one step.
 pub(super) const STEP: usize = 500;

@@ -6,7 +6,6 @@ mod delegation_tokens;
 mod sasl;
 
 use bytes::Bytes;
-
 use lab_protocol::{
     authorize::{self, Resource},
     config::NodeConfig,

@@ -3,9 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use super::{Effect, Env, Producer, Requester, Shard, TransactionState, shard::Entry, shard::Transition};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::error::ErrorCode;
+
+use super::{
+    Effect, Env, Producer, Requester, Shard, TransactionState,
+    shard::{Entry, Transition},
+};
 
 /// A request to add partitions to a producer's transaction.
 #[derive(Clone, Debug)]

@@ -1,12 +1,13 @@
 //! EndTxn: commits and aborts requested by the producer, and aborts initiated by the coordinator (`endTransaction`,
 //! `endTransactionWithTV1`).
 
+use lab_common::bug;
+use lab_protocol::wire::error::ErrorCode;
+
 use super::{
     EPOCH_BUMP, Effect, Env, Producer, ProducerIds, Requester, Shard, Transaction, TransactionState, shard::Transition,
 };
 use crate::metadata::configs;
-use lab_common::bug;
-use lab_protocol::wire::error::ErrorCode;
 
 /// A request to commit or abort a transaction.
 #[derive(Clone, Debug)]

@@ -1,11 +1,12 @@
 //! InitProducerId with a transactional ID: makes the caller its only producer and fences earlier ones
 //! (`handleInitProducerId`).
 
-use super::{
-    Effect, Env, Producer, ProducerIds, Requester, Shard, Transaction, TransactionState, shard::Entry,
-    shard::Transition,
-};
 use lab_protocol::wire::error::ErrorCode;
+
+use super::{
+    Effect, Env, Producer, ProducerIds, Requester, Shard, Transaction, TransactionState,
+    shard::{Entry, Transition},
+};
 
 /// The parameters of an InitProducerId request.
 #[derive(Clone, Debug)]

@@ -27,15 +27,16 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::reply::Reply;
+
 pub use self::{
     service::TransactionCoordinator,
     shard::Shard,
     state::{Transaction, TransactionState},
 };
 use crate::coordinator;
-use lab_common::id::TopicPartition;
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::reply::Reply;
 
 /// The internal topic that stores the coordinators' state.
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";

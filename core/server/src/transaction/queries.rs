@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Transaction, TransactionCoordinator, TransactionState};
-use crate::metadata::image::MetadataImage;
 use lab_protocol::wire::{
     describe_transactions::{TopicData, TransactionState as Described},
     error::ErrorCode,
     list_transactions::{ListTransactionsRequest, TransactionState as Listed},
 };
 use lab_runtime::view::TransactionView;
+
+use super::{Transaction, TransactionCoordinator, TransactionState};
+use crate::metadata::image::MetadataImage;
 
 impl TransactionCoordinator {
     pub fn describe(&self, image: &MetadataImage, transactional_id: String) -> Described {

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Producer, Transaction, TransactionState};
-use crate::coordinator::CoordinatorRecord;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     message::Message,
     primitive::{DecodeError, Reader, Writer},
     transaction_records::{PartitionsSchema, TransactionLogKey, TransactionLogValue},
 };
+
+use super::{Producer, Transaction, TransactionState};
+use crate::coordinator::CoordinatorRecord;
 
 const TRANSACTION: i16 = 0;
 

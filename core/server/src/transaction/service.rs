@@ -3,6 +3,10 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
+use lab_common::id::TopicPartition;
+use lab_protocol::config::NodeConfig;
+use lab_runtime::seam::{Ctx, Time};
+
 use super::{
     Effect, Env, Markers, ProducerIds, Requester, Shard, add_partitions::Add, end::End, init_producer_id::Init,
 };
@@ -10,9 +14,6 @@ use crate::{
     coordinator::{CoordinatorContext, CoordinatorRuntime},
     metadata::image::MetadataImage,
 };
-use lab_common::id::TopicPartition;
-use lab_protocol::config::NodeConfig;
-use lab_runtime::seam::{Ctx, Time};
 
 #[derive(Clone, Debug)]
 pub struct TransactionCoordinator {

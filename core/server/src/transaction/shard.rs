@@ -4,14 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_common::{bug, id::TopicPartition};
+use lab_protocol::{config::NodeConfig, wire::error::ErrorCode};
+
 use super::{
     Effect, Env, Markers, Producer, Requester, TRANSACTION_STATE_TOPIC, Transaction, TransactionState,
     record::TransactionRecord,
 };
 use crate::{coordinator::CoordinatorShard, metadata::configs};
-use lab_common::bug;
-use lab_common::id::TopicPartition;
-use lab_protocol::{config::NodeConfig, wire::error::ErrorCode};
 
 /// The backoff before retrying a failed write that the coordinator itself initiated.
 const RETRY_MS: u64 = 100;

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use lab_common::{bug, id::TopicPartition};
 use strum::{Display, EnumIter, EnumString, IntoEnumIterator};
 
 use super::{EPOCH_BUMP, Producer};
-use lab_common::bug;
-use lab_common::id::TopicPartition;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, EnumIter, EnumString)]
 #[repr(i8)]

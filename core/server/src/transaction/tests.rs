@@ -7,14 +7,6 @@ use std::{
     sync::Arc,
 };
 
-use super::{
-    Effect, Markers, Producer, Requester, Transaction, TransactionCoordinator, add_partitions::Add, end::End,
-    init_producer_id::Init, record::TransactionRecord,
-};
-use crate::{
-    coordinator::{self, CoordinatorRecord},
-    metadata::{configs, image::MetadataImage, record::MetadataRecord},
-};
 use lab_common::id::{ConnId, NodeId, TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
@@ -31,6 +23,15 @@ use lab_runtime::{
 };
 use lab_storage::disk::MemDisk;
 use lab_testkit::CommandArgs;
+
+use super::{
+    Effect, Markers, Producer, Requester, Transaction, TransactionCoordinator, add_partitions::Add, end::End,
+    init_producer_id::Init, record::TransactionRecord,
+};
+use crate::{
+    coordinator::{self, CoordinatorRecord},
+    metadata::{configs, image::MetadataImage, record::MetadataRecord},
+};
 
 struct World {
     coordinator: TransactionCoordinator,

@@ -1,8 +1,9 @@
 //! Periodic cleanup: aborts timed-out transactions and expires unused transactional IDs (`abortTimedOutTransactions`,
 //! `removeExpiredTransactionalIds`).
 
-use super::{Env, ProducerIds, Requester, Shard, TransactionState, record::TransactionRecord, shard::PendingOperation};
 use lab_common::bug;
+
+use super::{Env, ProducerIds, Requester, Shard, TransactionState, record::TransactionRecord, shard::PendingOperation};
 
 /// The maximum number of tombstones per write.
 const RECORDS_MAX: usize = 1000;

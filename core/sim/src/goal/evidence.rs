@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Expr, Fact, Scope, Value, expr::Node, facts};
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::{seam::Time, trace::Event, view::ClusterView};
+
+use super::{Expr, Fact, Scope, Value, expr::Node, facts};
 
 /// The learner's actions that do not affect the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]

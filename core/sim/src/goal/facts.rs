@@ -1,13 +1,14 @@
 //! Facts: trace events translated into the names that lessons use, which describe what happened rather than which
 //! component traced it.
 
-use super::{Value, evidence::Evidence, groups::member_name};
 use lab_common::id::{NodeId, NodeKind, TopicPartition};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, FrameFacts, Names},
 };
+
+use super::{Value, evidence::Evidence, groups::member_name};
 
 /// One occurrence of an event type in [`EVENTS`].
 #[derive(Clone, Debug, PartialEq)]

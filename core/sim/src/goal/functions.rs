@@ -2,6 +2,8 @@
 
 use std::cmp::Ordering;
 
+use lab_client::client::partition_for_key;
+
 use super::{
     Evidence, Expr, Fact, GoalError, Scope, Value,
     eval::{eval_object, matches_pattern},
@@ -10,7 +12,6 @@ use super::{
     paths::Object,
     records::{self, Filter},
 };
-use lab_client::client::partition_for_key;
 
 pub(super) struct Function {
     pub name: &'static str,

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::{Evidence, Fact, Value, paths};
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     seam::Time,
     view::{ClusterView, GroupView, MemberView, ProcessState},
 };
 use lab_server::group::OFFSETS_TOPIC;
+
+use super::{Evidence, Fact, Value, paths};
 
 /// Length of a member id's suffix: a hyphen and a UUID, which follow the `client.id` or `group.instance.id`
 /// (`ClassicGroup.generateMemberId`).

@@ -38,10 +38,9 @@ pub use expr::Expr;
 pub use facts::Fact;
 pub(crate) use names::closest;
 pub use records::ProcessingAnomaly;
+use thiserror::Error;
 pub use value::Value;
 pub use vocabulary::{Words, vocabulary};
-
-use thiserror::Error;
 
 /// An error in an expression: its position, the problem and a hint for fixing it.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]

@@ -1,16 +1,17 @@
 //! The objects in a view and the paths between them, such as `t("orders").p(0).r(2).leo`. Their properties are defined
 //! in `properties`.
 
-use super::{
-    Evidence, Fact, Learner, Value, groups,
-    properties::{Kind, property},
-};
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::{
     ApplicationView, ClusterView, ConsumerView, ControllerView, Headline, LinkView, MemberView, NodeView,
     PartitionView, ProducerView, RegistrationView, ReplicaView,
 };
 use lab_server::metadata::configs::default_value;
+
+use super::{
+    Evidence, Fact, Learner, Value, groups,
+    properties::{Kind, property},
+};
 
 /// The result of evaluating a subexpression: a plain value or an object of the view. An object that does not exist is
 /// `Plain(None)`.

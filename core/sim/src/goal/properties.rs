@@ -1,12 +1,13 @@
 //! The properties of each kind of object. Each row has a name and a getter. Errors for unknown names are in `names`.
 
+use lab_runtime::view::{ProcessState, TransactionPhase};
+use lab_server::coordinator::placement::partition_for;
+
 use super::{
     Value, groups,
     paths::{self, Object, PropertyArgs, partition},
     quiescence, records,
 };
-use lab_runtime::view::{ProcessState, TransactionPhase};
-use lab_server::coordinator::placement::partition_for;
 
 /// An expression's static type, which determines the properties that may follow it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,10 +1,11 @@
 //! Detects whether a cluster or group is quiescent. Many goals are meaningful only once it is.
 
-use super::{groups, paths};
 use lab_common::id::NodeId;
 use lab_runtime::view::{
     ClusterView, ConsumerView, GroupState, NodeView, PartitionView, ProcessState, RegistrationView,
 };
+
+use super::{groups, paths};
 
 /// Whether the cluster is quiescent: running brokers are unfenced, stopped brokers are fenced or shutting down, every
 /// replica on a running broker is in sync, and no link is cut or slow.

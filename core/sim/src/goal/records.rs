@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::{Evidence, Fact, Value, paths};
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::{ClusterView, ConsumerView, GroupView, PartitionView, ProcessState};
+
+use super::{Evidence, Fact, Value, paths};
 
 /// A record that a group's applications did not process exactly once.
 #[derive(Clone, Debug, PartialEq, Eq)]

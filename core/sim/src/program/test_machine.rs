@@ -1,7 +1,6 @@
 //! A state machine for testing the simulator itself. It pings its neighbor once a second and responds to pings.
 
 use bytes::Bytes;
-
 use lab_common::id::{ConnId, Endpoint, NodeId};
 use lab_runtime::seam::{Ctx, Input, Machine, Output, Part, Time};
 

@@ -3,12 +3,12 @@
 //! never allocates more than the file's size.
 
 use bytes::{Buf, Bytes};
+use lab_runtime::seam::{Input, Now, Numbering, Outbox};
+use lab_storage::disk::DiskError;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{ReplayError, legacy};
 use crate::program::Program;
-use lab_runtime::seam::{Input, Now, Numbering, Outbox};
-use lab_storage::disk::DiskError;
 
 /// The prefix of every recording, followed by the format version.
 const MAGIC: &str = "kafka-lab recording ";

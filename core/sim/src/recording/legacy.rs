@@ -1,15 +1,15 @@
 //! Entries that earlier releases encoded differently. Postcard identifies a variant by its position, so each type here
 //! repeats the old order, and names only the fields that have to be converted.
 
-use serde::Deserialize;
-
-use super::file::Entry;
 use lab_common::id::Token;
 use lab_runtime::{
     job::JobResult,
     seam::{Input, Now},
 };
 use lab_storage::disk::DiskError;
+use serde::Deserialize;
+
+use super::file::Entry;
 
 /// The release whose entries can also decode, wrongly, as current ones.
 pub(super) const FIRST_RELEASE: &str = "0.1.0";

@@ -23,13 +23,13 @@ mod replay;
 #[cfg(test)]
 mod tests;
 
+use lab_runtime::seam::Time;
+
 pub use self::{
     file::Header,
     recorder::{Recorder, Sink},
     replay::{Recording, Replayed},
 };
-
-use lab_runtime::seam::Time;
 
 /// The reason why a recording does not replay. Each message states the problem and the next step.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,12 +1,12 @@
 //! Writes a recording while a state machine runs.
 
 use bytes::Bytes;
+use lab_runtime::seam::{Ctx, Input, Machine};
 
 use super::{
     file::{self, Entry, Header},
     watch::{Watch, WatchedDisk},
 };
-use lab_runtime::seam::{Ctx, Input, Machine};
 
 /// The destination of a recording. Written bytes must survive an immediate crash of the process.
 pub trait Sink {

@@ -3,6 +3,12 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use lab_common::id::Token;
+use lab_runtime::{
+    job::Job,
+    seam::{Ctx, Input, Machine, Now, Outbox, Output, Time},
+};
+use lab_storage::disk::{DiskError, MemDisk};
 
 use super::{
     ReplayError,
@@ -11,12 +17,6 @@ use super::{
     watch::{Watch, WatchedDisk},
 };
 use crate::program::Process;
-use lab_common::id::Token;
-use lab_runtime::{
-    job::Job,
-    seam::{Ctx, Input, Machine, Now, Outbox, Output, Time},
-};
-use lab_storage::disk::{DiskError, MemDisk};
 
 /// A recording that was opened. `Clone` is cheap.
 #[derive(Clone, Debug)]

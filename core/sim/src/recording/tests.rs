@@ -1,6 +1,11 @@
 //! Records a simulator session with faults: each state machine replays to its hash, and a tampered recording does not.
 
 use bytes::Bytes;
+use lab_common::id::NodeId;
+use lab_runtime::{
+    seam::{Input, Time},
+    view::Action,
+};
 
 use super::{
     Recording, ReplayError, Replayed,
@@ -9,11 +14,6 @@ use super::{
 use crate::{
     program::Program,
     sim::{Scenario, World},
-};
-use lab_common::id::NodeId;
-use lab_runtime::{
-    seam::{Input, Time},
-    view::Action,
 };
 
 /// Runs a cluster through a killed leader, a clean stop, a power loss and a full disk.

@@ -7,7 +7,6 @@ use std::{
 };
 
 use bytes::Bytes;
-
 use lab_common::hash::Fold;
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};

@@ -2,12 +2,13 @@
 
 use std::str::FromStr;
 
-use super::limits::check_load;
 use lab_common::id::NodeId;
 use lab_runtime::{
     command::{AdminCommand, ConsumerCommand},
     view::Action,
 };
+
+use super::limits::check_load;
 
 /// Formats an action as it appears in links and scripts: `kill:1`, `cut:1:101:one-way`.
 pub fn print_action(action: &Action) -> String {

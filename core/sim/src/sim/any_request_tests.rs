@@ -3,7 +3,6 @@
 
 use bytes::Bytes;
 use fastrand::Rng;
-
 use lab_common::id::{ConnId, NodeId, Uuid};
 use lab_protocol::wire::{api::ApiKey, header::RequestHeader, message::Message};
 use lab_runtime::seam::{Input, Listener, Time};

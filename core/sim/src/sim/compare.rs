@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use super::{Outcome, timeline::Timeline};
 use lab_common::id::NodeId;
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, Names},
     view::{ClusterView, Headline, ProcessState, ReplicaView},
 };
+
+use super::{Outcome, timeline::Timeline};
 
 /// The maximum number of events listed per side; the rest are only counted.
 const MOST_EVENTS: usize = 40;
@@ -209,9 +210,10 @@ fn list(nodes: &[NodeId]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use lab_runtime::view::Action;
+
     use super::*;
     use crate::sim::Session;
-    use lab_runtime::view::Action;
 
     #[test]
     fn a_killed_leader_and_a_stopped_one_end_differently() {

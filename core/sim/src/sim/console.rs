@@ -1,13 +1,14 @@
 //! The simulated terminal: typed command lines and the tools that run them.
 
-use super::{World, network::NodeIndex, node::Node, process::Role};
-use crate::program::{Process, Program};
 use lab_client::{
     client::AdminConfig,
     tool::{ToolConfig, is_tool},
 };
 use lab_common::{hash::child_seed, id::NodeId};
 use lab_runtime::{command::Command, seam::Input, trace::EventKind, view::TerminalCommand};
+
+use super::{World, network::NodeIndex, node::Node, process::Role};
+use crate::program::{Process, Program};
 
 impl World {
     /// Returns the most recent tool command and its output.

@@ -8,8 +8,6 @@ mod responses;
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-
-use self::{requests::request, responses::response};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -21,6 +19,8 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{seam::Time, trace::FrameFacts, view::Payload};
 use lab_server::metadata::record::MetadataRecord;
+
+use self::{requests::request, responses::response};
 
 /// The per-connection state needed to describe frames.
 #[derive(Clone, Debug, Default)]

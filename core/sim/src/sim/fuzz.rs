@@ -11,15 +11,19 @@ mod exemptions;
 mod faults;
 mod shrink;
 
-use self::{converged::{first_problem, rebalancing}, exemptions::Exemptions};
-pub use self::shrink::Shrink;
-use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 use lab_common::id::NodeId;
 use lab_runtime::{
     command::ConsumerCommand,
     seam::Time,
     view::{Action, ConsumerView, ProcessState},
 };
+
+pub use self::shrink::Shrink;
+use self::{
+    converged::{first_problem, rebalancing},
+    exemptions::Exemptions,
+};
+use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 
 /// The start of fault injection, once the cluster is up. It ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);

@@ -31,6 +31,7 @@ mod world;
 
 pub use action::{parse_action, print_action, read_action, unescape};
 pub use history::History;
+use lab_runtime::trace::Event;
 pub use outcome::{MEASURES, Measure, Outcome};
 pub use scenario::{
     Choice, Draft, Line, Load, Scenario, ScenarioError, TopicSpec, Traffic, broker_endpoint, controller_endpoint,
@@ -39,8 +40,6 @@ pub use scenario::{
 pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
 pub use world::{ExternalResponse, Halt, World};
-
-use lab_runtime::trace::Event;
 
 /// Whether an event is shown by default. Only background traffic is hidden.
 pub fn visible(event: &Event) -> bool {

@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-
-use super::facts::ConnFacts;
 use lab_common::id::{ConnId, EventId};
 use lab_runtime::seam::{Listener, Time};
+
+use super::facts::ConnFacts;
 
 /// Index of a node in the world's list.
 pub(super) type NodeIndex = usize;

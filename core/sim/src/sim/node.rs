@@ -3,12 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-
-use super::{
-    network::ConnKey,
-    process::{Role, endpoint},
-};
-use crate::{program::Process, recording::Recorder};
 use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
@@ -16,6 +10,12 @@ use lab_runtime::{
     view::{ClientView, NodeView, ProcessState},
 };
 use lab_storage::disk::MemDisk;
+
+use super::{
+    network::ConnKey,
+    process::{Role, endpoint},
+};
+use crate::{program::Process, recording::Recorder};
 
 /// The APIs whose requests may be replayed as a fault.
 pub(super) const REPEATED: [ApiKey; 13] = [

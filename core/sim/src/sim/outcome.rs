@@ -1,13 +1,13 @@
 //! The metrics by which runs are compared.
 
-use serde::{Deserialize, Serialize};
-
-use super::World;
-use crate::goal::{Evidence, Expr, Scope, Value};
 use lab_runtime::{
     seam::Time,
     trace::{Event, EventKind, leaders},
 };
+use serde::{Deserialize, Serialize};
+
+use super::World;
+use crate::goal::{Evidence, Expr, Scope, Value};
 
 /// A run's metrics, aggregated over all non-internal partitions and clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,14 +5,6 @@ use std::{
     sync::Arc,
 };
 
-use super::{
-    World,
-    limits::{MAX_BROKERS, check_duration, check_load},
-    network::NodeIndex,
-    node::Node,
-    process::{ADMIN, Role},
-};
-use crate::{goal::closest, program::Process};
 use lab_client::client::ClientConfig;
 use lab_common::id::{NodeId, NodeKind};
 use lab_protocol::{
@@ -26,6 +18,15 @@ use lab_runtime::{
     view::{Action, ProcessState},
 };
 use lab_server::broker::Broker;
+
+use super::{
+    World,
+    limits::{MAX_BROKERS, check_duration, check_load},
+    network::NodeIndex,
+    node::Node,
+    process::{ADMIN, Role},
+};
+use crate::{goal::closest, program::Process};
 
 impl World {
     /// Applies a user action after all events of the current instant. On error nothing changes, and the message gives

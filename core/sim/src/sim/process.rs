@@ -1,13 +1,14 @@
 //! The program that each simulated node runs, and its configuration from a scenario.
 
-use super::{Scenario, scenario};
-use crate::program::Program;
 use lab_client::client::AdminConfig;
 use lab_common::{
     hash::child_seed,
     id::{Endpoint, Listener, NodeId, NodeKind, Uuid},
 };
 use lab_protocol::config::{NodeConfig, fields::field};
+
+use super::{Scenario, scenario};
+use crate::program::Program;
 
 /// The admin client that creates a scenario's topics. It is hidden from views.
 pub(super) const ADMIN: NodeId = NodeId(1000);

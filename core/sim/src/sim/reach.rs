@@ -9,7 +9,6 @@ use std::{
 };
 
 use bytes::Bytes;
-
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::wire::{
     annotate::{FrameKind, annotate},

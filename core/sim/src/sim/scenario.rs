@@ -29,16 +29,6 @@ mod totals;
 
 use std::collections::BTreeMap;
 
-pub(super) use self::text::normalize;
-use self::text::{Statement, statements};
-pub use self::{
-    draft::Draft,
-    library::{scenarios, starts},
-    lines::{Choice, Line, write},
-    options::settings,
-    text::ScenarioError,
-};
-use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 use lab_client::client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig};
 use lab_common::id::{Endpoint, NodeId};
 use lab_protocol::config::{
@@ -50,6 +40,17 @@ use lab_runtime::{
     seam::Time,
     view::{Action, Preset},
 };
+
+pub(super) use self::text::normalize;
+use self::text::{Statement, statements};
+pub use self::{
+    draft::Draft,
+    library::{scenarios, starts},
+    lines::{Choice, Line, write},
+    options::settings,
+    text::ScenarioError,
+};
+use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct TopicSpec {

@@ -32,6 +32,10 @@ mod show;
 
 use std::fmt::Write as _;
 
+use lab_client::tool::is_tool;
+use lab_common::id::{NodeId, TopicPartition};
+use lab_runtime::{seam::Time, view::Action};
+
 use self::{
     admin::{config, delete, delete_records, elect, metadata, reassign},
     events::{events, until},
@@ -39,9 +43,6 @@ use self::{
 };
 use super::{Scenario, World, parse_action};
 use crate::goal::{Evidence, Expr, Scope};
-use lab_client::tool::is_tool;
-use lab_common::id::{NodeId, TopicPartition};
-use lab_runtime::{seam::Time, view::Action};
 
 /// The time limit for a tool. Kafka's own tools time out after a minute.
 const TOOL_ENDS_WITHIN_MS: u64 = 90_000;

@@ -4,6 +4,7 @@
 //! Format: `1/sandbox/7/c12500000/5000000:kill:1/...~CHECK`. Times are in microseconds. Text in actions is
 //! percent-encoded, so the whole link is valid in a URL fragment. The check digits detect a truncated or mistyped link.
 
+use lab_runtime::{seam::Time, view::Action};
 use thiserror::Error;
 
 use super::{
@@ -11,7 +12,6 @@ use super::{
     action::{escape, parse_action, print_action, unescape},
     limits::{MAX_LINK_ACTIONS, MAX_LINK_BYTES, excerpt},
 };
-use lab_runtime::{seam::Time, view::Action};
 
 /// A compact, shareable description of a run.
 #[derive(Clone, Debug, PartialEq)]
@@ -122,9 +122,10 @@ fn check_digits(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_common::id::{NodeId, TopicPartition};
     use lab_runtime::command::{AdminCommand, ConsumerCommand, OffsetReset};
+
+    use super::*;
 
     fn every_action() -> Vec<Action> {
         let (a, b) = (NodeId(1), NodeId(101));

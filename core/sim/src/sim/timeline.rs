@@ -4,17 +4,17 @@
 use std::rc::Rc;
 
 use bytes::Bytes;
-
-use super::{
-    Scenario, Session, World,
-    what_if::{override_in_actions, with_setting},
-    world::RetainedHistory,
-};
 use lab_common::id::EventId;
 use lab_runtime::{
     seam::Time,
     trace::{Event, FrameFacts},
     view::Action,
+};
+
+use super::{
+    Scenario, Session, World,
+    what_if::{override_in_actions, with_setting},
+    world::RetainedHistory,
 };
 
 /// The interval between keyframes, before thinning.

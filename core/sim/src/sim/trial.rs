@@ -2,7 +2,6 @@
 //! starts the cluster without its scheduled faults and requires it to serve every client. On failure, it retries with
 //! fewer settings to find the one to change.
 
-use super::{Draft, ExternalResponse, Line, Scenario, Session, World, scenario::TopicSpec, write};
 use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
     frame,
@@ -12,6 +11,8 @@ use lab_runtime::{
     seam::Time,
     view::{ClusterView, GroupState},
 };
+
+use super::{Draft, ExternalResponse, Line, Scenario, Session, World, scenario::TopicSpec, write};
 
 /// The time by which every client must be served.
 const DEADLINE: Time = Time::from_ms(40_000);

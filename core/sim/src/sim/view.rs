@@ -1,16 +1,17 @@
 //! Builds the cluster view for display: each node's local state, the clients, the links and the frames in flight.
 
+use lab_common::id::{NodeId, NodeKind};
+use lab_runtime::{
+    trace::{EventKind, Names},
+    view::{ClusterView, FrameView, LinkView, NodeView, ProcessState},
+};
+
 use super::{
     World,
     network::{Item, NodeIndex},
     process::{ADMIN, Role},
 };
 use crate::program::Process;
-use lab_common::id::{NodeId, NodeKind};
-use lab_runtime::{
-    trace::{EventKind, Names},
-    view::{ClusterView, FrameView, LinkView, NodeView, ProcessState},
-};
 
 impl Names for World {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {

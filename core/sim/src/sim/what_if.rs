@@ -1,8 +1,9 @@
 //! Tries one configuration change on many seeds, to separate its effect from chance.
 
-use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
 use lab_protocol::config::table::{self, Scope};
 use lab_runtime::{command::AdminCommand, seam::Time, view::Action};
+
+use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
 
 /// How long a run continues after the last action, so that broker sessions can expire and new leaders be elected.
 const AFTERMATH_MS: u64 = 20_000;
@@ -89,8 +90,9 @@ pub(super) fn with_setting(before: &Scenario, setting: &str) -> Result<Scenario,
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use lab_common::id::NodeId;
+
+    use super::*;
 
     #[test]
     fn a_setting_holds_instead_of_what_was_said_of_it_later() {

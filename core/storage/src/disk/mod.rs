@@ -4,12 +4,12 @@
 mod mem;
 pub mod suite;
 
-pub use self::mem::MemDisk;
-pub use lab_common::part::{FileId, FileSlice, Part};
-
 use bytes::Bytes;
+pub use lab_common::part::{FileId, FileSlice, Part};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
+
+pub use self::mem::MemDisk;
 
 /// The file that an `Output::Sync` makes durable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,8 @@
 //! Log appends. A leader assigns offsets and validates producer state; a follower appends batches unchanged.
 
 use bytes::Bytes;
+use lab_common::bug;
+use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN, batches};
 
 use super::{
     config::LogConfig,
@@ -9,8 +11,6 @@ use super::{
     validator::{Origin, RecordRules, ValidBatch, validate},
 };
 use crate::disk::{Disk, DiskResult};
-use lab_common::bug;
-use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN, batches};
 
 /// The result of a successful append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -119,12 +119,16 @@ impl Log {
         };
         for timestamp in sample(batches.iter()).map(|batch| batch.max_timestamp).filter(|timestamp| *timestamp >= 0) {
             let first = batches.iter().find(|batch| batch.max_timestamp >= timestamp);
-            let (Some(first), Ok(found)) = (first.filter(|it| is_whole(it)), self.offset_for_timestamp(disk, timestamp))
+            let (Some(first), Ok(found)) =
+                (first.filter(|it| is_whole(it)), self.offset_for_timestamp(disk, timestamp))
             else {
                 continue;
             };
             let (found, expected) = (found.map(|found| found.offset), first.base_offset..first.next_offset());
-            require!(found.is_some_and(|at| expected.contains(&at)), "time {timestamp} is at {expected:?}, not {found:?}");
+            require!(
+                found.is_some_and(|at| expected.contains(&at)),
+                "time {timestamp} is at {expected:?}, not {found:?}"
+            );
         }
         Ok(())
     }

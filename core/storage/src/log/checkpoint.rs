@@ -2,8 +2,9 @@
 
 use std::{collections::BTreeMap, fmt::Write};
 
-use crate::disk::{Disk, DiskError, DiskResult};
 use lab_common::id::{TopicPartition, Uuid};
+
+use crate::disk::{Disk, DiskError, DiskResult};
 
 /// High watermarks of all partitions of a data directory.
 pub const REPLICATION_OFFSET: &str = "replication-offset-checkpoint";

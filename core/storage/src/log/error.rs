@@ -1,10 +1,10 @@
 //! Log errors and their Kafka error codes.
 
+use lab_protocol::wire::batch::BatchError;
 use thiserror::Error;
 
 use super::validator::BadRecords;
 use crate::disk::DiskError;
-use lab_protocol::wire::batch::BatchError;
 
 /// Maximum number of invalid records listed in a batch's error message.
 const MAX_RECORDS_IN_MESSAGE: usize = 3;

@@ -34,7 +34,6 @@ mod recovery;
 mod retention;
 mod truncate;
 
-pub use self::read::Backlog;
 pub use self::{
     aborted::AbortedTxn,
     append::Appended,
@@ -44,7 +43,7 @@ pub use self::{
     error::{AppendError, LookupError, ReadError},
     partition_log::{Flush, Log},
     producer_state::{BatchMetadata, ProducerEntry, ProducerStates},
-    read::{Fetched, TimestampOffset},
+    read::{Backlog, Fetched, TimestampOffset},
     recovery::{OpenFrom, Recovery},
     validator::{Origin, RecordRules, ValidBatch},
 };

@@ -1,8 +1,9 @@
 //! The `.index` file: maps offsets to file positions, with one entry per `index.interval.bytes` (`OffsetIndex`).
 
+use lab_common::bug;
+
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
-use lab_common::bug;
 
 /// The batch that ends with `base_offset + last_offset` begins at `position` of its segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,8 @@
 //! The `Log` type: its segments and offset range, and rolling, flushing and closing.
 
+use lab_common::{bug, id::Uuid};
+use lab_protocol::wire::batch::BatchHeader;
+
 use super::{
     checkpoint,
     config::LogConfig,
@@ -10,9 +13,6 @@ use super::{
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult, SyncTarget};
-use lab_common::bug;
-use lab_common::id::Uuid;
-use lab_protocol::wire::batch::BatchHeader;
 
 /// The log of one partition. It does not own a disk: the caller passes the same one to every method.
 #[derive(Clone, Debug)]

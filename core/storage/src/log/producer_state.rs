@@ -6,6 +6,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
+use lab_common::bug;
+use lab_protocol::wire::batch::{BatchHeader, EndMarker, NO_PRODUCER_EPOCH, NO_SEQUENCE};
 
 use super::{
     aborted::AbortedTxn,
@@ -15,8 +17,6 @@ use super::{
     validator::Origin,
 };
 use crate::disk::{Disk, DiskResult};
-use lab_common::bug;
-use lab_protocol::wire::batch::{BatchHeader, EndMarker, NO_PRODUCER_EPOCH, NO_SEQUENCE};
 
 /// Batches cached per producer. A client can have five requests in flight, and may retry any of them.
 const BATCHES_KEPT: usize = 5;

@@ -1,12 +1,11 @@
 //! Property tests: log invariants checked on random sequences of operations.
 
 use bytes::Bytes;
+use lab_common::{id::Uuid, part::Part};
+use lab_protocol::wire::batch::{Batch, BatchBuilder, BatchError, Codec, batches};
 
 use super::{AppendError, Log, LogConfig, OpenFrom, RecordRules, checkpoint, validator::validate};
 use crate::disk::{Disk, MemDisk};
-use lab_common::id::Uuid;
-use lab_common::part::Part;
-use lab_protocol::wire::batch::{Batch, BatchBuilder, BatchError, Codec, batches};
 
 const DIR: &str = "t-0";
 const TOPIC: Uuid = Uuid([7; 16]);

@@ -1,5 +1,8 @@
 //! Log reads: file slices for fetches, in-memory batches for replay and views, and offset lookup by timestamp.
 
+use lab_common::bug;
+use lab_protocol::wire::batch::{Batch, BatchError, Codec, DEFAULT_DECOMPRESSED_LIMIT, RecordStream};
+
 use super::{
     aborted::AbortedTxn,
     error::{LookupError, ReadError},
@@ -8,8 +11,6 @@ use super::{
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult, FileSlice, Part};
-use lab_common::bug;
-use lab_protocol::wire::batch::{Batch, BatchError, Codec, DEFAULT_DECOMPRESSED_LIMIT, RecordStream};
 
 /// The result of a read: batches, of which the first is complete and contains the fetch offset.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,5 +1,7 @@
 //! Opening a log, with recovery after an unclean shutdown.
 
+use lab_common::id::Uuid;
+
 use super::{
     config::LogConfig,
     epoch_cache::EpochCache,
@@ -10,7 +12,6 @@ use super::{
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult};
-use lab_common::id::Uuid;
 
 /// The checkpointed state of a log, read from the data directory before the log is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -2,13 +2,13 @@
 //! (`ProduceRequest.validateRecords`). All other checks are in [`super::validator`].
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
-use super::AppendError;
 use lab_protocol::wire::{
     batch::{Codec, LOG_OVERHEAD, MAGIC},
     error::ErrorCode,
 };
+use serde::{Deserialize, Serialize};
+
+use super::AppendError;
 
 /// First Produce version that may carry zstd (KIP-110).
 const ZSTD_SINCE: i16 = 7;

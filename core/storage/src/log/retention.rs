@@ -1,8 +1,9 @@
 //! Log retention: deletes segments by age, by size, or because they precede the log start offset.
 
+use lab_common::bug;
+
 use super::{files, partition_log::Log, producer_state::snapshot_path, segment::Segment};
 use crate::disk::{Disk, DiskResult, FileId};
-use lab_common::bug;
 
 /// A segment that was removed from the log. Its files, renamed to `.deleted`, remain for `file.delete.delay.ms` so that
 /// in-flight fetches can finish.

@@ -1,9 +1,9 @@
 //! Reads a segment batch by batch.
 
 use bytes::Bytes;
+use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN};
 
 use crate::disk::{Disk, DiskError, FileId};
-use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader, HEADER_LEN};
 
 /// Read buffer size for scanning a few headers.
 pub(super) const SMALL_WINDOW: usize = 8 << 10;

@@ -1,5 +1,11 @@
 //! A log segment: a file of record batches starting at a base offset, with an offset index and a time index.
 
+use lab_common::{
+    bug,
+    hash::{child_seed, java_hash},
+};
+use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader};
+
 use super::{
     aborted::AbortedTxns,
     config::LogConfig,
@@ -10,9 +16,6 @@ use super::{
     time_index::{TimeEntry, TimeIndex},
 };
 use crate::disk::{Disk, DiskResult, FileId};
-use lab_common::bug;
-use lab_common::hash::{child_seed, java_hash};
-use lab_protocol::wire::batch::{Batch, BatchError, BatchHeader};
 
 #[derive(Clone, Debug)]
 pub(super) struct Segment {

@@ -3,6 +3,9 @@
 use std::{collections::BTreeMap, fmt::Write};
 
 use bytes::Bytes;
+use lab_common::{id::TopicPartition, part::Part};
+use lab_protocol::wire::batch::{Batch, BatchBuilder, Codec, ControlType, batches, control_batch};
+use lab_testkit::CommandArgs;
 
 use super::{
     AppendError, Appended, Flush, Log, LogConfig, OpenFrom, Recovery, checkpoint,
@@ -12,10 +15,6 @@ use super::{
     },
 };
 use crate::disk::{Disk, DiskError, MemDisk};
-use lab_common::id::TopicPartition;
-use lab_common::part::Part;
-use lab_protocol::wire::batch::{Batch, BatchBuilder, Codec, ControlType, batches, control_batch};
-use lab_testkit::CommandArgs;
 
 #[test]
 fn text_files() {

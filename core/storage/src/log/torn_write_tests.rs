@@ -2,11 +2,11 @@
 //! indexes, snapshots, epochs and aborted transactions can be rebuilt. The property tests cover the `.log` files.
 
 use bytes::Bytes;
+use lab_common::id::Uuid;
+use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 use super::{Log, LogConfig, OpenFrom, aborted::AbortedTxn};
 use crate::disk::{Disk, MemDisk};
-use lab_common::id::Uuid;
-use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 const DIR: &str = "t-0";
 const TOPIC: Uuid = Uuid([7; 16]);

@@ -1,8 +1,9 @@
 //! The transactions of a partition: open ones, completed ones whose marker is not yet replicated, and those being
 //! verified with the coordinator (`ProducerStateManager.ongoingTxns`, `unreplicatedTxns`, `VerificationStateEntry`).
 
-use lab_common::bug;
 use std::collections::BTreeMap;
+
+use lab_common::bug;
 
 /// A transaction that a marker has completed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,8 @@
 //! Log truncation, which a follower performs when its log has diverged from the leader's.
 
 use bytes::Bytes;
+use lab_common::bug;
+use lab_protocol::wire::batch::HEADER_LEN;
 
 use super::{
     aborted::AbortedTxn,
@@ -10,8 +12,6 @@ use super::{
     segment::Segment,
 };
 use crate::disk::{Disk, DiskResult};
-use lab_common::bug;
-use lab_protocol::wire::batch::HEADER_LEN;
 
 impl Log {
     /// Removes the batch that contains `offset` and all later batches, then rebuilds producer state.

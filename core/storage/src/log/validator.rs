@@ -5,13 +5,13 @@
 //! The checks run in Kafka's order, so a batch with several defects gets the same error.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
-use super::{LogConfig, error::AppendError};
 use lab_protocol::wire::batch::{
     Batch, BatchBuilder, BatchError, BatchHeader, BorrowedRecord, Codec, Compression, DEFAULT_DECOMPRESSED_LIMIT,
     HEADER_LEN, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, NO_SEQUENCE, NO_TIMESTAMP, RecordStream,
 };
+use serde::{Deserialize, Serialize};
+
+use super::{LogConfig, error::AppendError};
 
 /// Maximum number of record errors reported. Kafka lists them all, but a small compressed batch can hold millions.
 const RECORD_ERRORS_MAX: usize = 10_000;

@@ -10,16 +10,19 @@ mod work;
 
 use std::collections::{BTreeMap, VecDeque};
 
-pub use self::config::{APPLICATION_SETTINGS, ApplicationConfig};
-use self::work::State;
-pub use self::work::source_of;
-use super::{Consumer, FetchedRecord, OffsetAndEpoch, Producer, ProducerConfig, Results};
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     command::{Command, ConsumerCommand},
     seam::{Ctx, Input, Machine, Time},
     view::{ApplicationPhase, ApplicationView, ConsumerView},
 };
+
+use self::work::State;
+pub use self::{
+    config::{APPLICATION_SETTINGS, ApplicationConfig},
+    work::source_of,
+};
+use super::{Consumer, FetchedRecord, OffsetAndEpoch, Producer, ProducerConfig, Results};
 
 #[derive(Clone, Debug)]
 pub struct Application {

@@ -3,16 +3,15 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-
-use super::Application;
-use crate::client::{FetchedRecord, Record, SendError};
-use lab_common::bug;
-use lab_common::id::TopicPartition;
+use lab_common::{bug, id::TopicPartition};
 use lab_runtime::{
     command::{Command, OffsetReset},
     seam::{Ctx, Input, Machine},
     trace::EventKind,
 };
+
+use super::Application;
+use crate::client::{FetchedRecord, Record, SendError};
 
 /// The header in which each output record names its input record.
 const SOURCE: &str = "source";

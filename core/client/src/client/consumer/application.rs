@@ -3,12 +3,12 @@
 //!
 //! As in Java, all group activity except heartbeats happens inside `poll()`.
 
+use lab_common::id::TopicPartition;
+use lab_runtime::{seam::Ctx, trace::EventKind, view::PoolView};
 use serde::{Deserialize, Serialize};
 
 use super::{Consumer, FetchedRecord, pool::Pool};
 use crate::client::group::{Membership, Poll};
-use lab_common::id::TopicPartition;
-use lab_runtime::{seam::Ctx, trace::EventKind, view::PoolView};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PollingConfig {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use lab_common::{bug, id::TopicPartition};
+use lab_runtime::seam::Ctx;
+
 use super::{Consumer, application::Application, position::Position};
 use crate::client::{
     OffsetAndEpoch,
     group::{Change, Membership, OffsetCommitCounts, Poll},
 };
-use lab_common::bug;
-use lab_common::id::TopicPartition;
-use lab_runtime::seam::Ctx;
 
 impl Consumer {
     /// Returns whether the application is inside `poll()`. A driver that closes the consumer counts as inside, since it

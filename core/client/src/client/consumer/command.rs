@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::Consumer;
-use crate::client::{OffsetAndEpoch, producer::GroupOffsets};
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     command::{ConsumerCommand, OffsetReset},
     seam::Ctx,
 };
+
+use super::Consumer;
+use crate::client::{OffsetAndEpoch, producer::GroupOffsets};
 
 impl Consumer {
     /// Moves the position to an offset, the beginning, the end or a timestamp (`seek`, `seekToBeginning`, `seekToEnd`).

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-
-use super::{Consumer, FetchedRecord, Tag, position::Position};
-use crate::client::producer::is_stale_metadata;
-use lab_common::bug;
-use lab_common::id::{Endpoint, TopicPartition};
+use lab_common::{
+    bug,
+    id::{Endpoint, TopicPartition},
+};
 use lab_protocol::wire::{
     batch::{self, Batch, BatchError},
     error::ErrorCode,
@@ -15,6 +14,9 @@ use lab_protocol::wire::{
     frame,
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
+
+use super::{Consumer, FetchedRecord, Tag, position::Position};
+use crate::client::producer::is_stale_metadata;
 
 impl Consumer {
     pub(super) fn fetch(&mut self, ctx: &mut Ctx<'_>) {

@@ -1,9 +1,6 @@
 //! Looks up a partition's starting offset from its leader with ListOffsets (`OffsetFetcher`).
 
 use bytes::Bytes;
-
-use super::{Consumer, Tag};
-use crate::client::producer::is_stale_metadata;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -11,6 +8,9 @@ use lab_protocol::wire::{
     list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
 };
 use lab_runtime::seam::Ctx;
+
+use super::{Consumer, Tag};
+use crate::client::producer::is_stale_metadata;
 
 impl Consumer {
     pub(super) fn send_list_offsets(&mut self, ctx: &mut Ctx<'_>) {

@@ -15,6 +15,14 @@ mod position;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
+    command::Command,
+    net::{NetworkEvent, backoff_ms},
+    seam::{Ctx, Input, Machine, Output, Time},
+    view::{ConsumerView, PositionView, ProcessState},
+};
 
 pub use self::application::{OffsetCommits, PollingConfig};
 use self::{application::Application, position::Position};
@@ -23,14 +31,6 @@ use super::{
     group::Membership,
     links::{Links, Peer},
     metadata::{Metadata, MetadataSettings},
-};
-use lab_common::id::TopicPartition;
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{
-    command::Command,
-    net::{NetworkEvent, backoff_ms},
-    seam::{Ctx, Input, Machine, Output, Time},
-    view::{ConsumerView, PositionView, ProcessState},
 };
 
 /// A consumed record.

@@ -4,9 +4,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use lab_common::id::TopicPartition;
+
 use super::{FetchedRecord, PollingConfig};
 use crate::client::OffsetAndEpoch;
-use lab_common::id::TopicPartition;
 
 /// A record with the slow value takes this many times as long as the others.
 const SLOW_FACTOR: u64 = 10;

@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 
-use super::FetchedRecord;
-use crate::client::OffsetAndEpoch;
 use lab_common::bug;
 use lab_protocol::wire::batch::BatchError;
 use lab_runtime::command::OffsetReset;
+
+use super::FetchedRecord;
+use crate::client::OffsetAndEpoch;
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;

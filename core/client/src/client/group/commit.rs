@@ -3,9 +3,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Membership, Stage, Tag, offsets::LAST_VERSION_BY_NAME};
-use crate::client::{OffsetAndEpoch, links::Peer, producer::GroupOffsets};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -13,6 +10,9 @@ use lab_protocol::wire::{
     offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic},
 };
 use lab_runtime::seam::Ctx;
+
+use super::{Membership, Stage, Tag, offsets::LAST_VERSION_BY_NAME};
+use crate::client::{OffsetAndEpoch, links::Peer, producer::GroupOffsets};
 
 /// An offset commit that the application requested.
 #[derive(Clone, Debug)]

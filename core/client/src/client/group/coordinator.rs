@@ -2,9 +2,6 @@
 //! (`AbstractCoordinator.lookupCoordinator`).
 
 use bytes::Bytes;
-
-use super::{Membership, Tag};
-use crate::client::links::Peer;
 use lab_common::id::Endpoint;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -12,6 +9,9 @@ use lab_protocol::wire::{
     frame,
 };
 use lab_runtime::{net::backoff_ms, seam::Ctx};
+
+use super::{Membership, Tag};
+use crate::client::links::Peer;
 
 impl Membership {
     /// Returns the coordinator if it is known, and otherwise sends FindCoordinator.

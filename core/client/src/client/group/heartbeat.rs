@@ -2,11 +2,11 @@
 //! busy, so `max.poll.interval.ms` is what detects a stuck application (KIP-62).
 
 use bytes::Bytes;
+use lab_protocol::wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest};
+use lab_runtime::seam::Ctx;
 
 use super::{Membership, Stage, Tag};
 use crate::client::links::Peer;
-use lab_protocol::wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest};
-use lab_runtime::seam::Ctx;
 
 impl Membership {
     pub(super) fn maybe_send_heartbeat(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{Change, Leaving, Membership, Stage, Tag};
-use crate::client::{OffsetAndEpoch, links::Peer};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::leave_group::{LeaveGroupRequest, MemberIdentity};
 use lab_runtime::{seam::Ctx, trace::EventKind};
+
+use super::{Change, Leaving, Membership, Stage, Tag};
+use crate::client::{OffsetAndEpoch, links::Peer};
 
 impl Membership {
     /// Resets the membership after removal from the group. The application is notified at its next poll.

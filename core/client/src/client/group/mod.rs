@@ -17,13 +17,6 @@ mod rebalance;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-
-use self::commit::ManualCommit;
-use super::{
-    ConsumerConfig, OffsetAndEpoch,
-    links::{Links, Peer},
-    metadata::Metadata,
-};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     assign::Assignor,
@@ -32,6 +25,13 @@ use lab_protocol::{
 use lab_runtime::{
     net::NetworkEvent,
     seam::{Ctx, Input},
+};
+
+use self::commit::ManualCommit;
+use super::{
+    ConsumerConfig, OffsetAndEpoch,
+    links::{Links, Peer},
+    metadata::Metadata,
 };
 
 /// A change to the consumer's assignment.

@@ -1,9 +1,6 @@
 //! Fetches the group's committed offsets for newly assigned partitions (OffsetFetch).
 
 use bytes::Bytes;
-
-use super::{Change, Membership, Stage, Tag};
-use crate::client::{OffsetAndEpoch, links::Peer};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     assign,
@@ -16,6 +13,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::seam::Ctx;
+
+use super::{Change, Membership, Stage, Tag};
+use crate::client::{OffsetAndEpoch, links::Peer};
 
 /// The last version that identifies topics by name rather than ID.
 pub(super) const LAST_VERSION_BY_NAME: i16 = 9;

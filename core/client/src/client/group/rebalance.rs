@@ -4,9 +4,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Membership, Stage, Tag};
-use crate::client::{OffsetAndEpoch, links::Peer, metadata::Metadata};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     assign::{self, Assignor},
@@ -19,6 +16,9 @@ use lab_protocol::{
     },
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
+
+use super::{Membership, Stage, Tag};
+use crate::client::{OffsetAndEpoch, links::Peer, metadata::Metadata};
 
 /// Added to the JoinGroup timeout, because the coordinator may hold the request for the whole rebalance timeout.
 const JOIN_GRACE_MS: u64 = 5000;

@@ -1,14 +1,15 @@
 //! Appends records to per-partition batches, and expires them after `delivery.timeout.ms`.
 
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{seam::Ctx, trace::EventKind};
+
 use super::{Producer, Record};
 use crate::client::{
     accumulator::{Batch, Queue, record_size},
     metadata::Metadata,
     partitioner::partition_for_key,
 };
-use lab_common::id::TopicPartition;
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{seam::Ctx, trace::EventKind};
 
 impl Producer {
     /// Chooses the partition and puts the record into a batch.

@@ -4,10 +4,11 @@
 //! by default the batch completes when it is passed to the driver. A process that exits after its last record needs a
 //! stronger guarantee.
 
-use super::{Producer, Tag};
-use crate::client::links::Peer;
 use lab_protocol::wire::{api_versions::ApiVersionsRequest, error::ErrorCode};
 use lab_runtime::seam::Ctx;
+
+use super::{Producer, Tag};
+use crate::client::links::Peer;
 
 impl Producer {
     /// Completes `acks=0` batches only after the broker has read them. An ApiVersions request follows each Produce request,

@@ -2,13 +2,12 @@
 //! it commits (`TransactionManager.lookupCoordinator`).
 
 use bytes::Bytes;
+use lab_common::{bug, id::Endpoint};
+use lab_protocol::wire::{error::ErrorCode, find_coordinator::FindCoordinatorRequest, frame};
+use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 use super::{Producer, Tag};
 use crate::client::links::Peer;
-use lab_common::bug;
-use lab_common::id::Endpoint;
-use lab_protocol::wire::{error::ErrorCode, find_coordinator::FindCoordinatorRequest, frame};
-use lab_runtime::{net::backoff_ms, seam::Ctx};
 
 /// The FindCoordinator key type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

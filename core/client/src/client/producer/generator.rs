@@ -1,9 +1,9 @@
 //! The producer's built-in load generator, which scenarios use to produce records at a fixed rate.
 
 use bytes::Bytes;
+use lab_runtime::seam::Ctx;
 
 use super::{Producer, Record};
-use lab_runtime::seam::Ctx;
 
 #[derive(Clone, Debug)]
 pub(super) struct Generator {

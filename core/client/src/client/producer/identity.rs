@@ -1,11 +1,11 @@
 //! The producer ID and epoch, and sequence number resets (KIP-98, KIP-360).
 
 use bytes::Bytes;
-
-use super::{Producer, Tag, coordinator::CoordinatorType};
 use lab_common::bug;
 use lab_protocol::wire::{error::ErrorCode, frame, init_producer_id::InitProducerIdRequest};
 use lab_runtime::{net::backoff_ms, seam::Ctx};
+
+use super::{Producer, Tag, coordinator::CoordinatorType};
 
 impl Producer {
     /// `initTransactions`: requests the producer ID now, which aborts any transaction left open under the same

@@ -25,6 +25,12 @@ mod view;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::{
+    command::Command,
+    net::NetworkEvent,
+    seam::{Ctx, Input, Machine, Output, Time},
+};
 
 pub use self::record::{Delivery, Record, SendError};
 use self::{
@@ -39,12 +45,6 @@ use super::{
     links::Links,
     metadata::{Metadata, MetadataSettings},
     partitioner::Sticky,
-};
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{
-    command::Command,
-    net::NetworkEvent,
-    seam::{Ctx, Input, Machine, Output, Time},
 };
 
 #[derive(Clone, Debug)]

@@ -6,9 +6,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Producer, Tag, coordinator::CoordinatorType};
-use crate::client::OffsetAndEpoch;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     error::ErrorCode,
@@ -16,6 +13,9 @@ use lab_protocol::wire::{
     txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic},
 };
 use lab_runtime::seam::Ctx;
+
+use super::{Producer, Tag, coordinator::CoordinatorType};
+use crate::client::OffsetAndEpoch;
 
 /// A group member's offsets, with its identity and generation (`ConsumerGroupMetadata`).
 #[derive(Clone, Debug)]

@@ -1,7 +1,6 @@
 //! A record to send, and its delivery report.
 
 use bytes::Bytes;
-
 use lab_common::id::TopicPartition;
 
 /// One record to send. Key and value are bytes; `None` is Kafka's null.

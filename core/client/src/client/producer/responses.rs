@@ -1,17 +1,19 @@
 //! Produce response handling: each batch is acknowledged, retried or failed, and reported once.
 
 use bytes::Bytes;
-
-use super::{Delivery, Producer};
-use crate::client::accumulator::{Batch, Queue, advance};
-use lab_common::bug;
-use lab_common::id::{Endpoint, EventId, TopicPartition};
+use lab_common::{
+    bug,
+    id::{Endpoint, EventId, TopicPartition},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     frame,
     produce::{PartitionProduceResponse, ProduceRequest, ProduceResponse},
 };
 use lab_runtime::{net::backoff_ms, seam::Ctx, trace::EventKind};
+
+use super::{Delivery, Producer};
+use crate::client::accumulator::{Batch, Queue, advance};
 
 impl Producer {
     pub(super) fn handle_produce_response(

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::{Producer, Tag};
-use crate::client::{Acks, accumulator::Queue, links::Peer};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     produce::{PartitionProduceData, ProduceRequest, TopicProduceData},
     records::Records,
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
+
+use super::{Producer, Tag};
+use crate::client::{Acks, accumulator::Queue, links::Peer};
 
 impl Producer {
     /// Sends each leader a request with the first ready batch of each of its partitions. Repeats until no batch is

@@ -3,13 +3,12 @@
 //! timer, simulating an application, or explicitly by an [`Application`](crate::client::Application).
 
 use bytes::Bytes;
+use lab_common::{bug, id::TopicPartition};
+use lab_protocol::wire::{end_txn::EndTxnRequest, error::ErrorCode, frame};
+use lab_runtime::{seam::Ctx, trace::EventKind, view::TransactionPhase};
 
 use super::{Producer, Tag, coordinator::CoordinatorType};
 use crate::client::{accumulator::record_size, links::Peer};
-use lab_common::bug;
-use lab_common::id::TopicPartition;
-use lab_protocol::wire::{end_txn::EndTxnRequest, error::ErrorCode, frame};
-use lab_runtime::{seam::Ctx, trace::EventKind, view::TransactionPhase};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {

@@ -1,11 +1,12 @@
 //! The producer as the page shows it: its counters and the batches in its buffer.
 
-use super::Producer;
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     seam::Time,
     view::{PendingBatch, ProcessState, ProducerView, RecordPreview},
 };
+
+use super::Producer;
 
 impl Producer {
     pub fn view(&self) -> ProducerView {

@@ -1,10 +1,11 @@
 //! Describes and alters the configuration of one resource. For a single broker, the caller has fetched metadata.
 
-use super::{AdminResult, Destination, Transport, check, first, single};
 use lab_protocol::wire::{
     describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
     incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
 };
+
+use super::{AdminResult, Destination, Transport, check, first, single};
 
 /// The resource type of a topic (Kafka: `ConfigResource.Type`).
 pub const TOPIC: i8 = 2;

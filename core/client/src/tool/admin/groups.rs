@@ -5,7 +5,6 @@ use std::{
     collections::{BTreeMap, BTreeSet},
 };
 
-use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, single};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     assign,
@@ -18,6 +17,8 @@ use lab_protocol::{
         offset_fetch::OffsetFetchRequest,
     },
 };
+
+use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, single};
 
 /// A classic group, as its coordinator describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

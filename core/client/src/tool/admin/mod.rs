@@ -15,12 +15,11 @@ pub use groups::{
     CommittedOffset, CommittedOffsets, GroupDescription, Member, PartitionOffsets, committed_offsets, delete_group,
     describe_group, find_coordinator, list_groups,
 };
+use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
 pub use offsets::{EARLIEST, LATEST, Leaders, Offsets, OnPartitionError, leaders, list_offsets};
 pub use quorum::{Quorum, describe_quorum};
 pub use reset::{ResetTarget, commit_offsets, plan_reset};
 pub use topics::{create_topic, delete_topic, describe_topics, list_topics};
-
-use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
 
 /// Sends the requests of admin operations to a cluster.
 pub trait Transport {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::{AdminResult, Destination, Transport, check, first};
 use lab_common::id::TopicPartition;
 use lab_protocol::{
     assign::by_topic,
@@ -11,6 +10,8 @@ use lab_protocol::{
         metadata::MetadataResponse,
     },
 };
+
+use super::{AdminResult, Destination, Transport, check, first};
 
 /// The timestamp that selects the end offset.
 pub const LATEST: i64 = -1;

@@ -1,9 +1,10 @@
 //! Describes the metadata quorum.
 
-use super::{AdminResult, Destination, Transport, check};
 use lab_protocol::wire::describe_quorum::{
     DescribeQuorumRequest, Node, PartitionData, ResponsePartitionData, TopicData,
 };
+
+use super::{AdminResult, Destination, Transport, check};
 
 /// The state of the metadata quorum.
 #[derive(Clone, Debug, PartialEq)]

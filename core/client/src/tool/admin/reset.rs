@@ -1,11 +1,12 @@
 //! Resets a group's committed offsets: computes the new offsets, and commits them.
 
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic};
+
 use super::{
     AdminResult, CommittedOffsets, Destination, EARLIEST, LATEST, Leaders, OFFSETS_BY_NAME, Offsets, OnPartitionError,
     Transport, check, first, list_offsets,
 };
-use lab_common::id::TopicPartition;
-use lab_protocol::wire::offset_commit::{OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 
 /// The position to which offsets are reset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

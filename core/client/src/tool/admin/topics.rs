@@ -1,12 +1,13 @@
 //! Lists, describes, creates and deletes topics.
 
-use super::{AdminResult, Destination, Transport, check, first, single};
 use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreateTopicsRequest},
     delete_topics::DeleteTopicsRequest,
     metadata::MetadataResponseTopic,
 };
 use lab_runtime::command::admin;
+
+use super::{AdminResult, Destination, Transport, check, first, single};
 
 const TIMEOUT_MS: i32 = 30_000;
 

@@ -1,5 +1,8 @@
 //! The consumer's configuration, from flags and properties (`ConsoleConsumerOptions`).
 
+use lab_common::id::TopicPartition;
+use lab_runtime::command::OffsetReset;
+
 use crate::{
     client::{AdminConfig, ConsumerConfig},
     tool::{
@@ -9,8 +12,6 @@ use crate::{
         streams::Out,
     },
 };
-use lab_common::id::TopicPartition;
-use lab_runtime::command::OffsetReset;
 
 pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Result<ConsumerConfig, Stop> {
     let Some(topic) = flags.value("topic") else {

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use lab_common::printable::printable;
+
 use crate::tool::{
     admin::{self, LATEST, PartitionOffsets, Transport},
     cluster::{Cluster, Stop, failed},
@@ -11,7 +13,6 @@ use crate::tool::{
     offsets::offset,
     streams::Out,
 };
-use lab_common::printable::printable;
 
 pub(super) fn describe(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let coordinator = coordinator_of_group(group, cluster)?;

@@ -2,6 +2,10 @@
 
 use std::fmt::Write;
 
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::error::ErrorCode;
+use lab_runtime::command::OffsetReset;
+
 use super::date::unix_ms;
 use crate::tool::{
     admin::{self, AdminError, CommittedOffsets, Offsets, OnPartitionError, ResetTarget, Transport, first},
@@ -12,9 +16,6 @@ use crate::tool::{
     format::Table,
     streams::Out,
 };
-use lab_common::{id::TopicPartition, printable::printable};
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::command::OffsetReset;
 
 /// The flags that `--reset-offsets` uses.
 pub(super) const FLAGS: &str = "group all-groups topic all-topics execute dry-run shift-by to-offset to-earliest to-current \

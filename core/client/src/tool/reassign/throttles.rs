@@ -2,6 +2,9 @@
 
 use std::{collections::BTreeSet, fmt::Write};
 
+use lab_common::printable::printable;
+use lab_protocol::wire::metadata::MetadataResponse;
+
 use super::Move;
 use crate::tool::{
     admin::{BROKER, TOPIC, alter_configs},
@@ -9,8 +12,6 @@ use crate::tool::{
     streams::Out,
     topics::ids,
 };
-use lab_common::printable::printable;
-use lab_protocol::wire::metadata::MetadataResponse;
 
 const BROKER_THROTTLES: [&str; 3] = [
     "leader.replication.throttled.rate",

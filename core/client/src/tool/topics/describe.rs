@@ -2,14 +2,6 @@
 
 use std::fmt::Write;
 
-use super::existing;
-use crate::tool::{
-    admin::{self, DEFAULT_CONFIG, Destination, TOPIC, Transport, first},
-    cluster::{Cluster, Stop, check, failed},
-    flags::Flags,
-    format::partition_line,
-    streams::Out,
-};
 use lab_common::{id::Uuid, printable::printable};
 use lab_protocol::wire::{
     describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
@@ -20,6 +12,15 @@ use lab_protocol::wire::{
     error::ErrorCode,
     list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment as Moving},
     metadata::{MetadataResponsePartition, MetadataResponseTopic},
+};
+
+use super::existing;
+use crate::tool::{
+    admin::{self, DEFAULT_CONFIG, Destination, TOPIC, Transport, first},
+    cluster::{Cluster, Stop, check, failed},
+    flags::Flags,
+    format::partition_line,
+    streams::Out,
 };
 
 /// The flags that `--describe` uses.

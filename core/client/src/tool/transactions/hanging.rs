@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest,
+};
+
 use super::{broker_id, describe_transaction, list_transactions, partitions, print, producers, row, with_context};
 use crate::tool::{
     admin::Transport,
     cluster::{Cluster, Stop, ToolError, failed},
     flags::Flags,
     streams::Out,
-};
-use lab_common::id::TopicPartition;
-use lab_protocol::wire::{
-    describe_producers::ProducerState, error::ErrorCode, list_transactions::ListTransactionsRequest,
 };
 
 /// The default `transaction.max.timeout.ms`. A coordinator never keeps a transaction open for longer.

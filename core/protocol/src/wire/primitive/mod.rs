@@ -7,14 +7,13 @@ mod reader;
 mod types;
 mod writer;
 
-use thiserror::Error;
-
-use super::schema::Kind;
-
 pub use reader::Reader;
+use thiserror::Error;
 pub(in crate::wire) use types::decode_text;
 pub use types::{read_nullable_struct, write_nullable_struct};
 pub use writer::{TagMark, Writer};
+
+use super::schema::Kind;
 
 /// The wire format of a struct: its version, and whether it uses compact lengths and tagged fields (KIP-482).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

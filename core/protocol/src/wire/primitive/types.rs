@@ -1,10 +1,10 @@
 //! The wire encoding of each of Kafka's primitive types.
 
 use bytes::Bytes;
+use lab_common::id::Uuid;
 
 use super::{DecodeError, EncodeError, Format, Nullable, Reader, Value, Writer};
 use crate::wire::schema::Kind;
-use lab_common::id::Uuid;
 
 macro_rules! number {
     ($($type:ty, $kind:ident, $size:literal;)*) => {$(

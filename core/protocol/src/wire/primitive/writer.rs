@@ -1,10 +1,10 @@
 //! Encodes a message into one buffer, keeping record data separate to avoid copying it.
 
 use bytes::Bytes;
+use lab_common::part::Part;
 
 use super::{EncodeError, Format};
 use crate::wire::records::Records;
-use lab_common::part::Part;
 
 /// Writes a frame into one buffer; record data stays outside it, as parts.
 #[derive(Clone, Debug, Default)]

@@ -1,6 +1,5 @@
 //! Tests of the controller's runtime behavior: which node is active, when responses are sent, and shutdown.
 
-use super::{Bench, config, heartbeat, registration};
 use lab_common::id::{ConnId, Endpoint, NodeId};
 use lab_protocol::{
     config::Voter,
@@ -16,6 +15,8 @@ use lab_protocol::{
     },
 };
 use lab_runtime::seam::Input;
+
+use super::{Bench, config, heartbeat, registration};
 
 fn create(name: &str) -> CreateTopicsRequest {
     let topic = CreatableTopic { name: name.into(), num_partitions: 1, replication_factor: 1, ..Default::default() };

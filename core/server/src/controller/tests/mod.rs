@@ -6,9 +6,6 @@ mod script;
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-
-use super::Controller;
-use crate::node;
 use lab_common::id::{ConnId, Endpoint, NodeId, Token, Uuid};
 use lab_protocol::{
     config::{NodeConfig, Voter},
@@ -27,6 +24,9 @@ use lab_runtime::{
     trace::EventKind,
 };
 use lab_storage::disk::MemDisk;
+
+use super::Controller;
+use crate::node;
 
 const ME: NodeId = NodeId(101);
 

@@ -27,8 +27,6 @@ use std::{
     fmt::Write,
 };
 
-use super::{Bench, config, heartbeat, registration};
-use crate::node;
 use lab_common::id::{NodeId, NodeKind};
 use lab_protocol::wire::{
     allocate_producer_ids::AllocateProducerIdsRequest,
@@ -47,6 +45,9 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{seam::Now, trace::EventKind};
 use lab_testkit::CommandArgs;
+
+use super::{Bench, config, heartbeat, registration};
+use crate::node;
 
 #[test]
 fn text_files() {

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use crate::coordinator::{CoordinatorRecord, CoordinatorShard, Env};
 use lab_common::id::EventId;
 use lab_protocol::{
     config::NodeConfig,
@@ -13,6 +11,8 @@ use lab_protocol::{
         primitive::{DecodeError, Reader, Writer},
     },
 };
+
+use crate::coordinator::{CoordinatorRecord, CoordinatorShard, Env};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Counters {

@@ -17,14 +17,15 @@ mod counters;
 
 use std::{fmt::Write, sync::Arc};
 
-use self::counters::{Counters, Response};
-use super::{Append, CoordinatorRuntime, Effect, Env};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::{EventId, NodeId};
 use lab_protocol::wire::{batch::Batch, error::ErrorCode};
 use lab_runtime::seam::{Ctx, Now, Outbox, Time};
 use lab_storage::disk::MemDisk;
 use lab_testkit::CommandArgs;
+
+use self::counters::{Counters, Response};
+use super::{Append, CoordinatorRuntime, Effect, Env};
+use crate::metadata::image::MetadataImage;
 
 #[test]
 fn text_files() {

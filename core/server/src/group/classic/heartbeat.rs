@@ -1,10 +1,11 @@
 //! Heartbeat: keeps a member's session alive and notifies it of a rebalance
 //! (`GroupMetadataManager.classicGroupHeartbeatToClassicGroup`).
 
-use super::{ClassicGroup, State};
-use crate::group::Env;
 use lab_common::bug;
 use lab_protocol::wire::{error::ErrorCode, heartbeat::HeartbeatRequest};
+
+use super::{ClassicGroup, State};
+use crate::group::Env;
 
 impl ClassicGroup {
     pub(in crate::group) fn heartbeat(&mut self, env: &mut Env, request: &HeartbeatRequest) -> ErrorCode {

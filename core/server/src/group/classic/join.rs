@@ -1,15 +1,16 @@
 //! JoinGroup: adds a member to the group or to its next generation
 //! (`GroupMetadataManager.classicGroupJoinToClassicGroup`).
 
-use super::{ClassicGroup, MalformedSubscription, State, member::Member, rebalance::join_error};
-use crate::group::{
-    Caller, Continuation, Env, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::GroupTimerKind,
-};
 use lab_protocol::wire::{
     error::ErrorCode,
     join_group::{JoinGroupRequest, JoinGroupResponse},
 };
 use lab_runtime::trace::EventKind;
+
+use super::{ClassicGroup, MalformedSubscription, State, member::Member, rebalance::join_error};
+use crate::group::{
+    Caller, Continuation, Env, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::GroupTimerKind,
+};
 
 /// First version in which a new member must get its id and then rejoin with it (KIP-394).
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;

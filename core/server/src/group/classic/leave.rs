@@ -1,12 +1,13 @@
 //! LeaveGroup: removes members without waiting for their sessions to expire, in batches since version 3 (KIP-345;
 //! `GroupMetadataManager.classicGroupLeaveToClassicGroup`).
 
-use super::{ClassicGroup, State};
-use crate::group::{Env, UNKNOWN_MEMBER_ID};
 use lab_protocol::wire::{
     error::ErrorCode,
     leave_group::{LeaveGroupResponse, MemberIdentity, MemberResponse},
 };
+
+use super::{ClassicGroup, State};
+use crate::group::{Env, UNKNOWN_MEMBER_ID};
 
 /// First version with a list of members. Earlier versions have one member, whose error is the top-level error.
 const BATCHED_SINCE: i16 = 3;

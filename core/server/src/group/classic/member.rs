@@ -1,7 +1,6 @@
 //! One member of a group (`ClassicGroupMember`).
 
 use bytes::Bytes;
-
 use lab_protocol::wire::{
     describe_groups::DescribedGroupMember, group_records::MemberMetadata, join_group::JoinGroupRequestProtocol,
 };

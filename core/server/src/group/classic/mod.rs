@@ -13,10 +13,7 @@ mod sync;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-
-use self::member::Member;
-use lab_common::bug;
-use lab_common::hash::hash_map_slot;
+use lab_common::{bug, hash::hash_map_slot};
 use lab_protocol::wire::{
     error::ErrorCode,
     group_records::{GroupMetadataKey, GroupMetadataValue},
@@ -25,6 +22,8 @@ use lab_protocol::wire::{
     primitive::Reader,
 };
 use lab_runtime::reply::Reply;
+
+use self::member::Member;
 
 /// The protocol type of consumers, the only one whose metadata brokers parse.
 pub const CONSUMER: &str = "consumer";

@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use lab_protocol::wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse};
+use lab_runtime::trace::EventKind;
 
 use super::{ClassicGroup, InitialDelay, MalformedSubscription, State, member::Member};
 use crate::group::{
@@ -11,8 +13,6 @@ use crate::group::{
     record::GroupRecord,
     timer::{GroupTimer, GroupTimerKind},
 };
-use lab_protocol::wire::{error::ErrorCode, join_group::JoinGroupResponse, sync_group::SyncGroupResponse};
-use lab_runtime::trace::EventKind;
 
 impl ClassicGroup {
     fn timer(&self, what: GroupTimerKind) -> GroupTimer {

@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{ClassicGroup, State};
-use crate::group::{Continuation, Env, record::GroupRecord};
 use lab_common::bug;
 use lab_protocol::wire::{
     error::ErrorCode,
     sync_group::{SyncGroupRequest, SyncGroupResponse},
 };
 use lab_runtime::{reply::Reply, trace::EventKind};
+
+use super::{ClassicGroup, State};
+use crate::group::{Continuation, Env, record::GroupRecord};
 
 impl ClassicGroup {
     pub(in crate::group) fn sync(&mut self, env: &mut Env, mut reply: Reply, request: SyncGroupRequest) {

@@ -3,12 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-
-use super::{
-    super::{Caller, Continuation, GroupCoordinator, MarkerPart, delete_groups::group_tombstone},
-    World, name,
-};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::{ConnId, TopicPartition, Uuid};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -35,6 +29,12 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{reply::Reply, seam::Time};
 use lab_testkit::CommandArgs;
+
+use super::{
+    super::{Caller, Continuation, GroupCoordinator, MarkerPart, delete_groups::group_tombstone},
+    World, name,
+};
+use crate::metadata::image::MetadataImage;
 
 const GROUP: &str = "g";
 

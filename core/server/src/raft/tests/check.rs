@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-
-use super::world::Node;
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -12,6 +10,8 @@ use lab_protocol::wire::{
     vote::VoteRequest,
 };
 use lab_runtime::seam::Time;
+
+use super::world::Node;
 
 /// A request's version and, for a vote (not a pre-vote), its epoch and candidate.
 struct PendingRequest(i16, Option<(i32, NodeId)>);

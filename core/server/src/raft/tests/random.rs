@@ -1,7 +1,8 @@
 //! Safety under random faults, and liveness after they stop.
 
-use super::world::World;
 use lab_common::id::NodeId;
+
+use super::world::World;
 
 /// Injects kills, power losses and link cuts during continuous appends and snapshots, checking after every input. After
 /// healing, the quorum must elect a leader and commit a new record on every node.

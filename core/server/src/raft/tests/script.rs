@@ -18,10 +18,11 @@
 
 use std::fmt::Write;
 
-use super::world::World;
 use lab_common::id::NodeId;
 use lab_runtime::{seam::Time, trace::EventKind};
 use lab_storage::disk::MemDisk;
+
+use super::world::World;
 
 #[test]
 fn stories() {

@@ -4,9 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::{Bytes, BytesMut};
-
-use super::check::Checker;
-use crate::raft::{Raft, RaftEvent};
 use lab_common::id::{ConnId, Endpoint, NodeId, Uuid};
 use lab_protocol::{
     config::{NodeConfig, Voter},
@@ -18,6 +15,9 @@ use lab_runtime::{
     trace::{EventKind, QuorumRole},
 };
 use lab_storage::disk::{Disk, MemDisk};
+
+use super::check::Checker;
+use crate::raft::{Raft, RaftEvent};
 
 pub(super) const DIR: &str = "__cluster_metadata-0";
 const WALL_MS: i64 = 1_700_000_000_000;

@@ -10,14 +10,15 @@ use std::{
     ops::Bound,
 };
 
-use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     net::{NetworkClient, NetworkEvent, NetworkSettings},
     seam::{Ctx, Input, Time},
 };
+
+use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
+use crate::metadata::image::MetadataImage;
 
 /// The delay before a lost connection is reopened.
 const RECONNECT_BACKOFF_MS: u64 = 50;

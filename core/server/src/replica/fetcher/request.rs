@@ -3,8 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{FetcherRequest, Followed, OffsetResetStep, SentState, Session};
-use crate::replica::{PartitionKey, manager::ReplicaManager};
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     fetch::{FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState},
@@ -14,6 +12,9 @@ use lab_runtime::{
     net::assumed_version,
     seam::{Ctx, Time},
 };
+
+use super::{FetcherRequest, Followed, OffsetResetStep, SentState, Session};
+use crate::replica::{PartitionKey, manager::ReplicaManager};
 
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;

@@ -1,15 +1,7 @@
 //! Handles a leader's responses: appends records, truncates on divergence, or resets an out-of-range offset.
 
 use bytes::Bytes;
-
-use super::{FetcherRequest, OffsetResetStep, SentState, Session, stall};
-use crate::replica::{
-    PartitionKey,
-    manager::{ReplicaManager, disk_error_event},
-    partition::Role,
-};
-use lab_common::bug;
-use lab_common::id::NodeId;
+use lab_common::{bug, id::NodeId};
 use lab_protocol::wire::{
     error::ErrorCode,
     fetch::{FetchRequest, FetchResponse, PartitionData},
@@ -18,6 +10,13 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
 use lab_storage::log::AppendError;
+
+use super::{FetcherRequest, OffsetResetStep, SentState, Session, stall};
+use crate::replica::{
+    PartitionKey,
+    manager::{ReplicaManager, disk_error_event},
+    partition::Role,
+};
 
 impl ReplicaManager {
     pub(super) fn handle_leader_response(

@@ -1,12 +1,12 @@
 //! Reports a follower that makes no progress (Kafka: `AbstractFetcherThread.processFetchRequest`).
 
 use bytes::Bytes;
-
-use crate::replica::{PartitionKey, manager::ReplicaManager};
 use lab_common::id::NodeId;
 use lab_protocol::wire::{batch::batches, error::ErrorCode};
 use lab_runtime::{seam::Ctx, trace::EventKind};
 use lab_storage::log::AppendError;
+
+use crate::replica::{PartitionKey, manager::ReplicaManager};
 
 /// Errors that are normal during a leader change are reported once they have lasted this long.
 const TRANSIENT_MAX_MS: u64 = 5000;

@@ -10,12 +10,15 @@ use std::{
     sync::Arc,
 };
 
-use super::Requester;
-use crate::replica::{PartitionKey, fetch::PlannedPartition};
-use lab_common::bug;
-use lab_common::id::{NodeId, Uuid};
+use lab_common::{
+    bug,
+    id::{NodeId, Uuid},
+};
 use lab_protocol::wire::fetch::PartitionData;
 use lab_runtime::seam::Time;
+
+use super::Requester;
+use crate::replica::{PartitionKey, fetch::PlannedPartition};
 
 /// Topic id (or name, if fetched by name) and partition index.
 type CacheKey = (Uuid, Arc<str>, i32);

@@ -10,18 +10,19 @@ use std::{
     sync::Arc,
 };
 
-use self::cache::Session;
-use super::{
-    PartitionKey,
-    fetch::{PlannedPartition, Replica},
-};
-use crate::metadata::image::MetadataImage;
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     error::ErrorCode,
     fetch::{FetchPartition, FetchRequest, PartitionData},
 };
 use lab_runtime::seam::Time;
+
+use self::cache::Session;
+use super::{
+    PartitionKey,
+    fetch::{PlannedPartition, Replica},
+};
+use crate::metadata::image::MetadataImage;
 
 /// `max.incremental.fetch.session.cache.slots`.
 const SLOTS: usize = 1000;

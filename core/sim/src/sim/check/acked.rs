@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMap};
 use lab_client::client::Delivery;
 use lab_common::id::{NodeId, TopicPartition};
 use lab_server::{
@@ -11,6 +10,8 @@ use lab_server::{
     replica::{PartitionKey, partition::Partition},
 };
 use lab_storage::disk::MemDisk;
+
+use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acked {

@@ -7,6 +7,15 @@ use std::{
     ops::Range,
 };
 
+use lab_client::client::{Delivery, FetchedRecord};
+use lab_common::id::{NodeId, TopicPartition};
+use lab_protocol::wire::batch::{Batch, BatchHeader};
+use lab_server::{
+    broker::Broker,
+    replica::{PartitionKey, partition::Partition},
+};
+use lab_storage::disk::MemDisk;
+
 use super::{
     Findings,
     exactly_once::{Output, Outputs},
@@ -19,14 +28,6 @@ use super::{
     shared_map::SharedMap,
     transactions::{Transactions, Verdicts},
 };
-use lab_client::client::{Delivery, FetchedRecord};
-use lab_common::id::{NodeId, TopicPartition};
-use lab_protocol::wire::batch::{Batch, BatchHeader};
-use lab_server::{
-    broker::Broker,
-    replica::{PartitionKey, partition::Partition},
-};
-use lab_storage::disk::MemDisk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {

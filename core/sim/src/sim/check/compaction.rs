@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 use lab_common::{hash::Fold, id::NodeId};
 use lab_protocol::wire::batch::Record;
 use lab_runtime::seam::Now;
 use lab_server::replica::{PartitionKey, partition::Partition};
 use lab_storage::disk::MemDisk;
+
+use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
@@ -27,6 +27,8 @@ struct History {
     end: i64,
     /// The highest offset seen on any replica for each non-transactional producer.
     producers: BTreeMap<i64, i64>,
+    /// The offsets of the tombstones that each replica had after its last cleaning.
+    tombstones: BTreeMap<NodeId, Vec<i64>>,
     /// The leader epoch of the last unclean election, and the offset from which it may have lost records. Compaction may
     /// have removed earlier records in favour of the lost ones, so only later records are checked.
     cut: Option<(i32, i64)>,
@@ -81,6 +83,9 @@ impl Compaction {
             }
             history.track_producers(partition);
             let cleaned_to = partition.log.cleaned_to();
+            if cleaned_to.is_none() {
+                history.tombstones.remove(&id);
+            }
             if self.cleaned.insert((id, partition.key), cleaned_to) != Some(cleaned_to) && cleaned_to.is_some() {
                 found.cover("a log that was compacted");
                 history.compare(id, partition, disk, now, committed, found);
@@ -99,6 +104,7 @@ impl Compaction {
 
     pub(super) fn ended(&mut self, id: NodeId) {
         self.cleaned.retain(|(node, _), _| *node != id);
+        self.histories.values_mut().for_each(|history| _ = history.tombstones.remove(&id));
     }
 }
 
@@ -140,7 +146,7 @@ impl History {
 
     /// Checks that no record in the cleaned range has a newer one there, which may be a tombstone that has since expired.
     fn check_cleaned(
-        &self,
+        &mut self,
         id: NodeId,
         partition: &Partition,
         there: &BTreeMap<i64, Written>,
@@ -158,18 +164,23 @@ impl History {
                 return found.add("the cleaned log has one value per key", detail);
             }
         }
-        // A value without a successor is stale only if its tombstone was removed first.
-        let cleaned = self.records.since(0).take_while(|(offset, _)| *offset < cleaned_to);
-        for (offset, record) in cleaned.filter(|(_, it)| it.value.is_none() && !committed.is_uncommitted(partition.key, it.batch)) {
-            if let Some(older) = newest.get(&record.key).filter(|older| *older < offset) {
-                let detail = format!("{} on {id} keeps {:?} at {older}, deleted at {offset}", partition.name, record.key);
+        // Only tombstones that this replica had are checked. As in Kafka, a follower that is away for longer than
+        // `delete.retention.ms` can miss one, and then keeps the deleted value.
+        let tombstones = there.range(..partition.high_watermark()).filter(|(_, record)| record.value.is_none());
+        let before = self.tombstones.insert(id, tombstones.map(|(offset, _)| *offset).collect());
+        for offset in before.into_iter().flatten().filter(|offset| *offset < cleaned_to) {
+            let tombstone = self.records.get(offset).filter(|it| !committed.is_uncommitted(partition.key, it.batch));
+            if let Some((key, older)) = tombstone.and_then(|it| newest.get_key_value(&it.key))
+                && *older < offset
+            {
+                let detail = format!("{} on {id} keeps {key:?} at {older}, deleted at {offset}", partition.name);
                 return found.add("the cleaned log has one value per key", detail);
             }
         }
     }
 
     fn compare(
-        &self,
+        &mut self,
         id: NodeId,
         partition: &Partition,
         disk: &MemDisk,

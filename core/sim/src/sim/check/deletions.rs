@@ -4,8 +4,6 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Exemption, Findings, losses::Losses};
 use lab_common::id::{ConnId, NodeId, TopicPartition};
 use lab_protocol::wire::{
     api::ApiKey,
@@ -14,6 +12,8 @@ use lab_protocol::wire::{
     offset_delete::OffsetDeleteRequest,
 };
 use lab_server::{broker::Broker, group::OFFSETS_TOPIC};
+
+use super::{Exemption, Findings, losses::Losses};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deletions {
@@ -84,7 +84,8 @@ impl Deletions {
             let known = self.done.iter().filter(|(_, at)| at.leader_epoch <= context.leader_epoch);
             for ((group, deleted), position) in known {
                 for (partition, offset) in offsets.of(group, true) {
-                    let is_back = offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition);
+                    let is_back =
+                        offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition);
                     if is_back && !found.waive(Exemption::LostGroupState, losses.affects_group(group)) {
                         let detail = format!("broker {id} has offset {} of {group} in {partition}", offset.offset);
                         found.add("deleted offsets stay deleted", detail);

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::Findings;
 use lab_common::id::NodeId;
 use lab_protocol::wire::batch::batches;
 use lab_storage::disk::MemDisk;
+
+use super::Findings;
 
 const DIR: &str = "__cluster_metadata-0";
 

@@ -4,11 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Checks, Exemption, Findings, losses::Losses, shared_map::SharedMap};
 use lab_client::client::source_of;
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::broker::Broker;
+
+use super::{Checks, Exemption, Findings, losses::Losses, shared_map::SharedMap};
 
 /// A record that an application derived from an input record.
 #[derive(Clone, Debug)]
@@ -70,7 +71,14 @@ pub(super) struct ExactlyOnce {
 }
 
 impl ExactlyOnce {
-    pub(super) fn ended(&mut self, partition: &TopicPartition, output: Output, counts: bool, losses: &Losses, found: &mut Findings) {
+    pub(super) fn ended(
+        &mut self,
+        partition: &TopicPartition,
+        output: Output,
+        counts: bool,
+        losses: &Losses,
+        found: &mut Findings,
+    ) {
         let Output { group, input, offset, at, producer_id } = output;
         self.writers.entry(group.clone()).or_default().insert((partition.clone(), producer_id));
         let of = (group, input);
@@ -135,7 +143,8 @@ impl ExactlyOnce {
                 }
                 let beyond = results.and_then(|results| results.since(reached.offset).next());
                 if let Some((offset, _)) = beyond
- && !found.waive(Exemption::Reprocessing, has_lost) {
+                    && !found.waive(Exemption::Reprocessing, has_lost)
+                {
                     let detail =
                         format!("{group} has committed {} in {input}, but {offset} has a result", reached.offset);
                     found.add("what has a result was read by the application", detail);

@@ -5,8 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-
-use super::{Exemption, Findings, losses::Losses};
 use lab_client::client::Consumer;
 use lab_common::{
     hash::Fold,
@@ -22,6 +20,8 @@ use lab_server::{
     },
 };
 use lab_storage::disk::MemDisk;
+
+use super::{Exemption, Findings, losses::Losses};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {

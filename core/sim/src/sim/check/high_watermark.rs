@@ -4,15 +4,16 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    Findings,
-    ledger::{Joined, Ledger},
-    losses::Losses,
-};
 use lab_common::id::NodeId;
 use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
+};
+
+use super::{
+    Findings,
+    ledger::{Joined, Ledger},
+    losses::Losses,
 };
 
 #[derive(Clone, Debug, Default)]

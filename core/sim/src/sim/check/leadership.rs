@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use super::Findings;
 use lab_common::id::NodeId;
 use lab_server::{
     controller::Controller,
     replica::{PartitionKey, partition::Partition},
 };
+
+use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LeadershipCheck {

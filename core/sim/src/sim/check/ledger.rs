@@ -3,13 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use super::Findings;
 use lab_common::id::{NodeId, Uuid};
 use lab_protocol::wire::{
     batch::Batch,
     metadata_records::{PartitionChangeRecord, PartitionRecord},
 };
 use lab_server::{controller::Controller, metadata::record::MetadataRecord, replica::PartitionKey};
+
+use super::Findings;
 
 /// The `PartitionChangeRecord` leader value that leaves the leader and its epoch unchanged.
 const NO_LEADER_CHANGE: i32 = -2;

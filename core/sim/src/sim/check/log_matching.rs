@@ -4,9 +4,10 @@
 
 use std::{collections::BTreeMap, fmt::Display};
 
-use super::{Findings, shared_map::SharedMap};
 use lab_common::id::NodeId;
 use lab_protocol::wire::batch::Batch;
+
+use super::{Findings, shared_map::SharedMap};
 
 /// The log matching checker for all replicas of one log.
 #[derive(Clone, Debug, Default)]

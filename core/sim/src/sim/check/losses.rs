@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use lab_common::id::TopicPartition;
-use super::Findings;
 use lab_server::{
     controller::Controller,
     coordinator::placement::partition_for,
@@ -15,6 +14,8 @@ use lab_server::{
     replica::PartitionKey,
     transaction::TRANSACTION_STATE_TOPIC,
 };
+
+use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Losses {

@@ -4,11 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, log_matching::LogMatching, shared_map::SharedMap};
 use lab_common::id::NodeId;
 use lab_protocol::wire::batch::Batch;
 use lab_server::{metadata::image::MetadataImage, raft::Raft};
 use lab_storage::disk::MemDisk;
+
+use super::{Findings, log_matching::LogMatching, shared_map::SharedMap};
 
 /// The number of recent images kept for comparison.
 const KEPT_IMAGES: usize = 1000;

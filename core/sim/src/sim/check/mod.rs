@@ -42,10 +42,6 @@ mod exemption;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-pub(in crate::sim) use self::exemption::Exemption;
-use self::{committed::CheckContext, responses::Server};
-use crate::program::Process;
 use lab_client::client::{Consumer, Delivery, FetchedRecord, Producer};
 use lab_common::{
     hash::Fold,
@@ -67,6 +63,10 @@ use lab_server::{
     replica::{PartitionKey, partition::Partition},
 };
 use lab_storage::disk::MemDisk;
+
+pub(in crate::sim) use self::exemption::Exemption;
+use self::{committed::CheckContext, responses::Server};
+use crate::program::Process;
 
 /// All checkers. `Clone`, because a fork of the world includes their history.
 #[derive(Clone, Debug, Default)]

@@ -13,10 +13,11 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory, shared_map::SharedMap};
 use lab_common::id::NodeId;
 use lab_protocol::wire::batch::{Batch, HEADER_LEN};
 use lab_server::replica::partition::Partition;
+
+use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory, shared_map::SharedMap};
 
 /// A partition's batches, indexed by content.
 #[derive(Clone, Debug, Default)]

@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use super::Findings;
 use lab_common::id::NodeId;
 use lab_protocol::wire::vote::PartitionData;
 use lab_server::{controller::Controller, raft::Raft};
 use lab_storage::disk::MemDisk;
+
+use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Quorum {

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{Findings, shared_map::SharedMap};
-
 use lab_client::client::FetchedRecord;
 use lab_common::{
     hash::Fold,
     id::{NodeId, TopicPartition},
 };
+
+use super::{Findings, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reads {

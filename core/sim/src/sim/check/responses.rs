@@ -5,9 +5,6 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-
-use super::{Findings, quorum::Quorum, sessions::Sessions};
-use crate::program::Process;
 use lab_common::id::{ConnId, NodeId};
 use lab_protocol::wire::{
     alter_partition::AlterPartitionRequest,
@@ -25,6 +22,9 @@ use lab_server::{
     replica::PartitionKey,
 };
 use lab_storage::disk::MemDisk;
+
+use super::{Findings, quorum::Quorum, sessions::Sessions};
+use crate::program::Process;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {

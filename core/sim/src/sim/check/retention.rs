@@ -4,10 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use super::{Findings, committed::Committed};
 use lab_common::id::{NodeId, TopicPartition};
-use lab_storage::disk::MemDisk;
 use lab_protocol::wire::{
     api::ApiKey,
     delete_records::DeleteRecordsRequest,
@@ -18,6 +15,9 @@ use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
 };
+use lab_storage::disk::MemDisk;
+
+use super::{Findings, committed::Committed};
 
 /// Allowance for a retention check that waits for a running cleaning.
 const GRACE_MS: u64 = 5000;

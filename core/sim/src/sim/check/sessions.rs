@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Findings;
 use lab_common::id::NodeId;
 use lab_protocol::wire::{heartbeat::HeartbeatRequest, leave_group::LeaveGroupRequest};
 use lab_runtime::seam::Time;
@@ -11,6 +10,8 @@ use lab_server::{
     broker::Broker,
     group::classic::{ClassicGroup, State},
 };
+
+use super::Findings;
 
 type Name = (String, String);
 

@@ -7,9 +7,10 @@ use std::{
     fmt::Display,
 };
 
-use super::{Exemption, Findings, losses::Losses};
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::replica::partition::Partition;
+
+use super::{Exemption, Findings, losses::Losses};
 
 /// Producer id and epoch of a transaction's records, and whether it was committed.
 pub(super) type Verdict = ((i64, i16), bool);
@@ -21,7 +22,13 @@ pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
     /// Checks the outcome reported by a partition or the producer against earlier reports.
-    pub(super) fn compare(&mut self, who: &dyn Display, (of, committed): Verdict, losses: &Losses, found: &mut Findings) {
+    pub(super) fn compare(
+        &mut self,
+        who: &dyn Display,
+        (of, committed): Verdict,
+        losses: &Losses,
+        found: &mut Findings,
+    ) {
         let differs = self.0.insert(of, committed).is_some_and(|before| before != committed);
         if differs && !found.waive(Exemption::LostTransactionState, losses.affects_producer(of.0)) {
             let detail = format!("producer {}, epoch {}: for {who} committed is {committed}", of.0, of.1);
@@ -99,7 +106,8 @@ impl Transactions {
 
     /// Whether a consumer may skip this batch.
     pub(super) fn is_skipped(&self, batch: i64, read_committed: bool) -> bool {
-        self.markers.contains(&batch) || (read_committed && (self.uncommitted.contains(&batch) || self.undecided.contains(&batch)))
+        self.markers.contains(&batch)
+            || (read_committed && (self.uncommitted.contains(&batch) || self.undecided.contains(&batch)))
     }
 
     pub(super) fn is_uncommitted(&self, batch: i64) -> bool {

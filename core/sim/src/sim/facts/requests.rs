@@ -1,8 +1,6 @@
 //! Summaries of requests.
 
 use bytes::Bytes;
-
-use super::{ConnFacts, Summary, TopicNames, background_summary, batches, count, plural, summary, topic_name};
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::{
     alter_partition::AlterPartitionRequest,
@@ -21,6 +19,8 @@ use lab_protocol::wire::{
     vote::VoteRequest,
 };
 use lab_runtime::view::{Payload, RecordPreview};
+
+use super::{ConnFacts, Summary, TopicNames, background_summary, batches, count, plural, summary, topic_name};
 
 pub(super) fn request(
     conn: &ConnFacts,

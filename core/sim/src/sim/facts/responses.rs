@@ -1,10 +1,6 @@
 //! Summaries of responses.
 
 use bytes::Bytes;
-
-use super::{
-    ConnFacts, Counted, Summary, TopicNames, background_summary, count, count_metadata, error, summary, topic_name,
-};
 use lab_common::id::{TopicPartition, Uuid};
 use lab_protocol::wire::{
     alter_partition::{AlterPartitionRequest, AlterPartitionResponse},
@@ -22,6 +18,10 @@ use lab_protocol::wire::{
     vote::VoteRequest,
 };
 use lab_runtime::view::Payload;
+
+use super::{
+    ConnFacts, Counted, Summary, TopicNames, background_summary, count, count_metadata, error, summary, topic_name,
+};
 
 pub(super) fn response(
     conn: &mut ConnFacts,

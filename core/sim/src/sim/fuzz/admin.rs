@@ -1,9 +1,10 @@
 //! Admin operations that run alongside other faults: creating, expanding, reassigning, deleting and reconfiguring
 //! topics.
 
-use super::Fuzz;
 use lab_common::{id::TopicPartition, random};
 use lab_runtime::{command::AdminCommand, view::Action};
+
+use super::Fuzz;
 
 const TOPIC: &str = "orders";
 /// Topic settings, each with a disruptive value and a harmless one.

@@ -1,9 +1,10 @@
 //! Fuzzes the page's cluster builder: a starting template, then random choices from its form. Each cluster must either
 //! serve, or be rejected before it runs with a message that names the choice to change.
 
+use lab_common::random::index;
+
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
-use lab_common::random::index;
 
 /// The time for which a serving cluster is observed, including its scheduled faults.
 const WATCHED_MS: u64 = 20_000;

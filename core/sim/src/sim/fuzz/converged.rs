@@ -75,7 +75,8 @@ fn client_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<Str
         }
     }
     let headline = view.headline();
-    let lags = |p: &&PositionView| headline.iter().any(|h| h.partition.name == p.name && p.position != h.log_end_offset);
+    let lags =
+        |p: &&PositionView| headline.iter().any(|h| h.partition.name == p.name && p.position != h.log_end_offset);
     for consumer in view.consumers().filter(|c| c.process == ProcessState::Alive) {
         if let Some(p) = consumer.positions.iter().filter(lags).find(|p| !exemptions.may_lag(view, consumer, p)) {
             return Some(format!("{} is at {} of {}", consumer.name, p.position, p.name));

@@ -1,11 +1,12 @@
 //! Deletes a group or its offsets while an application has offsets in an open transaction. Random faults almost never produce
 //! this sequence, because the group must lose its members between TxnOffsetCommit and EndTxn.
 
-use super::Fuzz;
-use crate::program::Process;
 use lab_common::random;
 use lab_runtime::view::Action;
 use lab_server::group::{Shard, classic::State};
+
+use super::Fuzz;
+use crate::program::Process;
 
 /// The longest wait for an open transaction, and then for the sessions of its group to expire.
 const MAX_WAIT_MS: u64 = 12_000;

@@ -108,11 +108,13 @@ impl<'a> Exemptions<'a> {
     /// A static member that restarts causes no rebalance (KIP-814). Until the next one, no member reads the partitions that
     /// were added while it led the group, or those that it was revoking (`sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
-        let is_grown = |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);
+        let is_grown =
+            |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);
         let scenario = self.world.scenario();
         let is_new = scenario.topics.iter().all(|it| it.name != name.topic || it.partitions <= name.partition);
         let was_added = (is_new && self.has_admin_command(is_grown)) || self.was_deleted(&name.topic);
-        let is_cooperative = |it: &ConsumerConfig| it.partition_assignment_strategy.iter().all(|it| it.is_cooperative());
+        let is_cooperative =
+            |it: &ConsumerConfig| it.partition_assignment_strategy.iter().all(|it| it.is_cooperative());
         let mut members = scenario.consumers().filter(|it| it.group_id.as_deref() == Some(group));
         let applies = members.any(|member| {
             let has_returned = member.group_instance_id.is_some() && self.checks.has_just_returned(member.id);
@@ -132,5 +134,29 @@ impl<'a> Exemptions<'a> {
             partition.isr.is_empty() && partition.elr.is_empty() && self.has_admin_command(clears)
         });
         self.grant(Exemption::ClearedElr, applies)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_common::id::NodeId;
+
+    use super::*;
+    use crate::sim::Scenario;
+
+    #[test]
+    fn a_static_member_exempts_only_its_group_and_only_after_a_restart() {
+        let scenario = Scenario::parse("groups,quiet,static,partition.assignment.strategy=cooperative-sticky").unwrap();
+        let (mut world, member, orders) = (World::new(scenario, 1), NodeId(1101), TopicPartition::new("orders", 0));
+        world.run_for(15_000);
+        assert!(!Exemptions::of(&world).may_be_unassigned("billing", &orders));
+
+        world.act(&Action::Kill { node: member }).unwrap();
+        world.act(&Action::AddConsumer { consumer: Some(member) }).unwrap();
+        world.run_for(3000);
+        let mut exemptions = Exemptions::of(&world);
+        assert!(!exemptions.may_be_unassigned("audit", &orders) && exemptions.applied.is_empty());
+        assert!(exemptions.may_be_unassigned("billing", &orders));
+        assert_eq!(exemptions.applied, [Exemption::StaticMemberReturned].into());
     }
 }

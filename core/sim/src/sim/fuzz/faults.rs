@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
-use super::{FAULTS_FROM, FAULTS_TO, Fuzz};
-use crate::sim::node::REPEATED;
 use lab_common::{id::NodeId, random};
 use lab_runtime::{command::ConsumerCommand, seam::Time, view::Action};
+
+use super::{FAULTS_FROM, FAULTS_TO, Fuzz};
+use crate::sim::node::REPEATED;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {

@@ -1,9 +1,10 @@
 //! Shrinks a failing run to the fewest actions and the smallest scenario that still violate the invariant. The caller
 //! decides how many steps to spend.
 
+use lab_runtime::{seam::Time, view::Action};
+
 use super::{Fuzz, Outcome};
 use crate::sim::{Scenario, Session, World};
-use lab_runtime::{seam::Time, view::Action};
 
 /// The smallest run found so far that violates the same invariant.
 #[derive(Clone, Debug)]

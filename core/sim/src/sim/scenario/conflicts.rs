@@ -1,7 +1,8 @@
 //! Conflicting settings that Kafka's clients reject at startup. Brokers report their own rejections (`trial.rs`).
 
-use super::{Scenario, text};
 use lab_client::client::{Acks, ProducerConfig};
+
+use super::{Scenario, text};
 
 impl Scenario {
     /// Returns Kafka's error message, prefixed with the client's name. `text` is the scenario's source, which shows

@@ -3,8 +3,6 @@
 
 use std::{fmt::Write as _, sync::OnceLock};
 
-use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic};
-use crate::sim::print_action;
 use lab_client::client::{ClientConfig, client_settings};
 use lab_common::id::{NodeId, NodeKind};
 use lab_protocol::config::{
@@ -14,6 +12,9 @@ use lab_protocol::config::{
     value::Limit,
 };
 use lab_runtime::view::Action;
+
+use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic};
+use crate::sim::print_action;
 
 /// One component of a scenario, such as `topic orders partitions=3 rf=3`.
 #[derive(Clone, Debug, PartialEq)]

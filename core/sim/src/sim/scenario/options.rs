@@ -1,5 +1,12 @@
 //! Applies one scenario statement: a global option (`rf=1`, `acks=0`, `quiet`) or the declaration of a component.
 
+use lab_client::client::client_settings;
+use lab_common::id::NodeId;
+use lab_protocol::config::{
+    fields::{FIELDS, TOPIC_ACTED_ON, field},
+    table::{self, Scope},
+};
+
 use super::{
     Scenario,
     parts::{pair, set_of_client},
@@ -8,12 +15,6 @@ use super::{
 use crate::{
     goal::closest,
     sim::limits::{MAX_BROKERS, MAX_TOPIC_PARTITIONS},
-};
-use lab_client::client::client_settings;
-use lab_common::id::NodeId;
-use lab_protocol::config::{
-    fields::{FIELDS, TOPIC_ACTED_ON, field},
-    table::{self, Scope},
 };
 
 const KNOWN: [&str; 14] = [

@@ -2,15 +2,16 @@
 //!
 //! `producer P1 acks=0` is equivalent to `producer P1` followed by `P1.acks=0`.
 
+use lab_client::client::{ClientConfig, ConsumerConfig};
+use lab_common::id::NodeId;
+use lab_protocol::config::table::{self, Scope};
+use lab_runtime::seam::Time;
+
 use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic, lines::canonical, options::node_setting};
 use crate::sim::{
     action::read_action,
     limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
 };
-use lab_client::client::{ClientConfig, ConsumerConfig};
-use lab_common::id::NodeId;
-use lab_protocol::config::table::{self, Scope};
-use lab_runtime::seam::Time;
 
 /// A named component, identified by its index, or by its id for a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

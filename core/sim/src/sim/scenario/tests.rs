@@ -1,7 +1,8 @@
 //! Tests of scenario parsing and its error messages.
 
-use super::*;
 use lab_common::id::NodeKind;
+
+use super::*;
 
 #[test]
 fn every_name_reads_back() {

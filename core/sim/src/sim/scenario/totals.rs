@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_runtime::view::Action;
+
 use super::Scenario;
 use crate::{
     goal::closest,
     sim::limits::{MAX_PARTITIONS, check_load},
 };
-use lab_runtime::view::Action;
 
 impl Scenario {
     pub(super) fn check_totals(&self) -> Result<(), String> {

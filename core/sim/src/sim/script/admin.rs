@@ -2,14 +2,15 @@
 
 use std::fmt::Write as _;
 
-use super::{parse_node, parse_partition};
-use crate::sim::{ExternalResponse, World};
 use lab_common::id::NodeId;
 use lab_protocol::wire::{
     api::Request, delete_records::DeleteRecordsRequest, error::ErrorCode, frame, metadata::MetadataRequest,
     records::Records,
 };
 use lab_runtime::{command::admin, view::ProcessState};
+
+use super::{parse_node, parse_partition};
+use crate::sim::{ExternalResponse, World};
 
 /// Sends a request to the first live broker and returns the response.
 fn send_request<R: Request>(world: &mut World, version: i16, request: &R) -> Result<R::Response, String> {

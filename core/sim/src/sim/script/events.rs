@@ -2,11 +2,11 @@
 
 use std::fmt::Write as _;
 
+use lab_runtime::trace::Event;
 use serde_json::Value;
 
 use super::{duration_ms, seconds};
 use crate::sim::World;
-use lab_runtime::trace::Event;
 
 /// Prints the events from index `seen` onwards that match `KIND,... [FIELD=VALUE...]`.
 pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut String) -> Result<(), String> {

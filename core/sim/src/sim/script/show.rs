@@ -2,8 +2,6 @@
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
-use super::{parse_node, parse_partition};
-use crate::sim::World;
 use lab_common::id::NodeId;
 use lab_runtime::{
     trace::EventKind,
@@ -12,6 +10,9 @@ use lab_runtime::{
         NodeView, ProcessState, ProducerView, RecordView, TransactionView,
     },
 };
+
+use super::{parse_node, parse_partition};
+use crate::sim::World;
 
 fn ids(ids: &[NodeId]) -> String {
     ids.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ")

@@ -1,8 +1,9 @@
 //! Tests of seeking, forking and varying, mostly with toy nodes that ping each other.
 
-use super::{super::process::Role, *};
 use lab_common::id::NodeId;
 use lab_runtime::trace::EventKind;
+
+use super::{super::process::Role, *};
 
 fn timeline() -> Timeline {
     let roles = vec![(NodeId(1), Role::Toy), (NodeId(2), Role::Toy)];

@@ -1,13 +1,6 @@
 //! Simulated connections: frames arrive in order, link cuts and muting hold them back, and a close reaches both ends.
 
 use bytes::{Bytes, BytesMut};
-
-use super::{ExternalResponse, World, queue::ScheduledTask};
-use crate::sim::{
-    facts::{self, Sent},
-    network::{ConnKey, InFlight, Item, NodeIndex, SYN_RETRY_MS, TCP_TIMEOUT_MS},
-    process::Role,
-};
 use lab_common::id::{ConnId, EventId};
 use lab_runtime::{
     seam::{Input, Part, Time},
@@ -15,6 +8,13 @@ use lab_runtime::{
     view::ProcessState,
 };
 use lab_storage::disk::Disk;
+
+use super::{ExternalResponse, World, queue::ScheduledTask};
+use crate::sim::{
+    facts::{self, Sent},
+    network::{ConnKey, InFlight, Item, NodeIndex, SYN_RETRY_MS, TCP_TIMEOUT_MS},
+    process::Role,
+};
 
 /// 1 Gbit/s.
 const BYTES_PER_US: u64 = 125;

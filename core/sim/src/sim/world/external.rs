@@ -1,12 +1,12 @@
 //! External requests, which let tests send raw frames to a server without a simulated client.
 
 use bytes::Bytes;
-
-use super::{World, queue::ScheduledTask};
-use crate::sim::network::NodeIndex;
 use lab_common::id::{ConnId, EventId, NodeId};
 use lab_runtime::seam::Input;
 use lab_storage::disk::MemDisk;
+
+use super::{World, queue::ScheduledTask};
+use crate::sim::network::NodeIndex;
 
 /// The outcome of an external request.
 #[derive(Clone, Debug, PartialEq, Eq)]

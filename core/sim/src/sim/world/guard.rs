@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use lab_runtime::seam::Time;
+use lab_storage::disk::MemDisk;
 use thiserror::Error;
 
 use super::World;
@@ -12,8 +14,6 @@ use crate::{
     program::Process,
     sim::{network::Item, node::Node},
 };
-use lab_runtime::seam::Time;
-use lab_storage::disk::MemDisk;
 
 /// Steps that a world may take per simulated millisecond in the long run, and in a burst on top of that. A cluster under
 /// 1,000 records per second takes about five.

@@ -1,8 +1,9 @@
 //! Hashes all state machine inputs and outputs of a world.
 
+use lab_runtime::seam::{Input, Output, Part};
+
 use super::World;
 use crate::sim::network::NodeIndex;
-use lab_runtime::seam::{Input, Output, Part};
 
 impl World {
     pub(super) fn hash_input(&mut self, ix: NodeIndex, input: &Input) {

@@ -1,6 +1,12 @@
 //! Runs the invariant checkers after each step of each node, and records their findings.
 
 use bytes::Bytes;
+use lab_client::client::Results;
+use lab_common::id::{ConnId, EventId};
+use lab_runtime::{
+    seam::{Ctx, Input, Machine},
+    trace::EventKind,
+};
 
 use super::World;
 use crate::{
@@ -10,12 +16,6 @@ use crate::{
         network::NodeIndex,
         process::Role,
     },
-};
-use lab_client::client::Results;
-use lab_common::id::{ConnId, EventId};
-use lab_runtime::{
-    seam::{Ctx, Input, Machine},
-    trace::EventKind,
 };
 
 /// One in this many inputs is followed by a check that the process left no work pending.

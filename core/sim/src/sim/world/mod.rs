@@ -30,20 +30,8 @@ use std::{
 };
 
 use bytes::Bytes;
-
-use self::queue::{Entry, ScheduledTask};
 pub use external::ExternalResponse;
 pub use guard::Halt;
-
-use super::{
-    History, Scenario, Session,
-    check::Checks,
-    facts::TopicNames,
-    network::{Network, NodeIndex},
-    node::Node,
-    process::{ADMIN, Role},
-    reach::Reach,
-};
 use lab_common::{
     hash::{Fold, child_seed},
     id::{EventId, NodeId},
@@ -55,6 +43,17 @@ use lab_runtime::{
     view::Action,
 };
 use lab_storage::disk::MemDisk;
+
+use self::queue::{Entry, ScheduledTask};
+use super::{
+    History, Scenario, Session,
+    check::Checks,
+    facts::TopicNames,
+    network::{Network, NodeIndex},
+    node::Node,
+    process::{ADMIN, Role},
+    reach::Reach,
+};
 
 /// The wall-clock time at which every world starts, in Unix milliseconds: 2026-01-01 00:00 UTC.
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;

@@ -1,12 +1,13 @@
 //! Performs the outputs of state machines, in order.
 
-use super::{World, queue::ScheduledTask};
-use crate::sim::network::{Item, NodeIndex};
 use lab_runtime::{
     seam::{Listener, Output, Time},
     trace::Event,
 };
 use lab_storage::disk::{Disk, SyncTarget};
+
+use super::{World, queue::ScheduledTask};
+use crate::sim::network::{Item, NodeIndex};
 
 impl World {
     pub(super) fn perform_outputs(&mut self, ix: NodeIndex) {

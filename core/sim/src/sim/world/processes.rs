@@ -1,5 +1,14 @@
 //! The process lifecycle: start, input dispatch, timers, pause and exit.
 
+use lab_common::id::EventId;
+use lab_runtime::{
+    seam::{Ctx, Input, Machine, Time},
+    trace::EventKind,
+    view::ProcessState,
+};
+use lab_server::node::format;
+use lab_storage::disk::SyncTarget;
+
 use super::{World, queue::ScheduledTask};
 use crate::{
     program::Program,
@@ -9,14 +18,6 @@ use crate::{
         process::{Role, program},
     },
 };
-use lab_common::id::EventId;
-use lab_runtime::{
-    seam::{Ctx, Input, Machine, Time},
-    trace::EventKind,
-    view::ProcessState,
-};
-use lab_server::node::format;
-use lab_storage::disk::SyncTarget;
 
 /// The limit on consecutive inputs after which a node requests an immediate wake-up.
 const MAX_IDLE_WAKES: u32 = 10_000;

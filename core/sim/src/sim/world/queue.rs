@@ -2,8 +2,6 @@
 
 use std::cmp::Reverse;
 
-use super::World;
-use crate::sim::network::{ConnKey, NodeIndex};
 use lab_common::id::{ConnId, Token};
 use lab_runtime::{
     command::Command,
@@ -12,6 +10,9 @@ use lab_runtime::{
     trace::Event,
 };
 use lab_storage::disk::{DiskError, SyncTarget};
+
+use super::World;
+use crate::sim::network::{ConnKey, NodeIndex};
 
 /// A scheduled task.
 #[derive(Clone, Debug)]

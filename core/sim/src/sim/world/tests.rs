@@ -1,12 +1,13 @@
 //! Tests of network and process faults, using toy state machines that ping each other.
 
-use super::*;
-use crate::goal::{Evidence, Expr, Scope};
-use crate::program::Process;
-use crate::program::test_machine::Toy;
 use lab_common::id::NodeKind;
-use lab_runtime::command::AdminCommand;
-use lab_runtime::view::ProcessState;
+use lab_runtime::{command::AdminCommand, view::ProcessState};
+
+use super::*;
+use crate::{
+    goal::{Evidence, Expr, Scope},
+    program::{Process, test_machine::Toy},
+};
 
 /// Creates two toy nodes that ping each other. Node 1 goes first only because of its position in the queue.
 fn toys(seed: u64) -> World {

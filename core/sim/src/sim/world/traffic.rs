@@ -1,8 +1,9 @@
 //! A scenario's scheduled activity: producer traffic and injected faults.
 
-use super::{World, queue::ScheduledTask};
 use lab_common::hash::child_seed;
 use lab_runtime::{command::Command, seam::Input};
+
+use super::{World, queue::ScheduledTask};
 
 impl World {
     pub(super) fn traffic(&mut self, i: usize) {

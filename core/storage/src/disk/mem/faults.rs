@@ -1,8 +1,9 @@
 //! Disk fault injection: crashes, power loss, a full disk, unreadable files and bit rot.
 
+use lab_common::random;
+
 use super::{Content, MemDisk, is_under};
 use crate::disk::{DiskError, DiskResult};
-use lab_common::random;
 
 impl MemDisk {
     /// Simulates a process crash: closes all open files and keeps all written data.

@@ -1,10 +1,11 @@
 //! Computes a log's cleanable range and dirty ratio (`LogCleanerManager.cleanableOffsets`, `LogToClean`).
 
+use lab_common::bug;
+
 use crate::{
     disk::{Disk, MemDisk},
     log::{partition_log::Log, segment::Segment},
 };
-use lab_common::bug;
 
 /// The part of a log that may be cleaned now.
 #[derive(Clone, Copy, Debug, PartialEq)]

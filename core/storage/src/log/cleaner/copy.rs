@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use lab_common::bug;
+use lab_protocol::wire::batch::{Batch, BatchHeader, batches};
 
 use super::{
     read,
@@ -14,8 +16,6 @@ use crate::{
     disk::{Disk, DiskResult, SyncTarget},
     log::{files, partition_log::Log, producer_state::ProducerEntry, segment::Segment},
 };
-use lab_common::bug;
-use lab_protocol::wire::batch::{Batch, BatchHeader, batches};
 
 /// A cleaned segment that is being written.
 #[derive(Clone, Debug)]

@@ -24,6 +24,9 @@ pub(super) mod tests;
 
 use std::{collections::VecDeque, sync::Arc};
 
+use lab_common::bug;
+use lab_protocol::wire::batch::Batch;
+
 pub use self::{
     cleanable::Cleanable,
     offset_map::{KeyHash, OffsetMap},
@@ -39,8 +42,6 @@ use super::{
     scan::{LARGE_WINDOW, Scan},
 };
 use crate::disk::{Disk, DiskError, DiskResult, SyncTarget};
-use lab_common::bug;
-use lab_protocol::wire::batch::Batch;
 
 /// Bytes processed per step. A step always processes at least one batch.
 const STEP_BYTES: usize = 1 << 20;
@@ -157,12 +158,7 @@ impl Cleaning {
     }
 
     /// Applies the result of the last job.
-    pub fn handle_work_result(
-        &mut self,
-        log: &Log,
-        disk: &mut dyn Disk,
-        result: &WorkResult,
-    ) -> DiskResult<()> {
+    pub fn handle_work_result(&mut self, log: &Log, disk: &mut dyn Disk, result: &WorkResult) -> DiskResult<()> {
         match result {
             WorkResult::Found(found) => {
                 self.add_keys(found);

@@ -1,9 +1,9 @@
 //! Maps each key to the offset of its latest record (`SkimpyOffsetMap`). It stores hashes instead of keys, so every
 //! entry counts as 24 bytes. Once the map is full, the rest of the log waits for the next cleaning pass.
 
-use lab_common::bug;
 use std::collections::BTreeMap;
 
+use lab_common::bug;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

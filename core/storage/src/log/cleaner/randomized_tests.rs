@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lab_protocol::wire::batch::{BatchBuilder, ControlType};
+
 use super::{
     OffsetMap,
     tests::{CrashingDisk, clean},
@@ -11,7 +13,6 @@ use crate::{
     disk::{DiskError, MemDisk},
     log::{Log, LogConfig},
 };
-use lab_protocol::wire::batch::{BatchBuilder, ControlType};
 
 const NOW_MS: i64 = 1_000_000;
 const PRODUCERS: usize = 3;

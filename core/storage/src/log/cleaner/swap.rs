@@ -6,6 +6,8 @@
 
 use std::collections::VecDeque;
 
+use lab_common::bug;
+
 use crate::{
     disk::{Disk, DiskResult, FileId},
     log::{
@@ -16,7 +18,6 @@ use crate::{
         segment::Segment,
     },
 };
-use lab_common::bug;
 
 /// File suffix of a cleaned segment that is still being written.
 pub(super) const CLEANED: &str = ".cleaned";

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use lab_protocol::wire::batch::BatchBuilder;
 
 use super::{Cleaned, Cleaning, OffsetMap, Step};
 use crate::{
     disk::{Disk, DiskError, DiskResult, FileId, MemDisk, SyncTarget},
     log::{Log, LogConfig, OpenFrom},
 };
-use lab_protocol::wire::batch::BatchBuilder;
 
 /// A disk that simulates a process crash: every write fails after `left` successful ones.
 pub struct CrashingDisk {

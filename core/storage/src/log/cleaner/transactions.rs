@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
+use lab_protocol::wire::batch::{BatchHeader, EndMarker};
 
 use crate::log::aborted::AbortedTxn;
-use lab_protocol::wire::batch::{BatchHeader, EndMarker};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct CleanedTransactions {

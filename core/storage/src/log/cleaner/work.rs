@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
-use super::offset_map::{KeyHash, OffsetMap};
 use lab_common::bug;
 use lab_protocol::wire::batch::{
     Batch, BatchError, BorrowedRecord, DEFAULT_DECOMPRESSED_LIMIT, RetainedRecord, emptied, retained,
 };
+use serde::{Deserialize, Serialize};
+
+use super::offset_map::{KeyHash, OffsetMap};
 
 /// A job of a cleaning pass.
 #[derive(Clone, Debug, PartialEq)]
