@@ -101,8 +101,9 @@ impl Log {
     }
 
     fn audit_epochs(&self, batches: &[BatchHeader]) -> Result<(), Mismatch> {
-        let (entries, range) = (self.epochs.entries(), self.log_start_offset..=self.log_end_offset());
-        require!(entries.iter().all(|(_, at)| range.contains(at)), "the epochs {entries:?} exceed {range:?}");
+        // Entries before the log start offset are harmless, and remain if the disk was full when it moved.
+        let (entries, end) = (self.epochs.entries(), self.log_end_offset());
+        require!(entries.iter().all(|(_, at)| *at <= end), "the epochs {entries:?} go beyond {end}");
         for batch in batches {
             let (at, epoch) = (batch.last_offset(), batch.partition_leader_epoch);
             require!(self.epochs.epoch_at(at) == Some(epoch), "offset {at} has epoch {epoch}, unlike {entries:?}");

@@ -21,6 +21,8 @@ use super::{Findings, committed::Committed};
 
 /// Allowance for a retention check that waits for a running cleaning.
 const GRACE_MS: u64 = 5000;
+/// Allowance for one cleaning pass, which syncs each segment that it writes.
+const CLEANING_MS: u64 = 15_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retention {
@@ -31,6 +33,8 @@ pub(super) struct Retention {
     trimmed: BTreeMap<TopicPartition, i64>,
     /// When each broker last handled an input.
     clocks: BTreeMap<NodeId, i64>,
+    /// When each broker's cleaner last finished a pass.
+    cleaned_at: BTreeMap<NodeId, i64>,
 }
 
 /// A replica as of its last change.
@@ -38,6 +42,7 @@ pub(super) struct Retention {
 struct ReplicaState {
     at_ms: i64,
     first_segment: i64,
+    cleaned_to: Option<i64>,
     retention_ms: i64,
     retention_bytes: i64,
 }
@@ -84,10 +89,14 @@ impl Retention {
             let seen = ReplicaState {
                 at_ms: now.wall_ms,
                 first_segment: log.segment_base_offsets().next().unwrap_or(start),
+                cleaned_to: log.cleaned_to(),
                 retention_ms: config.retention_ms,
                 retention_bytes: config.retention_bytes,
             };
             let before = self.replicas.insert((id, key), seen);
+            if before.is_none_or(|before| before.cleaned_to != seen.cleaned_to) {
+                self.cleaned_at.insert(id, now.wall_ms);
+            }
             let allowed = self.allowed_start(partition);
             let known = self.starts.entry(key).or_insert(start);
             if start <= *known {
@@ -119,9 +128,11 @@ impl Retention {
             let interval_ms = broker.replicas().retention_check_interval_ms(partition.settings.log.compacted);
             let idle_ms = u64::try_from(now_ms - seen.at_ms).unwrap_or(0);
             let overdue_ms = interval_ms.saturating_add(GRACE_MS);
-            let then = now_ms.saturating_sub_unsigned(overdue_ms);
+            // A log waits while the broker's one cleaner works on dirtier logs.
+            let then = now_ms.saturating_sub_unsigned(overdue_ms.saturating_add(CLEANING_MS));
+            let is_stalled = seen.at_ms < then && self.cleaned_at.get(&id).is_some_and(|at| *at < then);
             let dirty = partition.log.cleanable_range(disk, partition.last_stable_offset(), then);
-            if let Some(dirty) = dirty.filter(|_| idle_ms > overdue_ms) {
+            if let Some(dirty) = dirty.filter(|_| is_stalled) {
                 let detail = format!("{} on {id} has {dirty:?} after {idle_ms} ms idle", partition.name);
                 found.add("the cleaner finishes its work", detail);
             }
