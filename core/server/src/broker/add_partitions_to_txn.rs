@@ -97,7 +97,7 @@ impl Broker {
         let mut result = result_of(&asked, check);
         let has_failed = parts(&mut result).any(|part| part.partition_error_code != 0);
         if has_failed {
-            // All or nothing.
+            // Partitions are added atomically, so one failure fails the others too.
             let fine = parts(&mut result).filter(|part| part.partition_error_code == 0);
             fine.for_each(|part| part.partition_error_code = ErrorCode::OperationNotAttempted.code());
             if whole.is_none() {

@@ -23,7 +23,8 @@ use crate::metadata::{
 
 const LOGGER: i8 = 8;
 
-/// The results decided locally, by resource. `None` means the resource must be forwarded to the controller.
+/// The result for each resource that the broker handled locally. `None` means the resource must be forwarded to the
+/// controller.
 pub type LocalResults = Vec<Option<ResourceResult>>;
 
 impl Broker {
@@ -82,7 +83,7 @@ impl Broker {
         changes.iter().map(&mut answer).collect()
     }
 
-    /// Kafka: `ConfigAdminManager.validateBrokerConfigChange`.
+    /// Validates a change to a broker's dynamic configuration (Kafka: `ConfigAdminManager.validateBrokerConfigChange`).
     fn check_broker(&self, change: &ResourceChange) -> Result<(), Rejection> {
         let per_broker = !change.name.is_empty();
         if per_broker {

@@ -1,5 +1,5 @@
-//! A channel for requests to brokers, including this one. All items queued for a broker are sent in one request as soon
-//! as the previous response arrives (Kafka: `InterBrokerSendThread`).
+//! A channel for requests to brokers, including this one (Kafka: `InterBrokerSendThread`). When a broker's previous
+//! response arrives, all items queued for that broker are sent in one request.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ const RECONNECT_BACKOFF_MS: u64 = 50;
 #[derive(Clone, Debug)]
 pub struct BrokerChannel<T> {
     network: NetworkClient<Vec<T>>,
-    /// `inter.broker.listener.name`
+    /// The name of the listener to connect to (`inter.broker.listener.name`).
     listener: String,
     waiting: BTreeMap<NodeId, Vec<T>>,
     answers: Vec<BrokerResponse<T>>,
@@ -93,7 +93,8 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Connects and sends. `write` builds one request from all the items queued for a broker.
+    /// Connects to each broker that has queued items and sends them. `write` builds one request from all the items for
+    /// a broker.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

@@ -21,13 +21,14 @@ const SOFTWARE_CHARS: usize = 80;
 #[derive(Clone, Debug, Default)]
 pub struct Client {
     id: String,
-    /// Name and version, since ApiVersions v3 (KIP-511).
+    /// The name and version of the client software, sent since ApiVersions v3 (KIP-511).
     software: String,
     /// The version last used for each API.
     versions: BTreeMap<i16, i16>,
     requests: u64,
     last: Option<(i16, Time)>,
-    /// The fetch session of the consumer's last fetch, which holds its position in each partition. 0 if there is none.
+    /// The ID of the fetch session that the consumer last used, or 0 if there is none. The session holds the consumer's
+    /// position in each partition.
     session: i32,
     /// The fetch offsets of the last sessionless fetch.
     positions: Vec<PlannedPartition>,

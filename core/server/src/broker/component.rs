@@ -1,5 +1,5 @@
-//! The interface between the broker and its components, and the loops that call it: the connection router, the event
-//! loop and the next deadline. The components are listed in [`COMPONENTS`].
+//! The interface between the broker and the components in [`COMPONENTS`]. This module also routes connection events to
+//! the components, runs them after each input, and computes their next deadline.
 
 use lab_common::id::ConnId;
 use lab_runtime::seam::{Ctx, Input, Time};
@@ -34,8 +34,8 @@ pub(super) trait Component {
     /// Advances the requests in progress, and responds to those that are complete. Called before and after each request.
     fn poll(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Opens or closes connections and sends this component's own requests. Called once no client request is ready, so
-    /// that the work of several requests is batched.
+    /// Opens or closes connections and sends this component's own requests. Called when no more client requests are
+    /// ready, so that the work of several requests is batched.
     fn poll_transmit(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
     /// The time at which this component must next be driven.
@@ -45,8 +45,8 @@ pub(super) trait Component {
 }
 
 impl Broker {
-    /// Routes an event on an outbound connection to its owner. `Closed`, which may also be for a client's connection,
-    /// goes to every component.
+    /// Routes an event on an outbound connection to the component that owns it. `Closed` goes to every component,
+    /// because it may also be for a client connection.
     pub(super) fn route_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         if matches!(input, Input::Closed { .. }) {
             COMPONENTS.iter().for_each(|component| component.handle_connection(self, ctx, conn, input));

@@ -120,7 +120,7 @@ impl<P: Clone> ControllerChannel<P> {
                 NetworkEvent::Answer { tag: question, version, frame, .. } => {
                     answered = Some(ControllerResponse { question, version, frame });
                 }
-                // Retry it before any other request.
+                // Retry the lost request before any other.
                 NetworkEvent::Lost { tag, .. } => self.waiting.push_front(tag),
                 NetworkEvent::Disconnected { .. } => self.not_before = now.plus_ms(BACKOFF_MS),
             }
@@ -139,7 +139,8 @@ impl<P: Clone> ControllerChannel<P> {
         self.disconnect(ctx);
     }
 
-    /// Connects, sends and expires requests. Returns the purposes of the expired ones.
+    /// Connects to the controller, sends the next request, and expires overdue ones. Returns the `purpose` of each
+    /// expired request.
     pub fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
         let now = ctx.now.mono;
         let is_over = |q: &ControllerRequest<P>| q.deadline.is_some_and(|deadline| deadline <= now);

@@ -34,7 +34,7 @@ pub(super) enum Purpose {
     ProducerIds,
     AutoCreate(Vec<String>),
     Forward(Forwarded),
-    /// Like `Forward`, without an envelope.
+    /// A client request that is forwarded without an Envelope (DescribeQuorum).
     Relay(Forwarded),
 }
 
@@ -124,7 +124,7 @@ impl Broker {
                 Some(response) if response.topics.iter().any(|t| t.error_code == ErrorCode::NotController.code()) => {
                     self.channels.forwarding.retry(ctx, answer.question);
                 }
-                // Created or rejected: the client finds out when it retries.
+                // Whether or not the topics were created, the client learns the outcome when it retries.
                 _ => topics.iter().for_each(|name| {
                     self.creating.remove(name);
                 }),

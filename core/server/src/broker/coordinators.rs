@@ -1,5 +1,5 @@
-//! Connects the coordinators to the broker, which reads and writes their logs and reports which partitions it leads
-//! (`CoordinatorLoaderImpl`, `CoordinatorPartitionWriter`, `BrokerMetadataPublisher.updateCoordinator`).
+//! Connects the coordinators to the broker. The broker reads and writes their logs, and notifies them of the partitions
+//! it leads (`CoordinatorLoaderImpl`, `CoordinatorPartitionWriter`, `BrokerMetadataPublisher.updateCoordinator`).
 
 use std::collections::BTreeSet;
 

@@ -22,7 +22,7 @@ use crate::metadata::{
     topic_name,
 };
 
-/// `max.request.partition.size.limit`.
+/// The maximum number of partitions in one response (`max.request.partition.size.limit`).
 const PARTITIONS_MAX: usize = 2000;
 
 impl Api for DescribeTopicPartitionsRequest {

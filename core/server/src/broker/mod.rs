@@ -95,9 +95,10 @@ pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 
 /// The broker's components. To add one, give [`Broker`] a field for its state and list it here.
 ///
-/// They are called in this order, except that [`Component::poll`] is called in reverse. A coordinator therefore comes
-/// after the replicas and any coordinator that it passes work to, and a sender of controller requests comes before the
-/// channels. Reordering them changes the order of outputs, and so the hash of every session.
+/// Components are called in this order, except that [`Component::poll`] is called in reverse. A coordinator therefore
+/// comes after the replicas and after any coordinator that it passes work to. A component that sends controller
+/// requests comes before the controller channels. Reordering the list changes the order of outputs, and so the hash of
+/// every session.
 const COMPONENTS: &[&dyn Component] = &[
     &observer::ObserverComponent,
     &replicas::ReplicasComponent,
