@@ -277,8 +277,8 @@ pub fn of_area(area: Area) -> impl Iterator<Item = &'static str> {
     SIMPLIFICATIONS.iter().filter(move |s| s.area == area).map(|s| s.text)
 }
 
-/// Returns the known differences between the lab's and Kafka's responses, as the affected APIs, separated by commas,
-/// and a description. Reads the same table as `cargo xtask compare`.
+/// Returns the known differences between the lab's and Kafka's responses, as pairs of (comma-separated API names,
+/// description). Reads the same table as `cargo xtask compare`.
 pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)> {
     static MERGED: OnceLock<Vec<(String, &str)>> = OnceLock::new();
     MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))

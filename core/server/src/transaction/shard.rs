@@ -118,7 +118,8 @@ impl Shard {
         }));
     }
 
-    /// Handles partitions that have written the marker of this producer's transaction, or no longer exist.
+    /// Records that these partitions have written the transaction's marker or no longer exist. Completes the
+    /// transaction once no partition remains.
     pub fn handle_markers_written(
         &mut self,
         env: &mut Env,

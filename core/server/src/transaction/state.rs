@@ -17,7 +17,7 @@ pub enum TransactionState {
     CompleteCommit = 4,
     CompleteAbort = 5,
     Dead = 6,
-    /// Precedes `PrepareAbort` when the coordinator aborts the transaction. Never written to the log.
+    /// The state before `PrepareAbort` when the coordinator itself aborts the transaction. Never written to the log.
     PrepareEpochFence = 7,
 }
 
@@ -55,7 +55,8 @@ pub struct Transaction {
     pub producer: Producer,
     /// The producer ID before the last transition, used to recognize an EndTxn retry after an ID rotation.
     pub previous_producer_id: i64,
-    /// The producer ID to rotate to when this transaction completes with its epochs exhausted, or -1.
+    /// The producer ID that replaces the current one when this transaction completes, or -1. Set when the epochs are
+    /// exhausted.
     pub next_producer_id: i64,
     /// The previous epoch, accepted from a client that has not received its new one. Not stored in the log.
     pub last_epoch: i16,
@@ -86,13 +87,14 @@ impl Transaction {
         }
     }
 
-    /// Whether `epoch` is too high to bump for a client. The maximum is reserved so that every producer can be fenced.
+    /// Whether `epoch` is too high to bump for a client. The maximum epoch is reserved so that every producer can be
+    /// fenced.
     pub fn is_epoch_exhausted(epoch: i16) -> bool {
         epoch >= i16::MAX - 1
     }
 
-    /// Returns the `PrepareCommit` or `PrepareAbort` state (`prepareAbortOrCommit`). From transaction version 2 the
-    /// markers carry the bumped epoch, which fences late writes of this transaction.
+    /// Returns this transaction moved to `PrepareCommit` or `PrepareAbort` (`prepareAbortOrCommit`). From transaction
+    /// version 2 the markers carry the bumped epoch, which fences late writes of this transaction.
     pub fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };

@@ -11,7 +11,7 @@ use super::{
     paths::{Object, PropertyArgs},
 };
 
-/// The work of a function call or a property, many of which summarize the whole view.
+/// The budget cost of one function call or property access. Many of these scan the whole view.
 const CALL_WORK: usize = 20;
 
 /// The evaluation context: the evidence, the variable bindings and the work budget.

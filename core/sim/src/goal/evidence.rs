@@ -27,7 +27,8 @@ pub struct Evidence {
     pub learner: Learner,
     /// The number of the next event to observe, in the world's numbering.
     seen: u64,
-    /// The conditions of `held(...)`, keyed by their structure, with the times at which each one's value changed.
+    /// The watched `held(...)` conditions, keyed by their structure. Each has the history of its value as (time of
+    /// change, new value).
     held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
 }
 
@@ -128,8 +129,8 @@ impl Evidence {
         found.map_or(Value::None, |c| Value::Int(c.processing_ms as i64))
     }
 
-    /// Counts how often the group's applications have processed a record. If `group` is `none`, counts applications
-    /// without a group.
+    /// Returns how many times the applications in `group` have processed the record at `offset`. If `group` is `none`,
+    /// counts the applications without a group.
     pub(super) fn processed(&self, group: &Value, partition: &TopicPartition, offset: i64) -> i64 {
         let same = |fact: &&Fact| {
             fact.name == "Processed"
@@ -155,8 +156,8 @@ impl Evidence {
         found.map_or(Value::None, |h| Value::Int(h.partition.isr.len() as i64))
     }
 
-    /// Returns the epoch in which `leader` appended this offset, if that was observed. The broker must match, because
-    /// another may also consider itself the leader.
+    /// Returns the leader epoch in which `leader` appended this offset, or `none` if the append was not observed. Only
+    /// appends by `leader` count, because another broker may also consider itself the leader.
     pub(super) fn appended_epoch(&self, partition: &TopicPartition, leader: i32, offset: i64) -> Value {
         let covers = |fact: &&Fact| {
             fact.name == "Appended"

@@ -16,7 +16,8 @@ pub(super) enum Node {
     List(Vec<Expr>),
     /// A variable, or a property of the cluster.
     Name(String),
-    /// In a pattern: a variable if one has this name, otherwise a string literal, as in `kind: isr`.
+    /// A bare word in an event pattern, such as `isr` in `kind: isr`. It names a variable if one exists, and is a
+    /// string literal otherwise.
     Bare(String),
     Field(Box<Expr>, String),
     Index(Box<Expr>, Box<Expr>),

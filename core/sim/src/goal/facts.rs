@@ -35,10 +35,11 @@ impl Fact {
 /// An event type of the goal language.
 pub(super) struct FactType {
     pub name: &'static str,
-    /// The field names, besides `at_ms` and `at_us`, which every fact has. Topics are strings; partitions, nodes and
-    /// offsets are numbers.
+    /// The field names, besides `at_ms` and `at_us`, which every fact has. Topic fields hold strings; partition, node
+    /// and offset fields hold numbers.
     pub fields: &'static [&'static str],
-    /// Returns the fields of each fact that a trace event yields, usually none. `Evidence` holds the earlier history.
+    /// Converts a trace event to facts of this type and returns the fields of each. Most events yield none. The
+    /// `Evidence` argument is the history before the event.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 

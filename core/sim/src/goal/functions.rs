@@ -17,7 +17,7 @@ pub(super) struct Function {
     pub name: &'static str,
     /// The usage string shown in error messages.
     pub usage: &'static str,
-    /// The minimum and maximum number of positional arguments.
+    /// The minimum number of positional arguments; `most` is the maximum.
     pub least: usize,
     pub most: usize,
     /// Number of leading arguments that are event patterns rather than values.
@@ -32,7 +32,7 @@ pub(super) struct Function {
 pub(super) enum ReturnKind {
     Value,
     Cluster,
-    /// The type of its argument.
+    /// The function returns the same type as its argument.
     Same,
     /// An event if the argument is an event pattern, or a value if it is a list.
     EventOrValue,
@@ -184,7 +184,8 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Charges one pass over all facts. The charge is low, so that a goal still holds late in a long session.
+    /// Charges the budget for one pass over all facts. The cost is low so that a goal can still be evaluated late in a
+    /// long session.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -201,7 +202,8 @@ impl<'a> Call<'_, 'a> {
         self.expr(i).items(self.scope)
     }
 
-    /// Returns the items of a single list argument, or else the arguments, without any that are `none`.
+    /// Returns the values to aggregate: the items of a single list argument, or else the arguments themselves. Omits
+    /// `none`.
     fn present(&self) -> Result<Vec<Value>, GoalError> {
         let mut all = if self.args.len() == 1 { self.list(0)? } else { self.scope.values(self.args)? };
         all.retain(|value| *value != Value::None);

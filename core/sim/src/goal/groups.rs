@@ -67,8 +67,9 @@ pub(super) fn offsets_partitions(view: &ClusterView) -> i32 {
     paths::of_topic(view, OFFSETS_TOPIC).len() as i32
 }
 
-/// Returns the time for which the group's previously assigned partitions had no consumer, summed over partitions, since
-/// observation began. Counts only members that report their own state, as simulated consumers do.
+/// Returns the total milliseconds that the group's partitions spent without a consumer since observation began. Counts
+/// only partitions that had been assigned before, and only members that report their own state, as simulated consumers
+/// do.
 pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
     let mut readers: BTreeMap<String, Value> = BTreeMap::new();
     let start = evidence.marks.get("start").unwrap_or(&evidence.view);

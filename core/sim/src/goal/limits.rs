@@ -7,11 +7,11 @@ use std::sync::{
 
 use super::{Expr, GoalError, Value};
 
-/// The longest expression. This also bounds the recursion that drops a rejected tree.
+/// The maximum length of an expression. This also bounds the recursion depth of dropping a rejected syntax tree.
 const MAX_TEXT_BYTES: usize = 10_000;
-/// The deepest syntax tree. Checking and evaluating recurse once per level, on a browser's small stack.
+/// The maximum depth of a syntax tree. Checking and evaluating recurse once per level, and a browser's stack is small.
 const MAX_DEPTH: usize = 256;
-/// The work of one evaluation, in units of about one list item.
+/// The work budget of one evaluation. One unit is about the cost of one list item.
 const MAX_WORK: usize = 1_000_000;
 const TOO_MUCH_WORK: &str = "the expression takes more than 1,000,000 steps to evaluate";
 
@@ -51,7 +51,7 @@ impl Budget {
     }
 }
 
-/// The work of building, copying or comparing a value.
+/// Returns the budget cost of building, copying or comparing `value`.
 pub(super) fn weight(value: &Value) -> usize {
     match value {
         Value::Text(text) => 1 + text.len() / 16,
