@@ -1,4 +1,4 @@
-//! The cluster at the start of a step, for links into the middle of a lesson.
+//! Recreates the cluster's state at the start of a step, for links into the middle of a lesson.
 
 use lab_core::sim::{Scenario, Session, World};
 

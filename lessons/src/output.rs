@@ -65,8 +65,8 @@ impl Command {
     }
 }
 
-/// Prints the partitions of a topic. The filter `wanted` receives the ISR size, the replica count and
-/// `min.insync.replicas`.
+/// Formats the partitions of a topic for which `wanted` returns true. Its arguments are the ISR size, the replica count
+/// and `min.insync.replicas`.
 fn partitions(view: &ClusterView, topic: &str, wanted: fn(usize, usize, usize) -> bool) -> String {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     let mut printed = String::new();
@@ -96,7 +96,7 @@ fn with_group(view: &ClusterView, name: &str, print: impl Fn(&GroupView) -> Stri
     }
 }
 
-/// Prints a group's offsets, sorted by partition.
+/// Formats a group's offsets as a table, sorted by partition.
 fn offsets(view: &ClusterView, group: &GroupView) -> String {
     let members = members(group);
     let committed = group.committed.iter().map(|(partition, _)| partition);

@@ -13,7 +13,7 @@ use crate::{Goal, Lesson, Part, StepKind, Variables, line};
 #[derive(Clone, Debug)]
 pub struct Progress {
     pub evidence: Evidence,
-    /// Values at the start of the lesson.
+    /// The lesson's facts: variables that are evaluated once, at its start.
     pub facts: Variables,
     /// The index of the current step.
     pub step: usize,
@@ -96,7 +96,8 @@ impl Progress {
             .collect()
     }
 
-    /// Returns the lines that carry out the third hint for the learner, once that hint has been requested.
+    /// Returns the script lines that meet the first unmet goal for the learner. Returns `None` until the third hint has
+    /// been requested.
     pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
         let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
@@ -120,8 +121,8 @@ impl Progress {
         lesson.show.iter().chain(steps).map(String::as_str).collect()
     }
 
-    /// Returns the current step's buttons, each as a label and its semicolon-separated lines. A button stays hidden
-    /// until all its values are known.
+    /// Returns the label and the parsed script lines of each button of the current step. A button is omitted until all
+    /// its placeholders have values.
     pub fn offers(&self, lesson: &Lesson) -> Vec<(String, Result<Vec<line::Line>, String>)> {
         let Some(step) = lesson.steps.get(self.step) else { return Vec::new() };
         let labels = lesson.words.items(&format!("step.{}", step.name));

@@ -42,17 +42,19 @@ pub struct AnswerOption {
     pub why: String,
     /// The misconception behind this option: a catalogue ID or a short description.
     pub because: String,
-    /// The option's numeric value: a number to type, a node ID in the diagram, or an event's time.
+    /// The option's numeric value: the number to type, a node ID in the diagram, or an event's time.
     pub number: Option<i64>,
 }
 
 /// The reason that a question cannot be asked.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum QuestionError {
-    /// Its precondition does not hold now. The message, from the lesson's text, says when it can be asked.
+    /// The question's precondition does not hold now. The message comes from the lesson's text and says when the
+    /// question can be asked.
     #[error("{0}")]
     NotNow(String),
-    /// The fork yields no unambiguous answer. `check` reports this if it happens on one of the lesson's paths.
+    /// The question has no unambiguous answer in the forked simulation. `lesson check` reports this if it happens on
+    /// one of the lesson's paths.
     #[error("{0}")]
     Unclear(String),
 }
@@ -63,7 +65,7 @@ impl From<String> for QuestionError {
     }
 }
 
-/// The section of `en.md` that describes when a question can be asked.
+/// Returns the key of the `en.md` section that describes when a question can be asked.
 pub(crate) fn when_key(quiz: &str) -> String {
     format!("quiz.{quiz}.when")
 }

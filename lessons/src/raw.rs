@@ -58,7 +58,7 @@ pub(crate) struct RawStart {
     pub at: Option<Text>,
 }
 
-/// The lesson's layout in release 0.2.0.
+/// The steps, scenario and seed that the lesson had in release 0.2.0.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawFormer {
@@ -87,7 +87,7 @@ pub(crate) struct RawStep {
     pub scene: Option<Text>,
     #[serde(default)]
     pub highlight: Vec<Text>,
-    /// The action of a scene step.
+    /// The script lines that make up the action of a scene step.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
@@ -99,7 +99,7 @@ pub(crate) struct RawStep {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawWhatIf {
-    /// Lines that both runs perform after their own.
+    /// Script lines that both runs execute after their own lines.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     #[serde(default, rename = "run")]
@@ -144,7 +144,7 @@ pub(crate) struct RawGoal {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawScript {
     pub name: String,
-    /// For a wrong script: the first goal that it must leave unmet.
+    /// For a script that is a deliberately wrong solution: the first goal that it must leave unmet.
     pub fails: Option<Text>,
     #[serde(rename = "do")]
     pub lines: Vec<Text>,
@@ -167,7 +167,8 @@ pub(crate) struct RawQuiz {
     /// Whether the question is about the state at the `start` of the lesson or at its `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// The interview questions in `asked.md` that it answers fully (`covers`) or in part (`touches`).
+    /// The interview questions in `asked.md` that this question covers fully. `touches` lists those that it covers in
+    /// part.
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
@@ -184,8 +185,8 @@ pub(crate) struct RawQuiz {
     /// The lines to run in the fork.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
-    /// The scenario setting that an interview changes for the follow-up, which the section `quiz.NAME.follow`
-    /// describes.
+    /// The scenario setting that changes for the follow-up question in an interview. The section `quiz.NAME.follow`
+    /// describes the change.
     pub follow: Option<Text>,
     /// The correct answer, evaluated in the fork. Without it, each option has a `holds` condition.
     pub answer: Option<Text>,
@@ -238,7 +239,7 @@ pub(crate) struct RawPinned {
     pub right: Vec<Text>,
     /// The text of the right option, if it is computed.
     pub text: Option<String>,
-    /// The experiment run against Kafka (`asked`), and its result (`said`).
+    /// A description of the experiment that was run against Kafka. Its result is in `said`.
     pub asked: String,
     pub said: String,
 }

@@ -16,7 +16,7 @@ pub enum Kind {
     Order,
     /// A node to select in the cluster diagram.
     Stage,
-    /// A free-text answer, after which the learner ticks the points that it covered.
+    /// A free-text answer. Afterwards, the learner ticks the key points that the answer covered.
     Words,
 }
 
@@ -93,7 +93,7 @@ impl Question {
                 (0..order.len().saturating_sub(1)).map(swapped).collect()
             }
             (kind, Reply::Options(right)) if kind.takes_several() => {
-                // One too many, or one too few.
+                // Select one option too many, or one too few.
                 let other = |i: usize| {
                     let mut chosen: Vec<usize> = right.iter().copied().filter(|chosen| *chosen != i).collect();
                     if chosen.len() == right.len() {

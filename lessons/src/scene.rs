@@ -1,15 +1,15 @@
-//! What a step shows and does in the scene view: the scene, its highlighted parts, and the step's action.
+//! A step's settings for the scene view: the scene, its highlighted parts, and the step's action.
 
 use std::fmt;
 
 /// A way of visualizing a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
-    /// Records from a producer, through the partitioner and the logs, to a consumer.
+    /// Shows records moving from a producer, through the partitioner and the logs, to a consumer.
     Flow,
     /// The replicas of one partition.
     Replication,
-    /// Partitions wired to the members of a consumer group.
+    /// Shows how partitions are assigned to the members of a consumer group.
     Group,
     /// The controllers and the metadata log.
     Quorum,
@@ -22,7 +22,7 @@ pub enum Scene {
 impl Scene {
     pub const ALL: [Self; 6] = [Self::Flow, Self::Replication, Self::Group, Self::Quorum, Self::Log, Self::Pipeline];
 
-    /// The name in `lesson.toml`.
+    /// Returns the scene's name as written in `lesson.toml`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Flow => "flow",
@@ -101,7 +101,7 @@ impl Part {
         Self { kind: kind.to_owned(), name }
     }
 
-    /// Whether the two can refer to the same part.
+    /// Whether `self` and `other` can refer to the same part. A part without a name matches every part of its kind.
     pub fn matches(&self, other: &Self) -> bool {
         self.kind == other.kind && (self.name.is_none() || other.name.is_none() || self.name == other.name)
     }
@@ -116,14 +116,14 @@ impl fmt::Display for Part {
     }
 }
 
-/// The actions for which scenes have a button, by their verbs in scripts.
+/// The script verbs for which scenes have a button.
 pub const SCENE_VERBS: [&str; 7] = ["kill", "stop", "start", "pause", "resume", "add-consumer", "remove-consumer"];
 
 /// The part of a step that only the scene view uses.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SceneStep {
     pub scene: Scene,
-    /// Parts, which may contain `{values}`.
+    /// The parts of the scene to highlight. Their names may contain `{placeholders}`.
     pub highlight: Vec<String>,
     /// Script lines. The primary button of an `observe` step runs them; in an `act` step the learner performs them.
     pub lines: Vec<String>,
@@ -154,7 +154,7 @@ impl SceneStep {
         until: None,
     };
 
-    /// The verbs among its lines for which the scene has buttons.
+    /// Returns the verbs in this step's script lines for which the scene has buttons.
     pub fn verbs(&self) -> Vec<&'static str> {
         let is_used = |verb: &&str| self.lines.iter().any(|line| line.split_whitespace().next() == Some(verb));
         SCENE_VERBS.into_iter().filter(is_used).collect()

@@ -1,6 +1,6 @@
-//! Questions for a lesson taken on a real cluster, which cannot be forked. A simulated cluster stands in: the lesson's
-//! scenario at its start, with the seed whose facts best match the real cluster's. Remaining differences are shown to
-//! the learner.
+//! Questions for a lesson taken on a real cluster. A real cluster cannot be forked, so a simulated one stands in for
+//! it. The simulation uses the lesson's scenario, with the seed whose facts best match the real cluster's. Remaining
+//! differences are shown to the learner.
 
 use lab_core::{
     seam::Time,
@@ -16,7 +16,7 @@ use crate::{
 /// The number of seeds to try. For each, the page has to simulate up to the lesson's start.
 const SEEDS: u64 = 12;
 
-/// A simulated cluster that a question is asked about in place of the real one.
+/// A simulated cluster that replaces the real one when a question is asked.
 #[derive(Clone, Debug)]
 pub struct StandIn {
     /// The scenario, seed and actions, from which a link or a world can be built.

@@ -35,7 +35,7 @@ pub struct Figure {
     pub(crate) is_peak: bool,
     pub(crate) is_duration: bool,
     pub(crate) better: Option<Better>,
-    /// The run that the lesson's text says is better, which `lesson check` verifies.
+    /// The index of the run that the lesson's text claims is better. `lesson check` verifies the claim.
     pub(crate) favours: Option<usize>,
 }
 
@@ -50,7 +50,7 @@ pub(crate) enum Better {
 pub struct Measured {
     /// One cell for each figure.
     pub cells: Vec<Cell>,
-    /// The run itself, with the cursor at its end.
+    /// The session that replays this run, with the cursor at its end.
     pub session: Session,
     /// The events since the lesson's start, without background traffic.
     pub events: Vec<Event>,
@@ -58,13 +58,13 @@ pub struct Measured {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cell {
-    /// `None` if the run gave the figure no value.
+    /// The formatted value, or `None` if the figure has no value in this run.
     pub text: Option<String>,
     number: Option<i64>,
 }
 
 impl Figure {
-    /// The column with the better value, if there is one.
+    /// Returns the index of the column with the better value, or `None` if the values are equal or cannot be compared.
     pub fn winner(&self, [left, right]: [&Cell; 2]) -> Option<usize> {
         let (left, right) = (left.number?, right.number?);
         let is_lower_better = self.better? == Better::Lower;

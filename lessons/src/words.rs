@@ -1,7 +1,8 @@
 //! A lesson's text, in one file per language: `# Title`, then sections that start with `## key: heading`.
 //!
 //! A section has paragraphs and list items, which start with `- ` or `1. `. Inline markup is `code`, **strong**,
-//! `[ties](part)` and `{placeholders}`. Numbers must be placeholders, so that they cannot contradict the cluster.
+//! `[text](part)` for a link to a part of the scene, and `{placeholders}`. Numbers must be placeholders, so that they
+//! cannot contradict the cluster.
 
 use crate::diagnostic::{Diagnostic, Source};
 
@@ -79,12 +80,12 @@ impl Words {
         self.section(key).map_or(&[], |section| &section.items)
     }
 
-    /// The text of the item `- label: text`.
+    /// Returns the text of the first item `- label: text` in section `key`.
     pub fn label(&self, key: &str, label: &str) -> Option<&str> {
         self.labels(key, label).next()
     }
 
-    /// The texts of all items with this label.
+    /// Returns the texts of all items with this label in section `key`.
     pub fn labels<'a>(&'a self, key: &str, label: &str) -> impl Iterator<Item = &'a str> {
         self.items(key).iter().filter_map(move |item| item.strip_prefix(label)?.strip_prefix(": "))
     }
@@ -113,14 +114,14 @@ pub enum Inline {
     Plain(String),
     Code(String),
     Strong(String),
-    /// `[text](part)`: text that is tied to a part of the scene.
+    /// Text that links to a part of the scene, written `[text](part)`.
     Tie {
         text: String,
         part: String,
     },
 }
 
-/// Splits a text at its backticks, double stars and ties.
+/// Splits a text into plain, code and strong spans, and links to scene parts.
 pub fn inline(text: &str) -> Vec<Inline> {
     let with_ties = |piece| match piece {
         Inline::Plain(text) => ties(&text),

@@ -1,4 +1,5 @@
-//! Reads what the scene view adds to a lesson: each step's scene and action, the takeaway, and the what-if comparison.
+//! Reads the parts of a lesson that only the scene view uses: each step's scene and action, the takeaway, and the
+//! what-if comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,11 +17,12 @@ use crate::{
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// The pause after each step of the generated script. The page pauses likewise, to let records arrive.
+/// The pause after each step of the generated script. The page makes the same pause, to let records arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
-    /// The scene of each step, or nothing if the lesson names no scene. A step without one keeps the previous step's.
+    /// Returns each step's scene settings, or `None` for every step if the lesson uses no scenes. A step that names no
+    /// scene keeps the previous step's scene.
     pub(super) fn scene_steps(&mut self, lesson: &RawLesson, names: &[String]) -> Vec<Option<SceneStep>> {
         let steps = &lesson.steps;
         for (name, text) in &lesson.code {
@@ -161,7 +163,8 @@ impl Reader<'_> {
         self.report_words(&key, found);
     }
 
-    /// Items of a section with a label that is not `known`, and `required` labels that no item has.
+    /// Returns a problem and a fix hint for each item of section `key` whose label is not in `known`, and for each
+    /// missing `required` label.
     fn label_mistakes(&self, key: &str, known: &[&str], required: &[&str]) -> Vec<(String, String)> {
         let has_label = |item: &&String| item.split_once(": ").is_some_and(|(label, _)| known.contains(&label));
         let unknown = self.words.items(key).iter().filter(|item| !has_label(item));
@@ -200,7 +203,7 @@ impl Reader<'_> {
         Some(WhatIf { runs, figures })
     }
 
-    /// A run performs its own lines, then the shared ones.
+    /// Reads one run of a what-if comparison. The run executes its own lines first, then the `shared` lines.
     fn run(&mut self, run: &RawRun, shared: &[Text], scenario: &str, names: &[String]) -> Run {
         if let Some(setting) = &run.setting
             && let Err(error) = Scenario::parse(&format!("{scenario},{}", setting.get_ref()))
@@ -243,7 +246,7 @@ fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
 }
 
-/// The lines of a learner who performs a step and waits for it to be done.
+/// Returns the script lines that perform a step and wait until it is done.
 pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     let wait = |scene: &SceneStep| {
         scene.until.clone().into_iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()])
@@ -251,7 +254,7 @@ pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     step.scene.iter().flat_map(|scene| scene.lines.iter().cloned().chain(wait(scene))).collect()
 }
 
-/// The script of a learner who follows the steps, so that the check runs what the page's buttons run.
+/// Builds a script that follows the steps in order, so that `lesson check` runs the same lines as the page's buttons.
 pub(super) fn walk(steps: &[Step]) -> Script {
     let mut lines = Vec::new();
     for step in steps {

@@ -142,7 +142,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads a case pinned to Apache Kafka's answer.
+    /// Reads a question's pinned case: one case whose answer was verified against Apache Kafka.
     fn pinned(&mut self, raw: RawPinned, names: &[String], options: &[Choice]) -> Option<Pinned> {
         for right in &raw.right {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
