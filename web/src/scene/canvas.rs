@@ -33,7 +33,7 @@ pub(super) struct Card {
     pub part: String,
     pub rect: Rect,
     pub class: Classes,
-    /// Its accessible name and description.
+    /// The card's accessible name and description.
     pub name: Option<(String, String)>,
     pub node: Option<NodeId>,
 }
@@ -74,12 +74,12 @@ impl Canvas {
         });
     }
 
-    /// A card with markup of its own, which needs a key.
+    /// Adds a card whose markup the caller provides. The markup must have a `key`.
     pub(super) fn custom(&mut self, card: Html) {
         self.cards.push(card);
     }
 
-    /// A label or marker over the wires. It glides when its rectangle changes.
+    /// Adds a label or marker above the wires. It moves smoothly when its rectangle changes.
     pub(super) fn mark(&mut self, cx: &Cx<'_>, part: &str, rect: Rect, class: &'static str, content: Html) {
         self.marks.push(html! {
             <div key={part.to_owned()} class={classes!("sc-placed", class, cx.lit(part))} style={rect.style()} data-part={part.to_owned()}>{ content }</div>
@@ -98,19 +98,20 @@ impl Canvas {
         }
     }
 
-    /// A broken wire, with an icon and the reason at its middle.
+    /// Draws a broken wire, with an icon and the reason at its midpoint.
     pub(super) fn broken(&mut self, cx: &Cx<'_>, key: &str, wire: &Wire, glyph: &'static str, why: &str) {
         self.wire(wire, Line::Broken);
         let content = html! { <><Glyph name={glyph} />if !why.is_empty() { <b>{ why.to_owned() }</b> }</> };
         self.mark(cx, &format!("fault:{key}"), Rect::around(wire.at(0.5), (24.0, 24.0)), "sc-fault", content);
     }
 
-    /// Draws a flight on `wire`, which is solid behind it and dotted ahead.
+    /// Draws a message in flight on `wire`. The wire is solid behind the message and dotted ahead of it.
     pub(super) fn fly(&mut self, cx: &Cx<'_>, flight: &Flight, wire: &Wire, content: Html) {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// As [`Self::fly`], for a flight that passes the points `before` on its way to the wire, and may end beyond it.
+    /// Draws a message in flight on `wire`. The message first passes through the points `before`, and after the wire
+    /// continues to `end`, if given.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,
@@ -132,7 +133,7 @@ impl Canvas {
         self.fly_bare(cx, flight, &route, content);
     }
 
-    /// Draws a flight along `route` without lighting a wire.
+    /// Draws a message in flight along `route` without highlighting a wire.
     pub(super) fn fly_bare(&mut self, cx: &Cx<'_>, flight: &Flight, route: &Wire, content: Html) {
         let t = eased(flight);
         let ((x, y), tilt) = (route.at(t), (-24.0 * t * (1.0 - t)) as i32);
@@ -140,7 +141,7 @@ impl Canvas {
         self.flying.extend(cx.has_motion.then(|| html! { <div class="sc-flying" {style}>{ content }</div> }));
     }
 
-    /// The destination of a flight.
+    /// Marks the slot in which a message in flight will land.
     pub(super) fn target(&mut self, cx: &Cx<'_>, slot: Rect) {
         if cx.has_motion {
             self.flying.insert(0, html! { <div class="sc-target" style={slot.style()}></div> });
@@ -166,7 +167,7 @@ fn eased(flight: &Flight) -> f64 {
     t * t * (3.0 - 2.0 * t)
 }
 
-/// Travelling records: one chip of this size, or a batch of small ones.
+/// Renders records in flight: a single record as one chip of the given size, or a batch as several small chips.
 pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
     if let ([chip], ..=1) = (chips, count) {
         let style = format!("width:{}px;height:{}px", width as i32, height as i32);
@@ -175,13 +176,13 @@ pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> 
     html! { <div class="sc-batch">{ letters(chips, count, BATCH_CHIPS) }</div> }
 }
 
-/// At most `limit` chips of a batch, and the number of its other records.
+/// Renders at most `limit` chips of a batch, followed by `+N` for the remaining records.
 pub(super) fn letters(chips: &[Chip], count: u32, limit: usize) -> Html {
     let more = (count as usize).saturating_sub(chips.len().min(limit));
     html! { <>{ for chips.iter().take(limit).map(|chip| chip.inline(Shape::Letter)) }if more > 0 { <small>{ format!("+{more}") }</small> }</> }
 }
 
-/// A travelling message without records.
+/// Renders a message in flight that carries no records.
 pub(super) fn message(glyph: &'static str, text: impl Into<AttrValue>, class: &'static str) -> Html {
     html! { <span class={classes!("sc-message", class)}><Glyph name={glyph} />{ text.into() }</span> }
 }

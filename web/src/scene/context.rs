@@ -51,7 +51,7 @@ impl<'a> Cx<'a> {
         self.width < NARROW
     }
 
-    /// The first value in a wide scene, and the second in a narrow one.
+    /// Returns `narrow` if the scene uses the narrow layout, and `wide` otherwise.
     pub(super) fn pick<T>(&self, wide: T, narrow: T) -> T {
         if self.is_narrow() { narrow } else { wide }
     }
@@ -61,7 +61,8 @@ impl<'a> Cx<'a> {
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
     }
 
-    /// The first highlight of this kind. Unlike pointing, highlighting may change what a scene contains.
+    /// Returns the first highlighted part of this kind. Hovered parts are excluded, because only highlights may change
+    /// what a scene contains.
     pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
@@ -71,7 +72,7 @@ impl<'a> Cx<'a> {
         self.is_lit(part).then_some("is-lit")
     }
 
-    /// Fades a record when the step is about other keys, and lights it when its key is pointed at.
+    /// Fades a record's chip if the step highlights only other keys, and highlights the chip if its key is hovered.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
         let is_its = |part: &Part| part.kind == "key" && part.name.is_some() && part.name == chip.key;
         let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
@@ -87,7 +88,7 @@ impl<'a> Cx<'a> {
         self.headlines.iter().map(|h| &h.partition.name).filter(|name| name.topic == topic).cloned().collect()
     }
 
-    /// The leader's replica of a partition or, without a leader, the longest one.
+    /// Returns the leader's replica of a partition, or the longest replica if there is no leader.
     pub(super) fn log(&self, name: &TopicPartition) -> Option<&'a ReplicaView> {
         let of_leader = self.partition(name).and_then(|partition| self.view.replica(NodeId(partition.leader), name));
         let replicas = model::brokers(self.view).filter_map(|(_, broker)| broker.replica(name));
@@ -102,7 +103,8 @@ impl<'a> Cx<'a> {
         flights.map(|flight| i64::from(flight.payload.count)).sum()
     }
 
-    /// The offsets of a log, with those of its incoming records and `free` more.
+    /// Returns the start and end offsets to draw for a log. The end includes the incoming records and `free` empty
+    /// slots.
     pub(super) fn extent(&self, name: &TopicPartition, free: i64) -> (i64, i64) {
         self.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset + self.incoming(name) + free))
     }
@@ -112,7 +114,8 @@ impl<'a> Cx<'a> {
         tail.binary_search_by_key(&offset, |record| record.offset).ok().map(|index| &tail[index])
     }
 
-    /// The record at an offset. One that has left the log is looked up in the request that produced it.
+    /// Returns the chip for the record at `offset`. If the log no longer has the record, it is looked up in the Produce
+    /// request that wrote it.
     pub(super) fn chip_at(&self, name: &TopicPartition, offset: i64) -> Option<Chip> {
         let produced =
             || self.produced.get_or_init(|| produced(self.events)).get(&(name, offset)).map(|it| Chip::preview(it));
@@ -162,8 +165,8 @@ impl<'a> Cx<'a> {
             && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
     }
 
-    /// Returns the consumer that a Fetch response goes to. A live broker identifies a client only by name, so there the
-    /// consumer that reads the partition is used.
+    /// Returns the index in `among` of the consumer that receives a Fetch response. A live broker identifies clients
+    /// only by name, so on a live cluster this is the consumer that reads the partition.
     pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
         let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
         let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);
@@ -197,7 +200,7 @@ impl<'a> Cx<'a> {
         received
     }
 
-    /// The newest event for which `find` gives a value, and how many milliseconds ago it happened.
+    /// Returns the value of `find` for the newest event that it matches, and that event's age in milliseconds.
     pub(super) fn last<T>(&self, find: impl Fn(&'a Event) -> Option<T>) -> Option<(T, u64)> {
         self.events.iter().rev().find_map(|event| Some((find(event)?, self.view.at.ms_since(event.at))))
     }
@@ -208,7 +211,8 @@ fn is_preview_of(preview: &RecordPreview, record: &RecordView) -> bool {
     starts(record.key.as_deref().unwrap_or_default(), &preview.key) && starts(&record.value, &preview.value)
 }
 
-/// Pairs each Produce request with its response, which has the offset.
+/// Returns the produced records by partition and offset. The offsets come from pairing each Produce request with its
+/// response.
 fn produced(events: &[Event]) -> BTreeMap<(&TopicPartition, i64), &RecordPreview> {
     let (mut requests, mut records) = (BTreeMap::new(), BTreeMap::new());
     for event in events {

@@ -10,7 +10,8 @@ use yew::prelude::*;
 use super::context::Cx;
 use crate::icon::Glyph;
 
-/// The buttons for a process. `name` completes their labels, as in `broker 1`. A single button makes its whole card clickable.
+/// Renders the buttons for a process. `name`, such as `broker 1`, is appended to their labels. If there is only one
+/// button, the whole card is clickable.
 pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState) -> Html {
     let runs = state != ProcessState::Down;
     let buttons = [

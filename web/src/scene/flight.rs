@@ -18,7 +18,7 @@ use crate::model::health::is_cut;
 const METADATA_TOPIC: &str = "__cluster_metadata";
 /// The maximum number of flights drawn at once. More would be unreadable.
 const MAX_FLIGHTS: usize = 24;
-/// The fraction of a cut link that a frame travels.
+/// The fraction of its wire that a frame travels when the link is cut.
 const BEFORE_CUT: f64 = 0.35;
 /// The most hops that one record makes in a scene.
 const MAX_HOPS: f64 = 3.0;
@@ -108,9 +108,9 @@ impl Subject {
 pub(super) struct Flight {
     pub hop: Hop,
     pub frame: FrameFacts,
-    /// Empty for frames without records.
+    /// The frame's data for this partition. Empty for frames without records.
     pub payload: Payload,
-    /// From 0 to 1. Negative while it waits for the hop before it.
+    /// The progress along the wire, from 0 to 1. Negative until the previous hop has finished.
     pub progress: f64,
     /// Whether the frame has in fact arrived, so that the view already shows its effect.
     pub is_past: bool,
@@ -122,7 +122,8 @@ impl Flight {
     }
 }
 
-/// The flights of this instant. `events` are those up to now, and `speed` is how fast waiting is played.
+/// Returns the frames to draw in flight at the current time. `events` contains the events up to now, and `speed` is the
+/// playback speed while the simulation is waiting.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

@@ -31,16 +31,16 @@ struct Lane {
     name: TopicPartition,
     card: Rect,
     axis: Axis,
-    /// The point at which its wire leaves the partitioner.
+    /// The point at which the partition's wire leaves the partitioner.
     port: Point,
-    /// The point at which that wire turns towards the partition, in a wide scene.
+    /// The point at which the wire from the partitioner turns towards the partition, in a wide scene.
     turn: Point,
 }
 
 struct Layout<'a> {
     height: f64,
     producer: Rect,
-    /// Absent for a topic with one partition, where there is nothing to choose.
+    /// The partitioner's box, or `None` if the topic has only one partition.
     partitioner: Option<Rect>,
     topic: Rect,
     lanes: Vec<Lane>,
@@ -123,7 +123,7 @@ fn narrow<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerVi
     Layout { height, producer, partitioner, topic, lanes: shown.iter().enumerate().map(lane).collect(), consumers }
 }
 
-/// The keys of the newest records with the partition of each, newest first.
+/// Returns the key and partition of each recently produced record, newest first.
 fn placements<'a>(cx: &Cx<'a>) -> impl Iterator<Item = (Option<&'a str>, &'a TopicPartition)> {
     let placed = cx.events.iter().rev().take(2000).filter_map(|event| match &event.kind {
         EventKind::RecordBuffered { partition, key } => Some((key.as_deref(), partition)),
@@ -238,7 +238,7 @@ impl Lane {
         self.axis.slot(offset).within(self.card)
     }
 
-    /// From the partitioner to just before the slot of `offset`.
+    /// Returns the wire from the partitioner to just before the slot of `offset`.
     fn wire_in(&self, cx: &Cx<'_>, offset: i64) -> Wire {
         let slot = self.slot(offset);
         if cx.is_narrow() {

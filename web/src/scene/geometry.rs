@@ -38,13 +38,13 @@ impl Rect {
         Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
     }
 
-    /// One of `count` equal columns.
+    /// Splits the rectangle into `count` equal columns and returns the one at `index`.
     pub(super) fn column(self, index: usize, count: usize, gap: f64) -> Self {
         let w = (self.w - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
         Self { x: self.x + index as f64 * (w + gap), w, ..self }
     }
 
-    /// One of `count` equal rows.
+    /// Splits the rectangle into `count` equal rows and returns the one at `index`.
     pub(super) fn row(self, index: usize, count: usize, gap: f64) -> Self {
         let h = (self.h - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
         Self { y: self.y + index as f64 * (h + gap), h, ..self }
@@ -114,7 +114,7 @@ impl Wire {
         Self(self.0.iter().rev().copied().collect())
     }
 
-    /// The same wire with more points before and after it.
+    /// Returns a copy of the wire with the points `before` prepended and the point `after` appended.
     pub(super) fn between(&self, before: &[Point], after: Option<Point>) -> Self {
         Self(before.iter().chain(&self.0).copied().chain(after).collect())
     }
@@ -123,7 +123,7 @@ impl Wire {
         self.0.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
     }
 
-    /// The parts before and after the point at `length` from the start.
+    /// Splits the wire at distance `length` from its start, and returns the parts before and after that point.
     pub(super) fn split(&self, length: f64) -> (Self, Self) {
         let mut left = length.max(0.0);
         for (index, pair) in self.0.windows(2).enumerate() {
@@ -157,7 +157,7 @@ impl Wire {
         data
     }
 
-    /// An arrowhead at the end.
+    /// Returns an arrowhead for the end of the wire.
     pub(super) fn arrowhead(&self) -> Self {
         let (tip, length) = (self.at(1.0), self.length());
         let back = self.split(length - 7.0).1.start();
@@ -178,7 +178,8 @@ fn distance(a: Point, b: Point) -> f64 {
     ((a.0 - b.0).powi(2) + (a.1 - b.1).powi(2)).sqrt()
 }
 
-/// The slots of a log. A record keeps its slot until the log is full, and then the whole log scrolls.
+/// Maps the offsets of a log to slots on screen. A record keeps its slot until all slots are used, and then the whole
+/// log scrolls.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Axis {
     pub first: i64,
@@ -190,14 +191,15 @@ pub(super) struct Axis {
 }
 
 impl Axis {
-    /// Slots of width `slot_width` from left to right in `area`, showing the end of `start..end`.
+    /// Lays out slots of width `slot_width` from left to right in `area`. If `start..end` does not fit, its last
+    /// offsets are shown.
     pub(super) fn across(area: Rect, slot_width: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.w + gap) / (slot_width + gap)) as i64).max(2);
         let origin = Rect { w: slot_width, ..area };
         Self { first: start.max(end - slots), slots, origin, step: (slot_width + gap, 0.0) }
     }
 
-    /// Slots of height `slot_height` from the bottom of `area` upwards.
+    /// Lays out slots of height `slot_height` from the bottom of `area` upwards.
     pub(super) fn upwards(area: Rect, slot_height: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.h + gap) / (slot_height + gap)) as i64).max(2);
         let origin = Rect { y: area.bottom() - slot_height, h: slot_height, ..area };

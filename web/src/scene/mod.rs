@@ -51,9 +51,9 @@ const MARGIN: f64 = 8.0;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Subject {
     pub scene: Scene,
-    /// The partition to draw, or one of the topic to draw.
+    /// The partition to draw. A scene that shows a whole topic draws this partition's topic.
     pub partition: TopicPartition,
-    /// The home page's picture: the replication scene without its details, and with a consumer.
+    /// Whether to draw the home page's variant: a simplified replication scene with a consumer.
     pub is_overview: bool,
 }
 
@@ -69,13 +69,13 @@ pub(crate) struct SceneViewProps {
     pub subject: Subject,
     #[prop_or_default]
     pub highlights: Vec<Part>,
-    /// The part that the pointer or the focus is on, in the scene or in the text.
+    /// The part that is hovered or focused, in the scene or in the text.
     #[prop_or_default]
     pub pointed: Option<Part>,
     /// The verbs of [`lab_lessons::SCENE_VERBS`] that get buttons.
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
-    /// If there are any, only nodes of the same kinds get buttons.
+    /// If not empty, restricts the buttons to nodes of the same kinds as these.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
     /// Whether the health line is shown above the scene.
@@ -125,7 +125,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         let (mirror, style) = (mirror::mirror(&cx, &canvas.nodes), format!("width:{}px;height:{height}px;zoom:{zoom:.3}", cx.width));
         html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(cx.width, height) }</div></> }
     });
-    // A live cluster publishes only when something changes, which is too seldom for flights.
+    // A live cluster publishes a snapshot only when something changes, which is too seldom to animate messages.
     let redraw = use_callback(lab, |_, lab| lab.redraw());
     use_animation_frame(is_live && is_flying, redraw);
     html! {
@@ -136,7 +136,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     }
 }
 
-/// Draws the subject and returns the height that it took.
+/// Draws the selected scene and returns its height.
 fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let needs_partition = cx.subject.scene != Scene::Quorum;
     if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {

@@ -20,10 +20,10 @@ const ADD_HEIGHT: f64 = 46.0;
 
 pub(super) struct GroupBox<'a> {
     pub summary: &'a Group,
-    /// Absent while the group has no coordinator.
+    /// The coordinator's view of the group, or `None` while the group has no coordinator.
     pub view: Option<&'a GroupView>,
     pub members: Vec<Member<'a>>,
-    /// The action of its Add button, if it has one.
+    /// The action of the group's Add button, if it has one.
     pub add: Option<Action>,
     pub area: Rect,
 }
@@ -72,7 +72,8 @@ impl<'a> GroupBox<'a> {
     }
 }
 
-/// The index of the group whose progress is drawn: the one highlighted, or that of a highlighted consumer, or the first.
+/// Returns the index of the group whose progress is drawn: the highlighted group, else the group of a highlighted
+/// consumer, else the first.
 pub(super) fn focus(cx: &Cx<'_>, boxes: &[GroupBox<'_>]) -> usize {
     let name = |kind| cx.highlight(kind).and_then(|part| part.name.as_ref());
     let of_consumer = || cx.view.consumers().find(|it| Some(&it.name) == name("consumer"))?.group_id.as_ref();
@@ -84,7 +85,7 @@ fn coordinator_height(cx: &Cx<'_>) -> f64 {
     cx.highlight("coordinator").map_or(0.0, |_| cx.pick(84.0, 58.0))
 }
 
-/// Places the groups and their members in `area`, and returns it, grown if they need more.
+/// Lays out the groups and their members in `area`. Returns `area`, made taller if they do not fit.
 pub(super) fn arrange(cx: &Cx<'_>, boxes: &mut [GroupBox<'_>], area: Rect) -> Rect {
     let (inset, header, gap, least) = cx.pick((12.0, 42.0, 10.0, 64.0), (5.0, 30.0, 5.0, 52.0));
     let frame = |group: &GroupBox<'_>| header + inset + if group.add.is_some() { ADD_HEIGHT } else { 0.0 };

@@ -25,7 +25,7 @@ use crate::{
 /// A consumer of the group that is running, or that the coordinator still counts as a member.
 pub(super) struct Member<'a> {
     pub consumer: &'a ConsumerView,
-    /// The partitions that it reads, or that are still assigned to it.
+    /// The partitions that the consumer reads, or that are still assigned to it.
     pub partitions: Vec<&'a TopicPartition>,
     pub card: Rect,
 }
@@ -48,7 +48,7 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>
 }
 
 impl Member<'_> {
-    /// Returns the first partition line within the card, or `None` if the lines do not fit.
+    /// Returns the rectangle of the first row in the card's partition list, or `None` if the list does not fit.
     fn lines(&self, cx: &Cx<'_>) -> Option<Rect> {
         let height = ((self.card.h - HEADER - STATUS - 4.0) / self.partitions.len().max(1) as f64).min(42.0);
         (height >= 24.0 && !cx.is_narrow()).then(|| rect(14.0, HEADER + 4.0, self.card.w - 28.0, height))

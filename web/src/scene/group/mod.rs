@@ -1,4 +1,5 @@
-//! The group scene: a topic's partitions wired to the members of a group, under the phases of its latest rebalance.
+//! The group scene: a topic's partitions wired to the members of a group. The phases of the latest rebalance are shown
+//! above them.
 
 mod column;
 mod members;
@@ -31,13 +32,13 @@ struct Progress<'a> {
     log: &'a ReplicaView,
     group: String,
     committed: Option<i64>,
-    /// The record that its owner is processing.
+    /// The offset that the partition's owner is processing.
     working_on: Option<i64>,
-    /// Its owner's worker pool.
+    /// The worker pool of the partition's owner.
     pool: Option<PoolView>,
-    /// The next offset that its owner reads, if it has a running owner.
+    /// The next offset that the partition's owner reads, or `None` if no running consumer owns it.
     position: Option<i64>,
-    /// Time since it last had a running owner, if known.
+    /// The time since the partition last had a running owner, if known.
     paused_ms: Option<u64>,
 }
 
@@ -51,7 +52,7 @@ impl Progress<'_> {
         (self.log.high_watermark - self.next()).max(0)
     }
 
-    /// A record is grey once it has been read and, if that takes time, processed.
+    /// Styles a record's chip by the group's progress. A record turns grey once it has been read and processed.
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
         let is_its =
             |it: &&ProcessingAnomaly| it.offset == offset && it.partition == self.log.name && it.group == self.group;
@@ -195,7 +196,7 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     );
 }
 
-/// The committed offset above the cells, and the position below them.
+/// Renders the markers for the committed offset (above the cells) and the consumer's position (below them).
 fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
     let (cells, has_text) = (axis.origin, card.h >= 66.0 && !cx.is_narrow());
     // Large records have tags above them.
