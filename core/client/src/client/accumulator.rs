@@ -12,7 +12,7 @@ use super::producer::Record;
 
 /// An upper bound on a record's size excluding its key, value and headers, as in Kafka.
 const RECORD_OVERHEAD: usize = 21;
-/// A larger batch is not copied for a preview.
+/// The largest open batch that is copied to build a preview. A larger one has no preview.
 const MAX_PREVIEWED_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Debug)]
@@ -21,7 +21,7 @@ pub(super) struct Batch {
     pub(super) serial: u64,
     content: Content,
     pub(super) handles: Vec<u64>,
-    /// The bytes that its records count against `buffer.memory`.
+    /// The number of bytes that the batch's records count against `buffer.memory`.
     pub(super) counted_bytes: usize,
     pub(super) created_ms: u64,
     pub(super) attempts: u32,
@@ -103,7 +103,7 @@ impl Batch {
     }
 }
 
-/// `sequence + count`; sequences wrap from `i32::MAX` to 0.
+/// Returns `sequence + count`, wrapping from `i32::MAX` to 0 as sequence numbers do.
 pub(super) fn advance(sequence: i32, count: i32) -> i32 {
     ((i64::from(sequence) + i64::from(count)) & i64::from(i32::MAX)) as i32
 }
@@ -128,13 +128,15 @@ pub(super) struct Queue {
     /// Whether a batch expired with an unknown outcome. No new sequence numbers are assigned until the earlier ones are
     /// resolved.
     pub(super) unresolved: bool,
-    /// Whether the sequence has a gap that the broker will reject, and must restart at 0 with the next producer epoch.
+    /// Whether sequence numbers must restart at 0 in the next producer epoch, because they have a gap that the broker
+    /// would reject.
     pub(super) renumber: bool,
     pub(super) acked_offset: Option<i64>,
 }
 
 impl Queue {
-    /// Whether no batch waits for more records (`RecordAccumulator.allBatchesFull`).
+    /// Whether all pending batches are full or sealed, so that none is waiting for more records
+    /// (`RecordAccumulator.allBatchesFull`).
     pub(super) fn is_full(&self, limit: usize) -> bool {
         self.pending.back().is_none_or(|last| !matches!(last.content, Content::Filling(_)) || last.size() >= limit)
     }

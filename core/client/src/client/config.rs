@@ -1,4 +1,5 @@
-//! Client configuration: Kafka's keys and defaults (`ProducerConfig`, `ConsumerConfig` of 4.3.1), milliseconds and bytes.
+//! Client configuration, with Kafka's keys and defaults (`ProducerConfig` and `ConsumerConfig` of 4.3.1). Times are in
+//! milliseconds and sizes in bytes.
 
 use lab_common::id::{Endpoint, NodeId, TopicPartition};
 use lab_protocol::assign::Assignor;
@@ -13,9 +14,9 @@ use super::PollingConfig;
 pub enum Acks {
     /// The broker sends no response, so a record can be lost silently.
     None,
-    /// The leader alone.
+    /// The leader responds after its own append, without waiting for followers.
     Leader,
-    /// All in-sync replicas.
+    /// The leader responds once all in-sync replicas have the record.
     #[default]
     All,
 }
@@ -71,7 +72,7 @@ pub struct ProducerConfig {
     pub aborts: u64,
     /// Makes one in this many generated records a tombstone. 0 makes none.
     pub deletes: u64,
-    /// Records without a timestamp of their own are sent with -1 instead of the current time, as by some older clients.
+    /// Whether records without a timestamp are sent with -1 instead of the current time, as some older clients do.
     #[serde(default)]
     pub omits_timestamps: bool,
     pub batch_size: usize,
@@ -89,8 +90,8 @@ pub struct ProducerConfig {
     pub reconnect_backoff_max_ms: u64,
     pub socket_connection_setup_timeout_ms: u64,
     pub metadata_max_age_ms: u64,
-    /// Whether metadata requests auto-create missing topics, as those of Kafka's producer always do. The simulator
-    /// disables this, because a race with its admin client would decide the partition count.
+    /// Whether metadata requests auto-create missing topics. Kafka's producer always allows this. The simulator
+    /// disables it, because auto-creation would race with the admin client and could change the partition count.
     pub allow_auto_topic_creation: bool,
 }
 
@@ -139,7 +140,7 @@ pub struct ConsumerConfig {
     pub seed: u64,
     /// The consumer group. Without one, the consumer reads all partitions of `topics`.
     pub group_id: Option<String>,
-    /// Makes it a static member (KIP-345).
+    /// The `group.instance.id`. Setting it makes the consumer a static member (KIP-345).
     pub group_instance_id: Option<String>,
     /// The supported assignors, in order of preference.
     pub partition_assignment_strategy: Vec<Assignor>,

@@ -74,8 +74,8 @@ impl ApplicationConfig {
         }
     }
 
-    /// Changes a setting. One that both the consumer and the producer have applies to both. The error lists the valid
-    /// values.
+    /// Changes a setting. A setting that the consumer and the producer share is applied to both. The error lists the
+    /// valid values.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         match name {
             "exactly-once" => {

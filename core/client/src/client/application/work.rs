@@ -13,7 +13,7 @@ use lab_runtime::{
 use super::Application;
 use crate::client::{FetchedRecord, Record, SendError};
 
-/// The header in which each output record names its input record.
+/// The name of the record header that identifies an output record's input record.
 const SOURCE: &str = "source";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl Application {
         }
     }
 
-    /// Runs one step. Returns whether another may be possible.
+    /// Runs one step of the loop. Returns `false` if the loop has to wait.
     fn step(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.doing {
             State::Polling => self.poll(ctx),
@@ -92,7 +92,8 @@ impl Application {
         true
     }
 
-    /// Processes one record: produces its output and performs a side effect outside Kafka.
+    /// Processes one record: produces its output and performs a side effect outside Kafka. Returns `false` if the send
+    /// failed or has to wait.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
         let Some(record) = self.given.front() else { return self.finish(ctx) };
         match self.producer.send(ctx, self.transformed(record)) {
@@ -128,7 +129,7 @@ impl Application {
         }
     }
 
-    /// Starts the commit once all polled records are processed.
+    /// Starts the commit once all polled records are processed. Always returns `true`, so that the loop continues.
     fn finish(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.exactly_once {
             if let Some(offsets) = self.consumer.group_offsets() {
@@ -160,8 +161,8 @@ impl Application {
         true
     }
 
-    /// Rewinds to the start of the last poll, which is where the group's committed offsets are. It does not fetch them,
-    /// because a deposed coordinator could return stale ones.
+    /// Rewinds to the start of the last poll, which equals the group's committed offsets. The offsets are not fetched
+    /// from the coordinator, because a deposed coordinator could return stale values.
     fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.

@@ -27,7 +27,7 @@ fn is_zero(number: &usize) -> bool {
     *number == 0
 }
 
-/// The application's strategy for manual offset commits, which it needs if `enable.auto.commit` is off.
+/// The application's strategy for manual offset commits. Needed if `enable.auto.commit` is off.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OffsetCommits {
@@ -41,9 +41,10 @@ pub enum OffsetCommits {
     Async,
     /// Commit only in the rebalance listener, when partitions are revoked.
     OnRevoke,
-    /// `commitAsync` past the highest finished record, whenever one finishes. With several workers, a crash loses records.
+    /// Whenever a record finishes, `commitAsync` the offset after the highest finished record. With several workers, a
+    /// crash loses records.
     Highest,
-    /// `commitAsync` of the lowest unfinished offset, whenever a record finishes.
+    /// Whenever a record finishes, `commitAsync` the lowest unfinished offset.
     Lowest,
 }
 
@@ -93,7 +94,7 @@ enum State {
     Polling,
     /// Waiting for `commitSync` to complete.
     Committing,
-    /// The next record will be finished at this time.
+    /// Processing records. The next one finishes at `done_ms`.
     Working { done_ms: u64 },
 }
 
@@ -114,12 +115,12 @@ impl Application {
         if self.doing == State::Polling { Poll::Inside } else { Poll::Outside { since_ms: self.polled_ms } }
     }
 
-    /// The first record in progress, and how many records are unfinished.
+    /// Returns the partition and offset of the first record in progress, and the number of unfinished records.
     pub(super) fn work(&self) -> (Option<&(TopicPartition, i64)>, u64) {
         (self.pool.unfinished().next(), self.pool.unfinished().len() as u64)
     }
 
-    /// The state of its worker pool, if it has more than one worker.
+    /// Returns the state of the worker pool, or `None` if there is only one worker.
     pub(super) fn pool_view(&self) -> Option<PoolView> {
         let workers = self.config.workers;
         (workers > 1).then(|| PoolView { workers, unfinished: self.pool.unfinished().cloned().collect() })
@@ -129,7 +130,7 @@ impl Application {
         if let State::Working { done_ms } = self.doing { Some(done_ms) } else { None }
     }
 
-    /// Starts the next records, or returns to polling if there are none.
+    /// Starts processing the next records, or goes back to polling if there are none.
     fn advance(&mut self, now_ms: u64) {
         let next = self.pool.start_records(&self.config, now_ms);
         self.doing = next.map_or(State::Polling, |done_ms| State::Working { done_ms });

@@ -12,8 +12,8 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Returns whether the application is inside `poll()`. A driver that closes the consumer counts as inside, since it
-    /// has finished its records.
+    /// Returns whether the application is inside `poll()`. A driver that is closing the consumer counts as inside
+    /// `poll()`, because it has finished processing its records.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),
@@ -67,9 +67,9 @@ impl Consumer {
         if self.membership.is_some() { self.positions.iter().filter_map(position).collect() } else { BTreeMap::new() }
     }
 
-    /// Stops the consumer on an error that `poll()` throws in Java: a partition with no position and no reset policy, a
-    /// corrupt record, or a fatal group error (`NoOffsetForPartitionException`, `OffsetOutOfRangeException`,
-    /// `CorruptRecordException`, `FencedInstanceIdException`).
+    /// Stops the consumer if there is an error that Java's `poll()` would throw: a partition with no position and no
+    /// reset policy, a corrupt record, or a fatal group error. The Java exceptions are `NoOffsetForPartitionException`,
+    /// `OffsetOutOfRangeException`, `CorruptRecordException` and `FencedInstanceIdException`.
     pub(super) fn check_fatal_errors(&mut self, ctx: &mut Ctx<'_>) {
         if self.poll_state() != Poll::Inside || self.failed.is_some() {
             return;

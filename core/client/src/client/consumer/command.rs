@@ -1,4 +1,5 @@
-//! Consumer operations other than polling: seek, pause and resume. A simulated application runs them on command.
+//! Consumer operations other than polling: seek, pause and resume. A simulated application runs them when it receives a
+//! `ConsumerCommand`.
 
 use std::collections::BTreeMap;
 

@@ -94,8 +94,8 @@ impl Consumer {
             self.links.add_broker(endpoint.node_id, address);
         }
         for (partition, fetch_offset) in partitions {
-            // Stale: the partition was revoked and reassigned, and may have been fetched from another leader since
-            // (`FetchCollector.handleInitializeSuccess`).
+            // Ignore a stale response: the partition was revoked and reassigned, and may have been fetched from another
+            // leader since (`FetchCollector.handleInitializeSuccess`).
             if self.positions.get(partition).is_none_or(|position| position.asked != Some(*fetch_offset)) {
                 continue;
             }
@@ -186,8 +186,9 @@ impl Consumer {
         }
     }
 
-    /// Describes the first partition whose next record is corrupt, once all earlier records were returned. In Java,
-    /// every `poll()` then throws until the application seeks past the record.
+    /// Returns an error message for the first partition whose next record is corrupt. The error is reported only after
+    /// all earlier records were returned. In Java, every `poll()` then throws until the application seeks past the
+    /// record.
     pub fn unreadable(&self) -> Option<String> {
         self.positions.iter().find_map(|(partition, position)| {
             let why = position.unreadable.as_ref().filter(|_| position.records.is_empty())?;
@@ -196,7 +197,8 @@ impl Consumer {
         })
     }
 
-    /// Whether the broker set the timestamp of a record from the latest poll (`ConsumerRecord.timestampType`).
+    /// Whether the timestamp of `record` was set by the broker (`ConsumerRecord.timestampType`). The record must come
+    /// from the latest poll.
     pub(crate) fn is_log_append_time(&self, record: &FetchedRecord) -> bool {
         self.positions.get(&record.partition).is_some_and(|position| position.is_log_append_time(record.offset))
     }
@@ -243,7 +245,8 @@ impl Aborted {
         Self { ahead, producers: BTreeSet::new() }
     }
 
-    /// Whether the next batch belongs to an aborted transaction. The producer's marker ends the transaction.
+    /// Whether `batch` belongs to an aborted transaction. Batches must be passed in offset order, because a producer's
+    /// marker ends its transaction.
     fn has(&mut self, batch: &Batch) -> bool {
         let header = &batch.header;
         while let Some((_, producer_id)) = self.ahead.pop_if(|(first, _)| *first <= header.last_offset()) {
@@ -257,7 +260,8 @@ impl Aborted {
     }
 }
 
-/// Buffers the batch's valid records and advances the fetch offset past them, or past the whole batch if all are valid.
+/// Buffers the batch's records and advances the fetch offset past the batch. At a corrupt record, stops there and
+/// returns the error.
 fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch) -> Result<(), BatchError> {
     let header = &batch.header;
     let mut next = position.fetch_offset.expect("it was fetched");

@@ -68,7 +68,7 @@ pub struct Consumer {
     /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
-    /// Whether a driver that acts as the application is inside `poll()`.
+    /// Whether the driver is currently inside `poll()`. Applies when there is no simulated application.
     polling: bool,
     polled_ms: u64,
     /// Records returned to the simulated application.
@@ -124,8 +124,8 @@ impl Consumer {
         self.config.read_committed
     }
 
-    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. For drivers that act as
-    /// the application, which must call it again within `max.poll.interval.ms`.
+    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. A driver that acts as
+    /// the application must call this at least once every `max.poll.interval.ms`.
     pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         self.polled_ms = ctx.ms();
         self.polling = true;
@@ -151,7 +151,8 @@ impl Consumer {
         self.failed.as_deref()
     }
 
-    /// The error that the consumer is currently retrying. Unlike the view's `last_error`, it is cleared on recovery.
+    /// Returns the error that is currently making the consumer retry. Unlike `last_error` in the view, it is cleared on
+    /// recovery.
     pub fn retry_cause(&self) -> Option<String> {
         let group = self.membership.as_ref().and_then(Membership::retry_cause).map(str::to_owned);
         let partition = self.positions.iter().find_map(|(name, position)| {
@@ -170,7 +171,8 @@ impl Consumer {
         Some(self.links.connect_error().map_or_else(|| cause.clone(), |error| format!("{cause}; {error}")))
     }
 
-    /// Stops automatic offset commits, including the one on close. For a driver that could not process what it polled.
+    /// Stops automatic offset commits, including the commit on close. A driver calls this if it could not process the
+    /// records that it polled.
     pub fn disable_auto_commit(&mut self) {
         self.membership.iter_mut().for_each(Membership::disable_auto_commit);
     }
@@ -252,7 +254,8 @@ impl Consumer {
         }
     }
 
-    /// Groups by leader the partitions that match `wanted` and are neither in flight nor backing off.
+    /// Returns the partitions that match `wanted`, grouped by leader. Skips partitions that have a request in flight or
+    /// are backing off.
     fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {

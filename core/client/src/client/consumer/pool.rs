@@ -27,7 +27,7 @@ struct Task {
     place: (TopicPartition, i64),
     leader_epoch: i32,
     is_slow: bool,
-    /// When it will be finished, once a worker has taken it.
+    /// The time at which processing finishes, or `None` until a worker takes the record.
     done_ms: Option<u64>,
 }
 
@@ -52,7 +52,8 @@ impl Pool {
         self.tasks.iter_mut().take(config.workers.max(1)).map(start).min()
     }
 
-    /// Removes the first record that is finished at `done_ms`, a time that [`Self::start_records`] returned.
+    /// Removes the first record that finishes at `done_ms`, and returns its partition and offset. `done_ms` must be a
+    /// time that [`Self::start_records`] returned.
     pub(super) fn finish_record(&mut self, done_ms: u64) -> (TopicPartition, i64) {
         let index = self.tasks.iter().position(|task| task.done_ms == Some(done_ms));
         let task = index.and_then(|index| self.tasks.remove(index)).expect("a record is finished at this time");

@@ -16,13 +16,14 @@ const EARLIEST: i64 = -2;
 pub(super) struct Position {
     /// The offset of the next fetch. `None` if it must be looked up.
     pub(super) fetch_offset: Option<i64>,
-    /// The ListOffsets timestamp for that lookup. `None` if there is no reset policy.
+    /// The ListOffsets timestamp used to look up `fetch_offset`. `None` if there is no reset policy.
     pub(super) reset_to: Option<i64>,
     /// The offset of the fetch in flight.
     pub(super) asked: Option<i64>,
     /// Records fetched but not yet returned to the application.
     pub(super) records: VecDeque<FetchedRecord>,
-    /// For the latest fetched records: each offset at which the timestamp type changes, and whether it is LogAppendTime.
+    /// The offsets at which the timestamp type changes within the latest fetched records. The flag is `true` for
+    /// LogAppendTime.
     timestamp_types: Vec<(i64, bool)>,
     /// Whether the application paused the partition (`KafkaConsumer.pause`).
     pub(super) paused: bool,
@@ -69,7 +70,7 @@ impl Position {
         waiting.map(|record| record.offset).or(self.fetch_offset)
     }
 
-    /// Notes the timestamp type of the records from `offset` on, before they are added to `records`.
+    /// Records the timestamp type that applies from `offset` on. Call this before adding those records to `records`.
     pub(super) fn set_timestamp_type(&mut self, offset: i64, is_log_append_time: bool) {
         let kept = self.timestamp_types.partition_point(|(from, _)| *from < offset && !self.records.is_empty());
         self.timestamp_types.truncate(kept);
@@ -96,8 +97,8 @@ impl Position {
         self.records.clear();
     }
 
-    /// Handles OFFSET_OUT_OF_RANGE by resetting the position. A reset policy of an explicit offset or timestamp falls
-    /// back to the earliest offset.
+    /// Handles OFFSET_OUT_OF_RANGE by resetting the position. If the reset policy is an explicit offset or timestamp,
+    /// the earliest offset is used instead.
     pub(super) fn out_of_range(&mut self, reset: OffsetReset, now_ms: i64) {
         self.fetch_offset = None;
         (self.last_epoch, self.given_epoch) = (-1, -1);
@@ -107,7 +108,7 @@ impl Position {
         };
     }
 
-    /// Resets to the log end, for when no record is as recent as the requested timestamp (`seekToEnd`).
+    /// Resets the position to the log end (`seekToEnd`). Used when all records are older than the requested timestamp.
     pub(super) fn begin_at_end(&mut self) {
         self.reset_to = Some(LATEST);
     }
