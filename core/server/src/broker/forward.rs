@@ -38,7 +38,8 @@ pub struct Forwarded {
     reply: Reply,
     /// The request body, kept to build an error response if forwarding fails.
     body: Bytes,
-    /// For a config change, the results decided locally. Empty if the whole request is forwarded.
+    /// For a config change, the results for the resources that the broker handled locally. Empty if the whole request
+    /// is forwarded.
     answered: LocalResults,
 }
 
@@ -47,13 +48,14 @@ impl Broker {
         self.forward_some(ctx, asked, LocalResults::new());
     }
 
-    /// Forwards part of a request. `body` is the client's whole request, and `frame` holds only the part to forward.
+    /// Forwards the part of a request that the broker did not handle locally. In `asked`, `body` is the client's whole
+    /// request and `frame` is the part to forward. `answered` holds the local results.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
         if reply.api_key == ApiKey::DescribeQuorum {
-            // The Raft layer handles this without an envelope and sees only this broker's principal, so authorize the
-            // client here.
+            // DescribeQuorum is sent without an envelope, so the Raft layer sees only this broker's principal.
+            // Authorize the client here.
             let resource = Resource::Cluster;
             if !self.may(&reply, resource) {
                 return self.reject_forwarded(ctx, Forwarded { reply, body, answered }, resource.denied());
@@ -127,7 +129,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Handles the response to a request relayed without an envelope. Only the correlation ID changes.
+    /// Passes the response to a relayed DescribeQuorum request on to the client, or retries if the node was not the
+    /// quorum leader.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,
@@ -186,7 +189,7 @@ fn relayed(version: i16, correlation_id: i32, body: Bytes) -> Vec<Part> {
     vec![Part::Bytes(head.freeze()), Part::Bytes(body)]
 }
 
-/// Kafka's `DefaultPrincipalData`, version 0: type, name, no delegation token.
+/// Encodes a principal as Kafka's `DefaultPrincipalData`, version 0: its type and name, without a delegation token.
 fn principal_bytes(principal: &str) -> Bytes {
     let (kind, name) = principal.split_once(':').unwrap_or(("User", principal));
     let mut writer = Writer::new();

@@ -54,7 +54,8 @@ impl Api for SyncGroupRequest {
 }
 
 impl Guarded for SyncGroupRequest {
-    /// Kafka validates the protocol before authorizing the request.
+    /// Returns the group, or `None` if the protocol is missing, because Kafka validates the protocol before authorizing
+    /// the request.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
         names_its_protocol(self, version).then_some(Resource::Group(&self.group_id))
     }

@@ -222,10 +222,11 @@ impl Broker {
     }
 }
 
-/// Orders a response as Kafka does (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`).
-/// Unauthorized and unknown partitions are rejected before they reach the coordinator. If there are any, they come
-/// first, followed by the coordinator's results, with each topic listed once. Otherwise the order is unchanged. A topic
-/// without partitions in `topics` is an unknown topic.
+/// Puts unauthorized and unknown partitions first, as Kafka does (`OffsetCommitResponse.Builder.merge`,
+/// `OffsetDeleteResponse.Builder.merge`). The coordinator's results follow, and each topic is listed once. If no
+/// partition was rejected, the order is unchanged.
+///
+/// An entry of `topics` that has no partitions stands for an unknown topic.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

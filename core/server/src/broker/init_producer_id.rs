@@ -38,8 +38,8 @@ pub struct ProducerIds {
 }
 
 impl ProducerIds {
-    /// Takes a producer ID for a transactional ID. If the block is empty, returns `None` and schedules a request for
-    /// the next one (`RPCProducerIdManager.generateProducerId`).
+    /// Returns the next producer ID, for use by the transaction coordinator. If the block is used up, returns `None`
+    /// and schedules a request for a new block (`RPCProducerIdManager.generateProducerId`).
     pub fn take(&mut self) -> Option<i64> {
         self.wanted = self.left == 0;
         if self.wanted {

@@ -79,7 +79,7 @@ impl Component for LifecycleComponent {
     }
 
     fn deadline(&self, broker: &Broker) -> Option<Time> {
-        // A due heartbeat waits for the previous one, whose completion arrives as an input.
+        // While a heartbeat is in flight, no timer is needed: its completion arrives as an input.
         broker.channels.heartbeats.is_idle().then_some(broker.lifecycle.next_at)
     }
 }
@@ -159,7 +159,8 @@ impl Broker {
             // the same effect on the cluster: its partitions get new leaders.
             want_fence: !self.lifecycle.ready || !self.replicas.is_healthy(),
             want_shut_down: self.lifecycle.wants_shutdown,
-            // KIP-858. Fencing would also take the partitions offline that have no other in-sync replica.
+            // Report the directory as offline (KIP-858) instead of requesting fencing, which would also take down the
+            // partitions that have no other in-sync replica.
             offline_log_dirs: self
                 .lifecycle
                 .reports_full_disk

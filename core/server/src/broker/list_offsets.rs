@@ -25,7 +25,7 @@ const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
-/// There is no tiered storage, so all data is local.
+/// The earliest offset on local disk. The same as `EARLIEST`, because there is no tiered storage.
 const EARLIEST_LOCAL: i64 = -4;
 const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
@@ -150,8 +150,8 @@ fn error_response(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
     ListOffsetsResponse { topics: asked.into_iter().map(topic).collect(), ..Default::default() }
 }
 
-/// Deduplicates the partitions and flags those that were repeated, which are rejected
-/// (`ListOffsetsRequest.duplicatePartitions`).
+/// Groups the partitions by topic and removes duplicates. The flag is true for a partition that was listed more than
+/// once, which the caller rejects (`ListOffsetsRequest.duplicatePartitions`).
 fn by_partition(asked: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
     let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Deduplicator::default());
     for ListOffsetsTopic { name, partitions } in asked {

@@ -25,8 +25,8 @@ use super::{
 };
 use crate::replica::{PartitionKey, partition::Partition};
 
-/// The maximum length of `topic-partition`. A future log's directory name adds an ID and a suffix, and must fit in 255
-/// characters (`ReplicaManager.alterReplicaLogDirs`).
+/// The maximum length of a `topic-partition` name. It leaves space for the ID and suffix of a future log's directory
+/// name, which must fit in 255 characters (`ReplicaManager.alterReplicaLogDirs`).
 const LONGEST_NAME: usize = 215;
 
 impl Api for DescribeLogDirsRequest {

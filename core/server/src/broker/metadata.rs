@@ -26,7 +26,8 @@ use crate::metadata::{
 
 /// The first version that supports topic IDs. In earlier versions the field must be zero.
 const BY_ID_SINCE: i16 = 12;
-/// From this version on, a leader without the client's listener has its own error (`KafkaApis.handleTopicMetadataRequest`).
+/// The first version that returns LISTENER_NOT_FOUND if the leader lacks the client's listener
+/// (`KafkaApis.handleTopicMetadataRequest`).
 const LISTENER_NOT_FOUND_SINCE: i16 = 6;
 /// The maximum number of topics with an auto-creation request in flight.
 const AUTO_CREATED_MAX: usize = 1000;
@@ -60,7 +61,8 @@ impl Api for MetadataRequest {
             }
         }
         if self.include_topic_authorized_operations {
-            // This includes topics that do not exist, but not unknown topic IDs or unauthorized topics.
+            // Operations are reported even for topics that do not exist, but not for unknown topic IDs or unauthorized
+            // topics.
             let denied = ErrorCode::TopicAuthorizationFailed.code();
             for topic in topics.iter_mut().filter(|topic| topic.error_code != denied) {
                 if let Some(name) = &topic.name {
@@ -158,8 +160,8 @@ impl Broker {
         self.channels.forwarding.send(ctx, &request, Purpose::AutoCreate(names), deadline);
     }
 
-    /// Returns the ID to report as the controller's. Every broker forwards admin requests, so any unfenced one will do,
-    /// preferably this one.
+    /// Returns the broker ID that responses report as the controller ID: this broker if it is unfenced, otherwise any
+    /// unfenced broker, or -1. Any broker will do, because they all forward admin requests.
     pub(super) fn any_alive_broker(&self) -> i32 {
         let me = self.image.broker(self.config.node_id).filter(|b| !b.fenced);
         me.or_else(|| self.image.brokers().find(|b| !b.fenced)).map_or(-1, |b| b.id.0)

@@ -116,7 +116,8 @@ impl Delta {
         self.partitions.extend(partitions.map(|&partition| PartitionKey { topic_id, partition }));
     }
 
-    /// Marks everything in either image as changed, because a snapshot does not show what changed.
+    /// Returns a delta that marks everything in either image as changed. Used after a snapshot, which does not show
+    /// what changed.
     fn between(old: &MetadataImage, new: &MetadataImage) -> Self {
         let mut delta = Self { brokers_configured: true, ..Self::default() };
         for image in [old, new] {
@@ -176,9 +177,9 @@ impl Broker {
         }
     }
 
-    /// Starts publishing metadata to the replicas, once this process has replayed its own registration. Earlier records
-    /// refer to its previous incarnation, which may have led with data that has since been lost (Kafka: `BrokerServer`
-    /// installs its publishers after the initial catch-up).
+    /// Starts publishing metadata to the replicas. Called once the broker has replayed its own registration, because
+    /// earlier records refer to its previous incarnation, which may have led partitions with data that has since been
+    /// lost (Kafka: `BrokerServer` installs its publishers after the initial catch-up).
     pub(super) fn begin_publishing(&mut self, ctx: &mut Ctx) {
         if !self.loader.publishing {
             self.loader.publishing = true;

@@ -133,8 +133,8 @@ impl Broker {
         ValidationJobs { jobs, opened }
     }
 
-    /// Checks that the partition exists and the records form a batch, before anything is appended. Null records pass,
-    /// as an empty batch.
+    /// Checks that the partition exists and that the records form a single batch, and returns that batch. Null records
+    /// are returned as an empty batch.
     fn check_request(
         &self,
         version: i16,
@@ -225,9 +225,9 @@ impl Broker {
     }
 }
 
-/// Rejects every partition if any appendable one has null records. Kafka inspects all batches before the first append
-/// and throws (`ReplicaManager.handleProduceAppend`). It then sends no response, whereas this broker returns an error
-/// for each partition.
+/// Rejects every partition if any otherwise valid partition has null records. Kafka inspects all batches before the
+/// first append, throws, and sends no response (`ReplicaManager.handleProduceAppend`). This broker returns an error for
+/// each partition instead.
 fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
     if partitions.any(|planned| planned.batch.as_ref().is_ok_and(|batch| batch.bytes.is_empty())) {
@@ -246,8 +246,8 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition. `refused` is an error that Kafka raises in the replica manager, after the request-level
-    /// checks pass.
+    /// Adds one partition. `checked` is its batch, or the error from the request-level checks. `refused` is an error
+    /// that Kafka would raise later, in the replica manager.
     fn add(
         &mut self,
         name: &str,
@@ -266,7 +266,8 @@ impl Merged {
         let batch = refused.map_or(checked, Err);
         match partitions.get_mut(place.partition) {
             None => partitions.push(PlannedAppend { index, key, batch, answer_instead }),
-            // The response carries the request-level error, but the other entry is still appended.
+            // The duplicate entry failed a request-level check. The response carries that error, but the earlier entry
+            // is still appended.
             Some(before) if answer_instead.is_some() => before.answer_instead = answer_instead,
             Some(before) => before.batch = batch,
         }

@@ -1,5 +1,5 @@
-//! Connects the replica manager to the broker: drives its fetchers and timers, and sends its AlterPartition requests
-//! and its responses to delayed requests.
+//! Connects the replica manager to the broker. Drives the manager's fetchers and timers, sends its AlterPartition
+//! requests, and responds to the delayed requests that it completes.
 
 use lab_common::id::ConnId;
 use lab_protocol::wire::{delete_records::DeleteRecordsRequest, fetch::FetchRequest};

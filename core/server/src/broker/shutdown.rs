@@ -71,8 +71,8 @@ impl Broker {
             if flushed || now >= until {
                 let in_order = self.replicas.close(ctx.disk);
                 if in_order && flushed {
-                    // Written last, because it certifies everything else. If the write fails, the next startup runs
-                    // recovery.
+                    // Write the marker last, because it certifies that everything else is on disk. If the write fails,
+                    // the next startup runs recovery.
                     let _ = checkpoint::write_clean_shutdown(ctx.disk, self.lifecycle.broker_epoch);
                 }
                 self.shutdown = Some(Shutdown::Done);
