@@ -106,8 +106,8 @@ impl Client {
         Ok(client)
     }
 
-    /// Fetches the broker's API versions. A broker that lacks version 3 rejects the request in version 0, which every
-    /// broker supports (KIP-511).
+    /// Fetches the broker's API versions. If the broker rejects version 3 of the request, retries with version 0, which
+    /// every broker supports (KIP-511).
     fn api_versions(&mut self) -> Outcome<ApiVersionsResponse> {
         let request = ApiVersionsRequest {
             client_software_name: CLIENT_ID.into(),
@@ -127,7 +127,7 @@ impl Client {
         if client.has_quorum() {
             return Ok(client);
         }
-        // A cluster that is starting, or electing a controller, has none for a moment.
+        // A cluster that is starting, or electing a controller, briefly has no controller.
         let deadline = Instant::now() + CONTROLLER_TIMEOUT;
         while Instant::now() < deadline {
             let metadata = client.metadata(Some(&[]))?;
@@ -167,13 +167,13 @@ impl Client {
         self.call_version(self.negotiate::<R>(max)?, request)
     }
 
-    /// As [`Self::call`], for a request whose fields depend on the negotiated version.
+    /// Like [`Self::call`], but builds the request from the negotiated version, for requests whose fields depend on it.
     pub(crate) fn call_with<R: Request>(&mut self, build: impl FnOnce(i16) -> R) -> Outcome<R::Response> {
         let version = self.negotiate::<R>(i16::MAX)?;
         self.call_version(version, &build(version))
     }
 
-    /// The newest version of `R` that both sides support, at most `max`.
+    /// Returns the newest version of `R`, up to `max`, that both sides support.
     fn negotiate<R: Request>(&self, max: i16) -> Outcome<i16> {
         self.version(R::KEY, *R::versions().start(), max.min(*R::versions().end()))
     }
@@ -244,7 +244,8 @@ impl Client {
         self.call(&MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() })
     }
 
-    /// All committed offsets of groups that this broker coordinates. Before Kafka 3.0 each group takes a request (KIP-709).
+    /// Fetches all committed offsets of `groups`, which this broker must coordinate. Brokers older than Kafka 3.0 need
+    /// one request per group (KIP-709).
     pub(crate) fn committed_offsets(&mut self, groups: &[String]) -> Outcome<Vec<OffsetFetchResponseGroup>> {
         let version = self.negotiate::<OffsetFetchRequest>(OFFSETS_BY_NAME)?;
         if version >= OffsetFetchRequest::BATCHED_SINCE {
@@ -270,7 +271,8 @@ impl Client {
     }
 }
 
-/// Replaces the standard library's wording for a closed connection and a timeout.
+/// Returns the message for a read error, with clearer wording than the standard library's for a closed connection or a
+/// timeout.
 fn read_error(error: io::Error) -> String {
     match error.kind() {
         io::ErrorKind::UnexpectedEof => "it closed the connection (only PLAINTEXT listeners are supported)".into(),

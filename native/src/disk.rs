@@ -31,7 +31,7 @@ pub struct FileDisk {
     files: Vec<OpenFile>,
     /// Free slots in `files`.
     free: Vec<usize>,
-    /// Sorted, so that the files under a directory can be found with a range scan.
+    /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
     /// An LRU list of the files whose descriptor may be closed. Unlinked files are excluded because they cannot be
     /// reopened by name.
@@ -44,12 +44,12 @@ pub struct FileDisk {
 #[derive(Debug)]
 struct OpenFile {
     path: String,
-    /// Whether the path no longer refers to this file, which must then not be reopened by name.
+    /// Whether `path` no longer refers to this file. An unlinked file must not be reopened by name.
     unlinked: bool,
     file: RefCell<Option<Arc<File>>>,
-    /// Its key in `idle`.
+    /// The file's key in `FileDisk::idle`.
     last_used: Cell<u64>,
-    /// Cached, so that an append needs no system call besides the write.
+    /// The file's length, cached so that an append needs no system call besides the write.
     len: u64,
     generation: u32,
     users: u32,
@@ -118,7 +118,7 @@ impl FileDisk {
                 } else {
                     let name = path.strip_prefix(&self.root).expect("the path is under the root");
                     let content = match fs::read(&path) {
-                        // The other state machine of a combined node has just removed it.
+                        // The other state machine of a combined node has just removed the file.
                         Err(error) if error.kind() == ErrorKind::NotFound => continue,
                         content => content.map_err(disk_error)?,
                     };
@@ -139,8 +139,8 @@ impl FileDisk {
         SyncHandle(work.unwrap_or_else(SyncWork::Failed))
     }
 
-    /// Returns the file of a slice, for a zero-copy send. Returns `None` if it is closed, or was truncated since the
-    /// slice was taken.
+    /// Returns the file that holds a slice, for a zero-copy send. Returns `None` if the file is closed, or was
+    /// truncated since the slice was taken.
     pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
         let (file, handle) = self.opened(slice.file).ok()?;
         (file.generation == slice.generation).then_some(handle)
@@ -205,8 +205,8 @@ impl FileDisk {
         }
     }
 
-    /// Calls `open`. If the process is out of descriptors, which sockets need too, permanently halves the descriptor
-    /// cache and retries.
+    /// Calls `open` and returns its result. If the process is out of file descriptors, permanently halves the
+    /// descriptor cache and retries. Sockets count against the same limit.
     fn with_descriptor_retry<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             let opened = open();
@@ -230,7 +230,7 @@ impl FileDisk {
         }
     }
 
-    /// Removes the open files at or under `path` from the path index, and returns them.
+    /// Removes the open files at or under `path` from `by_path`, and returns each file's path and index into `files`.
     fn take_below(&mut self, path: &str) -> Vec<(String, usize)> {
         let mut taken: Vec<(String, usize)> = self.by_path.remove_entry(path).into_iter().collect();
         // The range of paths that start with `path/`: `0` is the character after `/`.
@@ -479,7 +479,7 @@ fn holds_a_file(entry: &fs::DirEntry) -> io::Result<bool> {
         return Ok(true);
     }
     let inner = match fs::read_dir(entry.path()) {
-        // The other state machine of a combined node has just removed it.
+        // The other state machine of a combined node has just removed the directory.
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
         inner => inner?,
     };

@@ -1,6 +1,6 @@
-//! The transport over which the native commands run the admin operations that they share with Kafka's tools.
+//! A blocking transport for the admin operations that the native commands share with the reimplemented Kafka tools.
 //!
-//! Kafka's tools retry for a minute. These commands fail at the first error instead, and report its cause.
+//! Kafka's tools retry for a minute. The native commands fail at the first error instead, and report its cause.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
@@ -27,13 +27,14 @@ impl Connections {
         Self { bootstrap: bootstrap.into(), any: None, addresses: BTreeMap::new(), brokers: BTreeMap::new() }
     }
 
-    /// The connection to the first reachable bootstrap address.
+    /// Returns the connection to the first reachable bootstrap address, opening it if necessary.
     pub(crate) fn any(&mut self) -> Outcome<&mut Client> {
         let client = self.any.take().map_or_else(|| Client::connect(&self.bootstrap), Ok)?;
         Ok(self.any.insert(client))
     }
 
-    /// The connection to a broker that an earlier response has named.
+    /// Returns the connection to broker `id`, opening it if necessary. Fails unless an earlier response gave the
+    /// broker's address.
     pub(crate) fn broker(&mut self, id: i32) -> Outcome<&mut Client> {
         let address = self.addresses.get(&id).ok_or_else(|| Failure::new(format!("broker {id} is not available")))?;
         Ok(match self.brokers.entry(address.clone()) {
@@ -90,7 +91,8 @@ impl From<AdminError<Self>> for Failure {
     }
 }
 
-/// The failure for a response that lacks the requested result. `subject` is a word such as `topic`.
+/// Returns the failure for a response that lacks the requested result. `subject` names the kind of resource, such as
+/// `topic`.
 pub(crate) fn no_result(subject: Option<&str>) -> Failure {
     let subject = subject.map(|subject| format!(" for the {subject}")).unwrap_or_default();
     Failure::new(format!("the broker's response has no result{subject}"))

@@ -12,8 +12,8 @@ use lab_core::{
 
 use crate::{admin::Client, failure::Outcome};
 
-/// Returns the broker's groups: classic groups with members and committed offsets, and others (KIP-848) with only name,
-/// state and offsets.
+/// Returns the consumer groups that the broker coordinates. A classic group includes its members and committed offsets.
+/// Other groups (KIP-848) have only a name, a state and offsets.
 pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcome<Vec<GroupView>> {
     let listed = client.call(&ListGroupsRequest::default())?.groups;
     let consumers = |protocol: &str| protocol == "consumer" || protocol.is_empty();

@@ -40,7 +40,8 @@ pub struct Attached {
 }
 
 impl Attached {
-    /// Polls the cluster once, so that an unreachable cluster fails immediately.
+    /// Attaches to a cluster, and returns it with a handle for its viewers. Polls once, so that an unreachable cluster
+    /// fails immediately.
     pub fn new(bootstrap: &str) -> Outcome<(Self, Handle)> {
         let mut observer = Observer::new(bootstrap, Clock::start());
         let first = observer.poll()?;

@@ -46,7 +46,7 @@ pub(super) struct Observer {
     clients: BTreeMap<NodeId, Client>,
     /// The end of the backoff for each unresponsive broker.
     silent: BTreeMap<NodeId, Instant>,
-    /// The last state that each broker reported, and its time.
+    /// The last state that each broker reported, with the time of the report.
     said: BTreeMap<NodeId, (Time, BrokerView)>,
     min_insync_replicas: BTreeMap<String, i32>,
     configs_at: Option<Instant>,
@@ -56,7 +56,7 @@ pub(super) struct Observer {
 struct ClusterDescription {
     cluster: DescribeClusterResponse,
     metadata: MetadataResponse,
-    /// `None` if the cluster predates KRaft or DescribeQuorum fails.
+    /// The state of the KRaft quorum, or `None` if the cluster predates KRaft or DescribeQuorum fails.
     quorum: Option<ResponsePartitionData>,
     /// Under ZooKeeper, the broker that is also the controller.
     zookeeper_controller: Option<NodeId>,
@@ -270,7 +270,7 @@ pub(super) fn mark_all_down(view: &mut ClusterView) {
 
 fn describe_cluster(client: &mut Client) -> Outcome<ClusterDescription> {
     let cluster = client.call_with(|version| DescribeClusterRequest {
-        // Kafka 4.0 and later (KIP-1073).
+        // Only Kafka 4.0 and later can list fenced brokers (KIP-1073).
         include_fenced_brokers: version >= 2,
         ..Default::default()
     })?;
@@ -290,8 +290,8 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds the voters as reported by the quorum leader, and attaches the cluster metadata to the leader. If the quorum
-/// cannot be described, node 0 holds the metadata as a placeholder controller.
+/// Adds the quorum's voters to `nodes`, and attaches the cluster metadata `active` to the quorum leader. If `quorum` is
+/// `None`, node 0 holds the metadata as a placeholder controller.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,

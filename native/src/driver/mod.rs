@@ -56,18 +56,19 @@ const TRACED_MAX: usize = 10_000;
 const BACKLOG: u32 = 1024;
 /// The interval between checks for idle connections.
 const SWEEP: Duration = Duration::from_secs(1);
-/// A connection whose peer reads none of its pending output is closed after this time, or after the idle timeout if
-/// that is shorter.
+/// The time after which a connection is closed if its peer reads none of the pending output. The idle timeout applies
+/// instead if it is shorter.
 const STALLED: Duration = Duration::from_secs(120);
 
 /// The limits of a driver.
 #[derive(Clone, Debug)]
 pub struct Limits {
-    /// `socket.request.max.bytes`
+    /// The maximum size of a received frame (`socket.request.max.bytes`).
     pub frame_max: usize,
-    /// `connections.max.idle.ms`
+    /// The time after which an idle connection is closed (`connections.max.idle.ms`).
     pub idle: Duration,
-    /// [`STALLED`], shorter in tests.
+    /// The time after which a connection whose peer is not reading is closed. Defaults to [`STALLED`]; tests shorten
+    /// it.
     pub stalled: Duration,
 }
 
@@ -91,7 +92,7 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// The sum of two drivers of one process.
+    /// Returns the sum of both sets of counters, for a process that runs two drivers.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         Self {
@@ -130,7 +131,8 @@ pub struct TappedFrame<'a> {
     pub len: usize,
     /// The first contiguous bytes of the frame.
     pub head: &'a [u8],
-    /// Returns the frame's bytes, up to the given length. May read files, so request only what will be shown.
+    /// Returns the frame's bytes, up to the given length. May read files, so request only as many bytes as will be
+    /// shown.
     pub bytes: &'a dyn Fn(usize) -> Bytes,
 }
 
@@ -309,7 +311,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow_mut().conns.clear();
     }
 
-    /// Returns the ID counters, so that a successor state machine can continue them.
+    /// Returns the outbox's ID counters, so that a restarted state machine can continue numbering from them.
     pub fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
@@ -320,8 +322,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         read(&state.machine, &state.disk, self.0.clock.now())
     }
 
-    /// Mutates the state machine outside of its inputs, for example to drain a client's queues, then performs its
-    /// outputs.
+    /// Calls `change` on the state machine, performs the resulting outputs, and returns the result of `change`. For
+    /// changes that are not inputs, such as draining a client's queues.
     pub fn with<R>(&self, change: impl FnOnce(&mut M, &mut Ctx<'_>) -> R) -> R {
         let mut state = self.0.state.borrow_mut();
         let now = self.0.clock.now();
@@ -332,7 +334,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         result
     }
 
-    /// Enables or disables tracing, which avoids the cost of events that have no reader.
+    /// Enables or disables tracing. Disabling it saves the cost of building events that are never read.
     pub fn set_tracing(&self, on: bool) {
         self.0.state.borrow_mut().outbox.set_tracing(on);
     }
@@ -380,8 +382,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Waits until the state machine has handled an input since the last call, after which there may be results to
-    /// take.
+    /// Waits until the state machine has handled an input since the previous call. The caller can then check for new
+    /// results.
     pub async fn wait_for_activity(&self) {
         self.0.stirred.notified().await;
     }
@@ -555,7 +557,8 @@ fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Co
     }
 }
 
-/// A guard that is dropped only when a step panics. Without it, tokio would keep running the driver's other tasks.
+/// A guard that stops the driver if a step panics. Without it, tokio would keep running the driver's other tasks. A
+/// step that completes forgets the guard instead of dropping it.
 struct OnPanic<'a>(&'a Notify, &'a Cell<bool>);
 
 impl Drop for OnPanic<'_> {
