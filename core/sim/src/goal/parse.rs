@@ -326,9 +326,9 @@ impl<'a> Parser<'a> {
         Ok(conditions)
     }
 
-    /// Parses a value in a pattern or after `name=`. A bare word that is not a variable is a string literal: `kind:
-    /// isr`. This is resolved during evaluation, because the variable of `[... for x in ...]` is declared after its
-    /// uses.
+    /// Parses the value in an event pattern or after `name=`. A bare word is a variable if one has that name, and
+    /// otherwise a string literal, as in `kind: isr`. The choice is made during evaluation, because a comprehension
+    /// declares its `for` variable after using it.
     fn operand(&mut self) -> Result<Expr, GoalError> {
         self.skip_whitespace();
         let at = self.at;

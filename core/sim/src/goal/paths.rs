@@ -35,7 +35,7 @@ pub(super) enum Object<'a> {
     Happened(&'a Fact),
 }
 
-/// The arguments of a property access, and the evidence.
+/// The inputs of a property getter: the call's arguments and the observed history.
 pub(super) struct PropertyArgs<'a> {
     pub evidence: &'a Evidence,
     pub args: Vec<Value>,

@@ -40,11 +40,11 @@ pub(super) struct Property {
     pub get: for<'a> fn(Object<'a>, &PropertyArgs<'a>) -> Object<'a>,
 }
 
-/// Defines the properties. `name: value` yields a plain value; `name is Kind: thing` yields an optional object with its
-/// own properties.
+/// Defines the properties. A row `name: expr` yields a plain value. A row `name is Kind: expr` yields an optional
+/// object that has properties of its own.
 macro_rules! properties {
     ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
-        /// All properties. No getter uses every variable.
+        /// All properties, grouped by object kind.
         #[allow(unused_variables)]
         const PROPERTIES: &[&[Property]] = &[$(&[$(Property {
             of: Kind::$of,
@@ -211,13 +211,12 @@ pub(super) fn property_names(kind: Kind) -> impl Iterator<Item = &'static str> +
     property_signatures(kind).map(|name| name.trim_end_matches('('))
 }
 
-/// Like [`property_names`], but names of properties that take arguments end in `(`.
+/// Returns the property names of `kind`, with a trailing `(` on those that take arguments.
 pub(super) fn property_signatures(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
     PROPERTIES.iter().copied().flatten().filter(move |property| property.of == kind).map(|property| property.name)
 }
 
-/// Functions, events and names that lesson authors may try, but that are unsupported or named differently. Each has an
-/// error message and a hint.
+/// Names that lesson authors may try but the language does not have, as (name, error message, hint).
 pub(super) const UNSUPPORTED_NAMES: &[(&str, &str, &str)] = &[
     ("share", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
     ("ShareState", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),

@@ -48,9 +48,9 @@ impl Filter {
     }
 }
 
-/// Counts the acknowledged records that their partition's current leader does not have. Offset and epoch identify a
-/// record: two logs that agree on them agree on all earlier records (KIP-101). A partition without a leader counts as
-/// having lost nothing yet.
+/// Counts the acknowledged records that are missing from their partition's current leader. A record is identified by
+/// offset and leader epoch, since two logs that agree on those agree on all earlier records (KIP-101). Partitions
+/// without a leader are skipped.
 pub(super) fn lost(evidence: &Evidence, filter: &Filter) -> i64 {
     let mut lost = 0;
     for ack in evidence.facts.iter().filter(|f| f.name == "ProduceAck" && filter.matches(f)) {
@@ -136,8 +136,8 @@ pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) 
         .collect()
 }
 
-/// Returns the records that were delivered to the group since observation began and committed, but never processed.
-/// Applications with no processing time are excluded, because they finish immediately and emit no `Processed` event.
+/// Returns the records that the group received since observation began and whose offsets it committed, but that it
+/// never processed. Ignores applications with no processing time, because they emit no `Processed` event.
 pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<RecordLocation> {
     let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
     let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);

@@ -24,7 +24,7 @@ pub struct Header {
     /// Version of the lab.
     pub made_by: String,
     pub program: Program,
-    /// The initial id counters, since a simulated node continues them across incarnations.
+    /// The id counters at process start. They may be nonzero, because a simulated node keeps counting across restarts.
     pub numbering: Numbering,
 }
 
@@ -40,17 +40,19 @@ impl Header {
 pub(super) enum Entry<I> {
     /// A file that existed at startup. These entries come first.
     File { path: String, content: Bytes },
-    /// An input and its time; `None` is the start. Written before the state machine handles it.
+    /// An input and the time at which it arrived, written before the state machine handles it. An `input` of `None`
+    /// marks the process start.
     Told { now: Now, input: Option<I> },
     /// The outcome of an input: the disk errors by call number, and the running hash.
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// The process exited cleanly.
     End,
-    /// The file modification times that the machine read while it handled one input, in order. Precedes that input's `Did`.
+    /// The file modification times that the state machine read while handling one input, in order. Precedes that
+    /// input's `Did` entry.
     FileTimes(Vec<Option<i64>>),
 }
 
-/// The bytes before the first entry.
+/// Encodes the start of a recording: the magic line and the header.
 pub(super) fn begin(header: &Header) -> Vec<u8> {
     let mut out = format!("{MAGIC}{FORMAT_VERSION}\n").into_bytes();
     frame(&serde_json::to_vec(header).expect("plain data"), &mut out);
@@ -84,7 +86,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// Reads up to the first entry.
+    /// Parses the magic line and the header. Returns the header and a reader positioned at the first entry.
     pub(super) fn open(bytes: Bytes) -> Result<(Header, Self), ReplayError> {
         let claim = bytes.strip_prefix(MAGIC.as_bytes()).ok_or(ReplayError::NotARecording)?;
         let form = claim.iter().take(20).take_while(|&&byte| byte != b'\n').copied().collect::<Vec<u8>>();
@@ -101,7 +103,7 @@ impl Reader {
         Ok((header, reader))
     }
 
-    /// Returns the next entry, or `None` at the end, which may be a partly written entry.
+    /// Returns the next entry, or `None` at the end of the file. A partly written last entry counts as the end.
     pub(super) fn next(&mut self) -> Result<Option<Entry<Input>>, ReplayError> {
         let at = self.at;
         let Some(payload) = self.payload()? else { return Ok(None) };

@@ -1,5 +1,5 @@
-//! Entries that earlier releases encoded differently. Postcard identifies a variant by its position, so each type here
-//! repeats the old order, and names only the fields that have to be converted.
+//! Decodes entries that earlier releases encoded differently. Postcard identifies a variant by its position, so each
+//! enum here keeps the old variant order. Only the fields that need conversion are declared.
 
 use lab_common::id::Token;
 use lab_runtime::{
@@ -11,10 +11,12 @@ use serde::Deserialize;
 
 use super::file::Entry;
 
-/// The release whose entries can also decode, wrongly, as current ones.
+/// The first release. Its entries can decode as current ones with the wrong meaning, so the legacy decoder is tried
+/// first.
 pub(super) const FIRST_RELEASE: &str = "0.1.0";
 
-/// Stands for a job result in an old encoding. A job is a pure function, so the replay runs it again.
+/// A placeholder for a job result stored in an old encoding. A job is a pure function, so the replay recomputes the
+/// result.
 pub(super) const UNKNOWN_RESULT: JobResult = JobResult::Validated(Vec::new());
 
 #[derive(Deserialize)]
@@ -35,7 +37,7 @@ enum OldInput {
     JobDone { token: Token },
 }
 
-/// `TooManyOpenFiles` has since taken the position of `Broken`.
+/// The old variant order of `DiskError`, in which `Broken` had the position that `TooManyOpenFiles` has now.
 #[derive(Deserialize)]
 enum OldDiskError {
     NotFound(String),

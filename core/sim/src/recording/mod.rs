@@ -44,7 +44,7 @@ pub enum ReplayError {
     OtherForm { found: String },
     #[error("the recording has no readable header: {what}. It cannot be replayed")]
     NoHeader { what: String },
-    /// The recording is intact before byte `at`.
+    /// The recording is corrupt from byte `at` onwards.
     #[error("the recording is damaged at byte {at}: {what}. The part before it can be replayed: `head -c {at} FILE`")]
     Damaged { at: u64, what: String },
     #[error("the recorded program failed to start: {why}")]

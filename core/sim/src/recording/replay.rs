@@ -30,7 +30,7 @@ pub struct Recording {
 pub struct Replayed {
     /// The hash of all the state machine's effects.
     pub hash: u64,
-    /// Inputs, not counting the start.
+    /// The number of inputs replayed, not counting the process start.
     pub inputs: u64,
     /// The number of outputs, excluding traces.
     pub outputs: u64,
@@ -119,14 +119,15 @@ struct Replay<'a> {
     out: Outbox,
     watch: Watch,
     process: Option<Process>,
-    /// Unfinished jobs in a recording of another version, which may not hold their results in a readable form.
+    /// The pending jobs, kept only for a recording made by another version. Their recorded results may be unreadable,
+    /// so the replay may have to rerun them.
     jobs: BTreeMap<Token, Job>,
     done: Replayed,
 }
 
 impl Replay<'_> {
-    /// Replays one input. `did` is `None` if the process was killed or crashed while handling it; the input then runs
-    /// to reproduce the crash, and is not counted.
+    /// Replays one input and compares the outcome with `did`, the recorded disk errors and hash. `did` is `None` if the
+    /// process died while handling the input. The input then still runs, to reproduce the crash, but is not counted.
     fn step(
         &mut self,
         now: Now,

@@ -22,17 +22,17 @@ pub(super) struct Watch {
     /// The number of fallible calls in this step.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
-    /// Replay: the errors to inject in this step.
+    /// During replay, the recorded errors to inject in this step, by call number.
     planned: RefCell<VecDeque<(u32, DiskError)>>,
     /// Modification times read in this step.
     times: RefCell<Vec<Option<i64>>>,
-    /// Replay: the modification times to return in this step.
+    /// During replay, the recorded modification times to return in this step.
     planned_times: RefCell<VecDeque<Option<i64>>>,
     pub(super) outputs: u64,
 }
 
 impl Watch {
-    /// Sets the calls that fail in the next step, regardless of the disk.
+    /// Sets the errors to inject in the next step, as (call number, error).
     pub(super) fn plan(&mut self, errors: Vec<(u32, DiskError)>) {
         self.planned = RefCell::new(errors.into());
     }
@@ -122,7 +122,7 @@ impl Watch {
     }
 }
 
-/// The disk that the state machine sees.
+/// The disk that the state machine sees: forwards each call to `disk` and reports it to `watch`.
 pub(super) struct WatchedDisk<'a> {
     pub(super) disk: &'a mut dyn Disk,
     pub(super) watch: &'a mut Watch,
@@ -189,8 +189,8 @@ impl Disk for WatchedDisk<'_> {
         self.disk.generation(file)
     }
 
-    // Times come from the file system's clock, so they are recorded as inputs are. Neither call is counted or hashed, which
-    // keeps the hashes of recordings from versions that did not read times.
+    // Modification times come from the file system's clock, so they are recorded like inputs. Reading and setting them
+    // is neither counted nor hashed, so that recordings from versions that did not read times keep their hashes.
     fn modified_ms(&self, file: FileId) -> Option<i64> {
         let planned = self.watch.planned_times.borrow_mut().pop_front();
         let time = planned.unwrap_or_else(|| self.disk.modified_ms(file));
