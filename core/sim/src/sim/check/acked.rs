@@ -15,11 +15,11 @@ use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMa
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acked {
-    /// By partition and base offset: producer id, epoch, sequence, number of records.
+    /// The acknowledged batches, by partition and base offset.
     batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
     /// The offset of each acknowledged record handle, by producer and partition.
     order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
-    /// The leader epoch at whose start each leader's log was last checked.
+    /// For each leader replica, the leader epoch in which its log was last checked. The check runs once per epoch.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,
 }
 
@@ -124,7 +124,7 @@ impl Acked {
         }
     }
 
-    /// Drops the acknowledgements from this offset onwards.
+    /// Drops the acknowledgements at or after offset `from`, whose loss is permitted.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         if let Some(batches) = self.batches.get_mut(partition) {
             batches.retain(|offset, _| offset < from);
@@ -144,8 +144,8 @@ impl Acked {
     }
 }
 
-/// Whether this replica is the current leader. A deposed leader that is unaware of its successor lacks the successor's
-/// records.
+/// Whether this replica is the leader in the partition's latest epoch. A deposed leader that still considers itself
+/// leader is excluded, because it lacks its successor's records.
 fn leads(partition: &Partition, ledger: &Ledger) -> bool {
     let newest = ledger.newest(partition.key).map(|newest| newest.leader_epoch);
     partition.leadership().is_some() && newest.is_none_or(|newest| newest == partition.leader_epoch())

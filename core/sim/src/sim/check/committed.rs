@@ -31,7 +31,7 @@ use super::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    /// The keys of deleted partitions that had the same name.
+    /// For each partition name, the keys of the deleted partitions that had that name.
     former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
     logs: BTreeMap<PartitionKey, CommittedLog>,
     /// The current key for each partition name, since clients identify partitions by name.
@@ -42,7 +42,8 @@ pub(super) struct Committed {
     /// one input.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
-    /// Application outputs whose transactions ended since the last drain, and whether each was committed.
+    /// The application outputs whose transactions ended since the last `take_outputs`, as (partition, output, whether
+    /// committed).
     outputs: Vec<(TopicPartition, Output, bool)>,
 }
 
@@ -52,7 +53,7 @@ struct CommittedLog {
     /// Batch identities by base offset.
     batches: SharedMap<i64, BatchIdentity>,
     end: i64,
-    /// By producer id: the newest epoch, and the last sequence in it.
+    /// The newest epoch of each producer id, and the last sequence number in that epoch.
     sequences: BTreeMap<i64, (i16, i32)>,
     memories: ProducerStateHistory,
     once: StoredOnce,
@@ -163,8 +164,8 @@ impl Committed {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Registers new partitions. Returns those whose topic was deleted and recreated; the invariants no longer apply to
-    /// the old data.
+    /// Registers new partitions. Returns the names of those that replace a deleted partition, to whose old data the
+    /// invariants no longer apply.
     pub(super) fn register_partitions(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
         let mut again = Vec::new();
         for partition in changed {
@@ -237,7 +238,8 @@ impl Committed {
         self.names.get(partition).copied()
     }
 
-    /// Returns the first offset at or after `from` that a consumer does not skip.
+    /// Returns the first offset at or after `from` that a consumer must receive. Returns `i64::MAX` for a compacted
+    /// log, where any record may be gone.
     pub(super) fn next_to_read(&self, partition: &TopicPartition, mut from: i64, read_committed: bool) -> i64 {
         let Some(log) = self.names.get(partition).and_then(|key| self.logs.get(key)) else { return from };
         if log.is_compacted {
@@ -276,7 +278,8 @@ impl Committed {
         }
     }
 
-    /// Checks that a batch acknowledged with acks=all is already below the high watermark (`DelayedProduce`).
+    /// Checks that a batch acknowledged with acks=all is already below the high watermark (`DelayedProduce`). Returns
+    /// whether the durability and ordering checks apply to the batch.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -446,7 +449,8 @@ impl CommittedLog {
         }
     }
 
-    /// Drops the history from `from` onwards. Records before `start` were deleted, so their producer state may be gone.
+    /// Drops the history from offset `from` onwards. Rebuilds the producer sequences only from batches at or after the
+    /// log start offset `start`, because the state of earlier producers may be gone.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);

@@ -29,8 +29,8 @@ struct History {
     producers: BTreeMap<i64, i64>,
     /// The offsets of the tombstones that each replica had after its last cleaning.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
-    /// The leader epoch of the last unclean election, and the offset from which it may have lost records. Compaction may
-    /// have removed earlier records in favour of the lost ones, so only later records are checked.
+    /// The last unclean election, as (leader epoch, first offset that may be lost). Only records from that offset
+    /// onwards are checked, because compaction may have removed earlier ones in favour of the lost records.
     cut: Option<(i32, i64)>,
 }
 
@@ -39,7 +39,7 @@ struct Written {
     /// The base offset of the record's batch.
     batch: i64,
     key: Bytes,
-    /// Hash of the value; `None`: a tombstone.
+    /// The hash of the value, or `None` for a tombstone.
     value: Option<u64>,
     timestamp: i64,
 }
@@ -144,7 +144,8 @@ impl History {
         }
     }
 
-    /// Checks that no record in the cleaned range has a newer one there, which may be a tombstone that has since expired.
+    /// Checks that the cleaned part of the log has only the newest record of each key, and no value whose tombstone has
+    /// since expired.
     fn check_cleaned(
         &mut self,
         id: NodeId,

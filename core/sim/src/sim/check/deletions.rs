@@ -19,7 +19,8 @@ use super::{Exemption, Findings, losses::Losses};
 pub(super) struct Deletions {
     /// Requests without a response yet, by broker and connection.
     requests: BTreeMap<(NodeId, ConnId), Request>,
-    /// Successful deletions by group and partition. No partition means the whole group.
+    /// The successful deletions, keyed by group and partition. A partition of `None` means that the whole group was
+    /// deleted.
     done: BTreeMap<(String, Option<TopicPartition>), Position>,
 }
 
@@ -123,7 +124,8 @@ impl Request {
     }
 }
 
-/// `None` if this broker does not coordinate the group.
+/// Returns the current position of the group's `__consumer_offsets` partition, or `None` if this broker does not
+/// coordinate the group.
 fn position(broker: &Broker, group: &str) -> Option<Position> {
     let (index, context) =
         broker.groups().contexts().find(|(_, it)| it.is_active() && it.shard.group(group).is_some())?;

@@ -17,7 +17,7 @@ pub(super) struct Durability {
     voters: BTreeMap<NodeId, Synced>,
 }
 
-/// The read position in a voter's newest segment.
+/// The progress of scanning the synced bytes of a voter's newest segment.
 #[derive(Clone, Debug, Default)]
 struct Synced {
     segment: String,

@@ -27,7 +27,7 @@ pub(super) struct Output {
 pub(super) struct Outputs {
     /// The outputs of open transactions, by producer id.
     open: BTreeMap<i64, Vec<Output>>,
-    /// Outputs whose transactions ended since the last drain, and whether each was committed.
+    /// The outputs whose transactions ended since the last `take_ended`, each with whether it was committed.
     ended: Vec<(Output, bool)>,
 }
 
@@ -60,7 +60,7 @@ impl Outputs {
 pub(super) struct ExactlyOnce {
     /// The location of each input offset's committed result, by group and input partition.
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
-    /// The lowest input offset that the application has processed.
+    /// The lowest processed input offset, by group and input partition.
     first: BTreeMap<(String, TopicPartition), i64>,
     /// The output partitions and producer ids of each group.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,

@@ -27,7 +27,7 @@ use super::{Exemption, Findings, losses::Losses};
 pub(super) struct Groups {
     /// The owning member, by group, generation and partition.
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// The highest durable offset commit by group and partition, with the leader epoch of the coordinator that held it.
+    /// The highest durable offset commit by group and partition, as (coordinator's leader epoch, offset).
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
     /// Partitions in which a consumer was deliberately rewound.
     sought: BTreeSet<TopicPartition>,
@@ -37,11 +37,12 @@ pub(super) struct Groups {
     deleted: BTreeSet<String>,
     /// The newest generation in which a member of each group received an assignment.
     newest: BTreeMap<String, i32>,
-    /// For each consumer, the number of its last offset commit and the newest generation when that was sent.
+    /// Each consumer's last offset commit, as (commit number, the group's newest generation when it was sent).
     sent: BTreeMap<NodeId, (u64, i32)>,
     /// A fingerprint of each consumer's assignment at its last check, to skip the many inputs that change nothing.
     looked: BTreeMap<NodeId, Fold>,
-    /// Restarted consumers that have been in at most one generation since, with that generation.
+    /// The restarted consumers whose group has not rebalanced since they rejoined. The value is the generation that
+    /// they rejoined in, or `None` until they do.
     returned: BTreeMap<NodeId, Option<i32>>,
 }
 
@@ -129,8 +130,8 @@ impl Groups {
         self.sought.contains(partition) || self.repeated.contains(group)
     }
 
-    /// Checks that every later coordinator has a group's durable offset commits. Members commit only their progress, so
-    /// offsets never go back. A coordinator that is unaware it was deposed may be behind.
+    /// Checks that a group's committed offsets never go back, even after a coordinator change. This holds because
+    /// members commit only their progress. A deposed coordinator may be behind and is exempt.
     pub(super) fn broker(&mut self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
         for (_, CoordinatorContext { shard, leader_epoch, .. }) in
             broker.groups().contexts().filter(|(_, c)| c.is_active())

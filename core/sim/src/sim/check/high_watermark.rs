@@ -28,8 +28,8 @@ struct ReplicaState {
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
-    /// Whether the replica has replicated anything since its process started. Until then, the leader may rely on the
-    /// position of its previous incarnation.
+    /// Whether the replica has replicated anything since its process started. Until it has, the leader may still rely
+    /// on the offset that the replica reported before the restart.
     has_copied: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Invariant checkers, one per file, that observe the nodes from outside. Each keeps its own history, so the evidence
 //! survives when a node loses its state.
 //!
-//! `docs/results/mutations.md` lists the bugs that were injected to verify that they fail.
+//! `docs/results/mutations.md` lists the bugs that were injected to verify that the checkers detect them.
 
 // The quorum and the controller.
 mod durability;
@@ -204,8 +204,8 @@ impl Checks {
         }
     }
 
-    /// Returns the quorum's high watermark if this controller has just advanced it. The caller must then check the
-    /// voters' disks.
+    /// Returns the quorum's high watermark if this controller has just advanced it. The caller must then pass it to
+    /// `quorum_disks`.
     pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
@@ -343,7 +343,7 @@ impl Checks {
         }
     }
 
-    /// Checks a delivery report. Only acks=all carries a guarantee.
+    /// Checks a producer's delivery report. Only acknowledgements with acks=all are compared with the committed log.
     fn check_delivery(&mut self, id: NodeId, producer: &Producer, delivery: &Delivery, now: Now, found: &mut Findings) {
         if delivery.result.is_err() {
             self.producers.batch_failed(id, delivery, producer.records(), now.wall_ms);
@@ -379,7 +379,7 @@ impl Checks {
         }
     }
 
-    /// Records that a consumer was made to seek in this partition.
+    /// Records that a consumer was told to seek in this partition, so its position and committed offset may go back.
     pub fn sought(&mut self, partition: &TopicPartition) {
         self.groups.sought(partition);
         self.reads.sought(partition);
