@@ -22,9 +22,9 @@ pub(crate) struct Links<T> {
     network: NetworkClient<T>,
     bootstrap: BTreeMap<Peer, Endpoint>,
     brokers: BTreeMap<Peer, Endpoint>,
-    /// Why a request could not be sent. A retry would fail the same way, so it is never cleared.
+    /// The reason why a request could not be sent. It is never cleared, because a retry would fail the same way.
     request_error: Option<String>,
-    /// The broker that last refused a connection, until a connection to it succeeds.
+    /// The broker that most recently refused a connection. Cleared when that broker responds.
     unreachable: Option<Peer>,
 }
 
@@ -67,8 +67,8 @@ impl<T> Links<T> {
         }
     }
 
-    /// Returns the ready broker with the fewest requests in flight, or `None` while connecting. Falls back to the
-    /// bootstrap servers when no known broker can be connected to (KIP-899).
+    /// Returns the ready broker with the fewest requests in flight, or `None` while connecting. If no known broker is
+    /// reachable, falls back to the bootstrap servers (KIP-899).
     pub(crate) fn any_ready(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         if let Some(node) = self.network.least_loaded() {
             return Some(node.0);
@@ -96,8 +96,8 @@ impl<T> Links<T> {
         self.network.version::<R>(NodeId(peer), limit)
     }
 
-    /// As [`Self::version`], and sets [`Self::request_error`] if a ready peer has no usable version
-    /// (`UnsupportedVersionException`).
+    /// Returns the version of `R` to use, like [`Self::version`]. If the peer is ready but has no usable version, also
+    /// sets [`Self::request_error`] (`UnsupportedVersionException`).
     pub(crate) fn negotiate<R: Request>(&mut self, peer: Peer, limit: i16) -> Option<i16> {
         let version = self.version::<R>(peer, limit);
         if version.is_none() && self.network.is_ready(NodeId(peer)) {
@@ -107,12 +107,14 @@ impl<T> Links<T> {
         version
     }
 
-    /// Why a request could not be sent: the broker lacks the API, or the request cannot be encoded. Retrying does not help.
+    /// Returns the reason why a request could not be sent: the broker lacks the API, or the request cannot be encoded.
+    /// Retrying does not help.
     pub(crate) fn request_error(&self) -> Option<&str> {
         self.request_error.as_deref().or(self.network.encode_error())
     }
 
-    /// Names the address that last refused a connection, unless it has accepted one since.
+    /// Returns an error message with the address that last refused a connection, or `None` if that address has accepted
+    /// a connection since.
     pub(crate) fn connect_error(&self) -> Option<String> {
         self.unreachable.map(|peer| format!("cannot connect to {}", self.address(peer)))
     }
@@ -127,7 +129,8 @@ impl<T> Links<T> {
         self.network.send(&mut in_ms(ctx), NodeId(peer), version, request, tag);
     }
 
-    /// Like [`Self::send`], with a custom timeout for a request that the broker may hold for long.
+    /// Sends a request with a custom timeout. Used instead of [`Self::send`] for requests that the broker may hold for
+    /// a long time.
     pub(crate) fn send_with_timeout<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,

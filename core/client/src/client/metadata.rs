@@ -201,8 +201,8 @@ impl Metadata {
         incomplete
     }
 
-    /// Records a leader epoch seen elsewhere, and invalidates a cached leader with an older one
-    /// (`Metadata.updateLastSeenEpochIfNewer`).
+    /// Records a leader epoch learned outside a Metadata response (`Metadata.updateLastSeenEpochIfNewer`). A cached
+    /// leader with an older epoch is invalidated.
     pub(super) fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(topic) = self.topics.get_mut(&partition.topic) else { return };
         if let Some(known) = topic.partitions.get_mut(partition.partition as usize)

@@ -1,4 +1,5 @@
-//! Chooses a record's partition: by the hash of its key, or stickily if it has none (`BuiltInPartitioner`).
+//! Chooses a record's partition: by the hash of its key, or with the sticky partitioner if it has no key
+//! (`BuiltInPartitioner`).
 
 /// Kafka's murmur2 (`Utils.murmur2`). It maps keys to partitions, so it must never change.
 pub fn murmur2(data: &[u8]) -> i32 {
@@ -22,7 +23,7 @@ pub fn murmur2(data: &[u8]) -> i32 {
     (hash ^ (hash >> 15)) as i32
 }
 
-/// Maps a key to one of `partitions` partitions, whether or not it has a leader.
+/// Returns the partition for `key`, out of `partitions`. The chosen partition may have no leader.
 pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions
 }
@@ -59,8 +60,8 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Counts bytes appended to the sticky partition. Switches partition after `batch.size` bytes if all batches are
-    /// full, and after twice that in any case (`BuiltInPartitioner.updatePartitionInfo`).
+    /// Counts bytes appended to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). Switches to another
+    /// partition after `batch.size` bytes if all batches are full, and always after twice that many.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {
@@ -73,7 +74,8 @@ impl Sticky {
 mod tests {
     use super::*;
 
-    /// Computed by `org.apache.kafka.common.utils.Utils.murmur2` of Kafka 4.3.1.
+    /// Test keys, each with its hash and its partition out of three. Computed by
+    /// `org.apache.kafka.common.utils.Utils.murmur2` of Kafka 4.3.1.
     const KAFKA: [(&str, i32, usize); 14] = [
         ("", 275_646_681, 0),
         ("a", -1_563_381_124, 1),

@@ -149,8 +149,8 @@ impl Membership {
         true
     }
 
-    /// Returns the offsets with the member ID and generation of the assignment, so that the coordinator can fence a
-    /// member that has been removed (KIP-447).
+    /// Bundles `offsets` with the member ID and generation of the assignment, for a transactional commit. The
+    /// coordinator uses these to fence a member that has been removed (KIP-447).
     pub(in crate::client) fn offsets_for_transaction(
         &self,
         mut offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,

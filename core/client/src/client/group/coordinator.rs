@@ -1,5 +1,5 @@
-//! Coordinator discovery: queries any broker, and again when the coordinator moves or is unreachable
-//! (`AbstractCoordinator.lookupCoordinator`).
+//! Group coordinator discovery (`AbstractCoordinator.lookupCoordinator`). The member sends FindCoordinator to any
+//! broker, and repeats the lookup when the coordinator moves or is unreachable.
 
 use bytes::Bytes;
 use lab_common::id::Endpoint;

@@ -1,5 +1,5 @@
-//! Group heartbeats. Their responses signal a rebalance or the member's removal. They continue while the application is
-//! busy, so `max.poll.interval.ms` is what detects a stuck application (KIP-62).
+//! Group heartbeats. A heartbeat response can signal a rebalance or the member's removal. Heartbeats continue while the
+//! application is busy, so only `max.poll.interval.ms` detects a stuck application (KIP-62).
 
 use bytes::Bytes;
 use lab_protocol::wire::{error::ErrorCode, frame, heartbeat::HeartbeatRequest};
@@ -57,7 +57,7 @@ impl Membership {
                 self.lose_all();
                 self.back_off(ctx, error);
             }
-            // Another member took over the instance ID, or this one can never join.
+            // Another member took over the instance ID, or this member can never join.
             ErrorCode::FencedInstanceId
             | ErrorCode::InconsistentGroupProtocol
             | ErrorCode::InvalidGroupId

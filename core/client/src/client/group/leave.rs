@@ -76,8 +76,8 @@ impl Membership {
         self.leaving = if sent { Leaving::Sent } else { Leaving::Done };
     }
 
-    /// Sends LeaveGroup and returns whether it did. Static members do not leave, because they expect to return
-    /// (KIP-345).
+    /// Sends LeaveGroup. Returns whether the request was sent. Static members do not send it, because they expect to
+    /// rejoin (KIP-345).
     pub(super) fn send_leave(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer, reason: &str) -> bool {
         let version = self.links.negotiate::<LeaveGroupRequest>(coordinator, i16::MAX);
         let (Some(version), false, None) = (version, self.member_id.is_empty(), &self.config.group_instance_id) else {

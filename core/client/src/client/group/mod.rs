@@ -47,7 +47,7 @@ pub(super) enum Change {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Poll {
     Inside,
-    /// The application has been processing records since its last poll.
+    /// The application is processing records. It last polled at `since_ms`.
     Outside {
         since_ms: u64,
     },
@@ -118,8 +118,8 @@ pub(super) struct Membership {
     /// Whether the member lost its partitions, and the application has not been notified yet.
     lost: bool,
     owned: BTreeSet<TopicPartition>,
-    /// The member ID and generation in which `owned` was assigned. A generation without an assignment is never
-    /// persisted, so its number can be reused after a coordinator failover.
+    /// The member ID and generation in which `owned` was assigned. The generation alone is ambiguous: a generation
+    /// without an assignment is never persisted, so its number can be reused after a coordinator failover.
     owned_as: (String, i32),
     /// The partitions and generation before the last eager revocation, which sticky assignors try to restore.
     had: (Vec<TopicPartition>, i32),
@@ -201,8 +201,8 @@ impl Membership {
         self.generation
     }
 
-    /// Returns the member ID, generation and owned partitions. A static member is identified by its instance ID,
-    /// because it returns to its assignment under a new member ID (KIP-345).
+    /// Returns the member ID, the generation and the owned partitions. For a static member, the instance ID replaces
+    /// the member ID, because the member keeps its assignment when it rejoins under a new member ID (KIP-345).
     pub(super) fn owned(&self) -> (&str, i32, impl Iterator<Item = &TopicPartition>) {
         let member = self.config.group_instance_id.as_ref().unwrap_or(&self.owned_as.0);
         (member, self.owned_as.1, self.owned.iter())
@@ -230,7 +230,7 @@ impl Membership {
         self.last_error.as_deref().filter(|_| self.fatal)
     }
 
-    /// The error that the member is currently retrying. Waiting for other members to join is not an error.
+    /// Returns the error that is currently making the member retry. Waiting for other members to join is not an error.
     pub(super) fn retry_cause(&self) -> Option<&str> {
         self.last_error.as_deref().filter(|_| self.failures > 0 && self.stage != Stage::Joining)
     }
@@ -290,7 +290,7 @@ impl Membership {
         }
     }
 
-    /// Handles, at the start of `poll()`, the group events that arrived since the last one.
+    /// Handles the group events that arrived since the last poll. Runs at the start of `poll()`.
     fn catch_up(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -17,7 +17,7 @@ use lab_runtime::seam::Ctx;
 use super::{Change, Membership, Stage, Tag};
 use crate::client::{OffsetAndEpoch, links::Peer};
 
-/// The last version that identifies topics by name rather than ID.
+/// The last version of OffsetFetch and OffsetCommit that identifies topics by name rather than ID.
 pub(super) const LAST_VERSION_BY_NAME: i16 = 9;
 
 impl Membership {

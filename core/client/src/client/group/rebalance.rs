@@ -20,7 +20,8 @@ use lab_runtime::{seam::Ctx, trace::EventKind};
 use super::{Membership, Stage, Tag};
 use crate::client::{OffsetAndEpoch, links::Peer, metadata::Metadata};
 
-/// Added to the JoinGroup timeout, because the coordinator may hold the request for the whole rebalance timeout.
+/// Extra time added to the JoinGroup timeout, because the coordinator may hold the request for the whole rebalance
+/// timeout.
 const JOIN_GRACE_MS: u64 = 5000;
 
 impl Membership {
@@ -30,8 +31,8 @@ impl Membership {
         self.config.partition_assignment_strategy.iter().all(|a| a.is_cooperative())
     }
 
-    /// Whether an eager member is about to rejoin. Its partitions are pending revocation, so no more of their records
-    /// are returned (KAFKA-14196, `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`).
+    /// Whether an eager member is about to rejoin. If so, its partitions are pending revocation, and `poll()` returns
+    /// no more of their records (KAFKA-14196, `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`).
     pub(in crate::client) fn is_pending_revocation(&self) -> bool {
         self.rejoin && self.stage == Stage::Stable && self.coordinator.is_some() && !self.is_cooperative()
     }

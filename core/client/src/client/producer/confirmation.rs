@@ -11,8 +11,9 @@ use super::{Producer, Tag};
 use crate::client::links::Peer;
 
 impl Producer {
-    /// Completes `acks=0` batches only after the broker has read them. An ApiVersions request follows each Produce request,
-    /// and a broker handles the requests of a connection in order.
+    /// Makes `acks=0` batches complete only after the broker has read them. The producer sends an ApiVersions request
+    /// after each Produce request. Its response is the confirmation, because a broker handles the requests of a
+    /// connection in order.
     pub fn confirm_writes(&mut self) {
         self.confirms_writes = true;
     }
@@ -31,8 +32,9 @@ impl Producer {
         }
     }
 
-    /// A broker closes the connection when an `acks=0` request fails (`KafkaApis.handleProduceRequest`). The batches are
-    /// not retried, because `acks=0` means at most once.
+    /// Fails `acks=0` batches whose connection closed before they were confirmed. A broker closes the connection when
+    /// such a request fails (`KafkaApis.handleProduceRequest`). The batches are not retried, because `acks=0` means at
+    /// most once.
     pub(super) fn unconfirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
         for (topic, partition, serial) in batches {
             if let Some(batch) = self.queue(&topic, partition).and_then(|queue| queue.take_in_flight(serial)) {

@@ -44,7 +44,8 @@ impl Producer {
         }
     }
 
-    /// Returns the coordinator of `key` if it is ready for a request, and otherwise starts connecting or looking it up.
+    /// Returns the coordinator of `key` if it is ready for a request. Otherwise starts the lookup or the connection,
+    /// and returns `None`.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorType, key: &str) -> Option<Peer> {
         // Metadata omits a fenced broker, so no connection attempt would ever fail and trigger a new lookup.
         let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer));

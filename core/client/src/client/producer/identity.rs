@@ -8,8 +8,8 @@ use lab_runtime::{net::backoff_ms, seam::Ctx};
 use super::{Producer, Tag, coordinator::CoordinatorType};
 
 impl Producer {
-    /// `initTransactions`: requests the producer ID now, which aborts any transaction left open under the same
-    /// transactional ID before anything is consumed.
+    /// Requests the producer ID immediately (`initTransactions`). This aborts any transaction left open under the same
+    /// transactional ID, before the application consumes anything.
     pub fn init_transactions(&mut self, ctx: &mut Ctx<'_>) {
         self.inits = self.config.transactional_id.is_some();
         self.drive(ctx);
@@ -63,8 +63,8 @@ impl Producer {
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);
     }
 
-    /// Bumps the producer epoch for partitions with a sequence gap, once they have nothing in flight. Partitions
-    /// without sequenced batches move to the current epoch.
+    /// Repairs sequence gaps by bumping the producer epoch, once the affected partition has no batches in flight. Other
+    /// partitions move to the current epoch when none of their batches has a sequence number.
     pub(super) fn resolve_sequences(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {

@@ -54,15 +54,15 @@ enum Tag {
     FindCoordinator(CoordinatorType),
     TxnOffsetCommit,
     EndTxn,
-    /// The batches of the request: topic, partition, serial.
+    /// A Produce request, with the topic, partition and serial of each of its batches.
     Produce(Vec<(String, i32, u64)>),
-    /// The batches of the `acks=0` request that precedes this one.
+    /// The ApiVersions request that confirms an `acks=0` Produce request, with the batches of that Produce request.
     Confirmation(Vec<(String, i32, u64)>),
 }
 
 #[derive(Clone, Debug, Default)]
 struct Topic {
-    /// Records that wait until the number of partitions is known.
+    /// Records waiting for the topic's partition count, each with its handle and creation time.
     waiting: Vec<(Record, u64, u64)>,
     partitions: Vec<Queue>,
     sticky: Sticky,
@@ -86,7 +86,7 @@ pub struct Producer {
     /// Whether to request a producer ID before there is anything to send.
     inits: bool,
     transaction_coordinator: Coordinator,
-    /// Offsets to commit in the transaction, until the group coordinator accepts them.
+    /// The offsets to commit in the transaction. Cleared once the group coordinator accepts them.
     offsets: Option<GroupOffsets>,
     group_coordinator: Coordinator,
     generators: Vec<Generator>,
@@ -102,7 +102,7 @@ pub struct Producer {
     retries: u64,
     failed: u64,
     last_error: Option<String>,
-    /// The last retriable error since the buffer was empty.
+    /// The most recent retriable error since the buffer was last empty.
     retried_error: Option<ErrorCode>,
     confirms_writes: bool,
 }
@@ -197,7 +197,7 @@ impl Producer {
         self.next_handle
     }
 
-    /// The part of `buffer.memory` that is in use.
+    /// The number of bytes of `buffer.memory` in use.
     pub fn buffered_bytes(&self) -> usize {
         self.buffered_bytes
     }
@@ -217,8 +217,8 @@ impl Producer {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 
-    /// Why buffered records can never be sent: a request cannot be encoded, the broker lacks an API, or a topic is invalid
-    /// or not authorized (`Metadata.maybeThrowExceptionForTopic`).
+    /// Returns the reason why the buffered records can never be sent, if any: a request cannot be encoded, the broker
+    /// lacks an API, or a topic is invalid or not authorized (`Metadata.maybeThrowExceptionForTopic`).
     pub fn fatal_error(&self) -> Option<String> {
         let of_topic = || {
             let error = self.topics.keys().filter_map(|topic| self.topic_error(topic)).find(|e| !e.is_retriable())?;
@@ -227,7 +227,8 @@ impl Producer {
         self.links.request_error().map(str::to_owned).or_else(of_topic)
     }
 
-    /// The last error that delayed delivery, which explains a REQUEST_TIMED_OUT after `delivery.timeout.ms`.
+    /// Returns the last error that delayed delivery. It explains why a record failed with REQUEST_TIMED_OUT after
+    /// `delivery.timeout.ms`.
     pub fn retry_cause(&self) -> Option<String> {
         let leaderless = || {
             let mut topics = self.topics.keys().filter_map(|name| self.metadata.topic(name));
@@ -239,7 +240,8 @@ impl Producer {
         (!causes.is_empty()).then(|| causes.join("; "))
     }
 
-    /// Idempotence requires `acks=all`. Otherwise it is disabled, as in Kafka when it was not set explicitly.
+    /// Whether idempotence is in effect. It requires `acks=all` and is silently disabled otherwise, as in Kafka when
+    /// `enable.idempotence` is not set explicitly.
     fn idempotent(&self) -> bool {
         self.config.enable_idempotence && self.config.acks == Acks::All
     }
