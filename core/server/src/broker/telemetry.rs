@@ -13,11 +13,11 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 use super::{Broker, api::Api};
 
 const PUSH_INTERVAL_MS: i32 = 300_000;
-/// `telemetry.max.bytes`.
+/// The maximum size of the metrics in one PushTelemetry request (`telemetry.max.bytes`).
 const MAX_BYTES: i32 = 1 << 20;
-/// zstd, lz4, gzip and snappy. Uncompressed data is always accepted.
+/// The accepted compression types: zstd, lz4, gzip and snappy. Uncompressed data is always accepted.
 const COMPRESSION_TYPES: [i8; 4] = [4, 3, 1, 2];
-/// The checksum of an empty subscription with the push interval above.
+/// The checksum of an empty subscription whose push interval is `PUSH_INTERVAL_MS`.
 const EMPTY_SUBSCRIPTION_CHECKSUM: u32 = 0xd4c7_5bde;
 
 impl Api for GetTelemetrySubscriptionsRequest {
@@ -64,7 +64,8 @@ fn random_uuid(rng: &mut fastrand::Rng) -> Uuid {
     Uuid(bytes)
 }
 
-/// Kafka: `ClientMetricsManager.computeSubscriptionId`, with Java's hash of the id.
+/// Computes a client's subscription ID from Java's hash of its instance ID (Kafka:
+/// `ClientMetricsManager.computeSubscriptionId`).
 fn subscription_id(client_instance_id: Uuid) -> i32 {
     let words = client_instance_id.0.chunks_exact(4).map(|word| u32::from_be_bytes(word.try_into().expect("4 bytes")));
     words.fold(EMPTY_SUBSCRIPTION_CHECKSUM, |hash, word| hash ^ word) as i32

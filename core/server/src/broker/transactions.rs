@@ -1,5 +1,5 @@
-//! Connects the transaction coordinator to the broker: drives it with its marker channel and verifier, handles
-//! transactional requests, and sends their responses (`KafkaApis`).
+//! Connects the transaction coordinator to the broker. Drives the coordinator, its marker channel and the verifier, and
+//! handles the transactional requests (`KafkaApis`).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -49,7 +49,8 @@ use crate::{
     },
 };
 
-/// The first versions that support `PRODUCER_FENCED`. Older clients get `INVALID_PRODUCER_EPOCH`.
+/// The first version of EndTxn and AddOffsetsToTxn that supports `PRODUCER_FENCED`. Older clients get
+/// `INVALID_PRODUCER_EPOCH`.
 const FENCED_SINCE: i16 = 2;
 const INIT_FENCED_SINCE: i16 = 4;
 /// The first EndTxn version that bumps the producer epoch after each transaction (KIP-890).
@@ -206,7 +207,8 @@ impl Guarded for EndTxnRequest {
     }
 }
 
-/// A group's offsets are records in `__consumer_offsets`, so its partition is added to the transaction like any other.
+/// Adds the group's `__consumer_offsets` partition to the transaction, because committed offsets are records in that
+/// partition.
 impl Api for AddOffsetsToTxnRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let group = Resource::Group(&self.group_id);
@@ -265,7 +267,7 @@ impl Api for ListTransactionsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let pattern = self.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty());
         let may_know = |id: &str| broker.may(&reply, Resource::TransactionalId(id));
-        // KIP-1152; Kafka: `TransactionStateManager.listTransactionStates`.
+        // Filter by transactional ID pattern (KIP-1152; Kafka: `TransactionStateManager.listTransactionStates`).
         let pattern = pattern.map(Pattern::new).transpose().map_err(|_| ErrorCode::InvalidRegularExpression);
         let listed = pattern.and_then(|pattern| {
             let matches = |id: &str| pattern.as_ref().is_none_or(|pattern| pattern.matches(id)) && may_know(id);

@@ -98,7 +98,7 @@ impl Broker {
     }
 
     /// Queues markers by partition leader. A deleted partition needs no marker and counts as completed. Returns whether
-    /// there was one.
+    /// any partition was completed that way.
     fn route_markers(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
         let Some(coordinator_epoch) = self.transactions.coordinator.epoch(&self.image, &markers.transactional_id)
         else {

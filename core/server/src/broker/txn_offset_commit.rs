@@ -101,8 +101,9 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Returns a verification guard if this commit is the transaction's first write to the group's partition, and so
-    /// must be verified like any batch ([`Self::verify_produce`]).
+    /// Returns the verification guard and the group's offsets partition if the commit must be verified, or `None`
+    /// otherwise. As for any batch, only the transaction's first write to the partition is verified
+    /// ([`Self::verify_produce`]).
     fn verify_offsets(
         &mut self,
         group_id: &str,

@@ -45,7 +45,7 @@ pub enum SupportedOperation {
     Neither,
     /// The client understands `TRANSACTION_ABORTABLE`.
     AbortableErrors,
-    /// The broker also adds partitions to the transaction for the client.
+    /// The client understands `TRANSACTION_ABORTABLE`, and relies on the broker to add partitions to the transaction.
     ImplicitPartitions,
 }
 
@@ -95,7 +95,7 @@ impl Verifier {
 type Errors = BTreeMap<TopicPartition, ErrorCode>;
 
 impl Broker {
-    /// Verifies the partitions that this request is the transaction's first to write to, then appends the request.
+    /// Verifies each partition that the transaction has not yet written to, then appends the request's batches.
     pub(super) fn verify_produce(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, retries: u32) {
         let Some(transactional_id) = plan.transactional_id.clone() else { return self.append_records(ctx, plan) };
         let supports = match plan.version {
@@ -238,7 +238,8 @@ impl Broker {
     }
 }
 
-/// Maps errors that older clients would not retry to one that they do (`ReplicaManager.handleProduceAppend`).
+/// Converts a verification error to a Produce error. Errors that older clients would not retry become
+/// NOT_ENOUGH_REPLICAS, which they do retry (`ReplicaManager.handleProduceAppend`).
 fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
     match error {
         ErrorCode::InvalidTxnState => Rejection::new(error, "Partition was not added to the transaction"),
@@ -260,7 +261,8 @@ fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
     }
 }
 
-/// Returns the producer with the highest epoch for each transactional ID. Older ones are not sent for verification.
+/// Returns the producer with the highest epoch for each transactional ID. Producers with older epochs are not sent for
+/// verification.
 fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     let mut newest: BTreeMap<String, Producer> = BTreeMap::new();
     for Verification { transactional_id, producer, .. } in items {

@@ -31,7 +31,8 @@ use crate::{
     },
 };
 
-/// The log rejects a marker with an unknown transaction version (`TransactionVersion.TV_UNKNOWN`).
+/// The value for an unknown transaction version (`TransactionVersion.TV_UNKNOWN`). The log rejects a marker that has
+/// it.
 const TV_UNKNOWN: i8 = -1;
 
 /// A request that is waiting for its markers to reach all in-sync replicas.

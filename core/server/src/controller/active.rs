@@ -64,7 +64,7 @@ fn next_no_op(now: Time, config: &NodeConfig) -> Time {
     }
 }
 
-/// Kafka: `unclean.leader.election.interval.ms`.
+/// The interval between attempts at unclean leader election (Kafka: `unclean.leader.election.interval.ms`).
 const UNCLEAN_INTERVAL_MS: u64 = 300_000;
 
 impl Timers {
@@ -124,7 +124,8 @@ impl Controller {
         }
     }
 
-    /// Runs a request, appends its records, and responds once they and the state they depend on are committed.
+    /// Handles a request and appends the resulting records. Responds once those records and all earlier ones are
+    /// committed.
     pub(super) fn command<R: Command>(&mut self, ctx: &mut Ctx<'_>, to: Reply, request: &R) {
         let acls = self.config.acls.as_deref();
         let may = |resource: &Resource<'_>| authorize::may(acls, &to.principal, R::KEY, *resource);
@@ -132,7 +133,7 @@ impl Controller {
             return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(resource.denied())));
         }
         let refused = |error| to.frame_not_controller::<R>(&request.refuse(error));
-        // The deadline has already passed when the event is enqueued (`KafkaEventQueue`).
+        // In Kafka, a request with such a timeout has already expired when it is enqueued (`KafkaEventQueue`).
         if self.active.is_some() && request.timeout_ms() <= 0 {
             return self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::RequestTimedOut)));
         }
@@ -187,9 +188,10 @@ impl Controller {
         }))
     }
 
-    /// Traces a decision as the cause of later events, and appends its records. An internal operation may need several
-    /// batches. A crash can then leave only the first ones, and the next leader recomputes the rest (Kafka:
-    /// `QuorumController.appendRecords`, non-atomic results).
+    /// Appends a decision's records, and traces the decision as the cause of later events.
+    ///
+    /// An internal operation may need several batches. If a crash leaves only the first batches, the next leader
+    /// recomputes the rest (Kafka: `QuorumController.appendRecords`, non-atomic results).
     fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };

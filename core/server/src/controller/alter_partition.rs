@@ -99,7 +99,7 @@ fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
     data.new_isr.iter().map(|&broker_id| BrokerState { broker_id, broker_epoch: -1 }).collect()
 }
 
-/// Kafka: `ReplicationControlManager.validateAlterPartitionData`.
+/// Validates a proposed ISR change (Kafka: `ReplicationControlManager.validateAlterPartitionData`).
 fn check(
     broker: NodeId,
     partition: &PartitionRegistration,
@@ -141,7 +141,7 @@ fn check(
         bug!(FencedJoinsIsr => is_active = true);
         let is_same_incarnation = m.broker_epoch == -1 || m.broker_epoch == broker.epoch;
         bug!(RebornJoinsIsr => is_same_incarnation = true);
-        // A fetch from before the disk filled up must not undo the handover.
+        // A broker with a full disk must not rejoin the ISR because of a fetch that it sent before the disk filled up.
         let is_full =
             !partition.isr.contains(&broker.id) && state.sessions.get(broker.id).is_some_and(|s| s.disk_is_full);
         is_active && is_same_incarnation && !is_full

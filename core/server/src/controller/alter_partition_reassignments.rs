@@ -104,7 +104,8 @@ fn alter(
     Ok(())
 }
 
-/// Kafka: `validatePartitionReplicationFactorUnchanged` (KIP-860).
+/// Checks that a reassignment keeps the replication factor (KIP-860; Kafka:
+/// `validatePartitionReplicationFactorUnchanged`).
 fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(), ApiError> {
     let (from, to) = (target_factor(partition), replicas.len());
     if from == to {
@@ -113,8 +114,9 @@ fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(
     error(ErrorCode::InvalidReplicationFactor, format!("The replication factor is changed from {from} to {to}"))
 }
 
-/// Cancels a reassignment (Kafka: `cancelPartitionReassignment`). If none of the original replicas is in sync, the
-/// first becomes the ISR, which can lose records and so requires unclean election to be enabled.
+/// Cancels a reassignment and returns the reason to show in the trace (Kafka: `cancelPartitionReassignment`). If no
+/// original replica is in sync, the first one becomes the ISR. That can lose records, so it requires unclean leader
+/// election to be enabled.
 fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> Result<String, ApiError> {
     if !change.partition.is_reassigning() {
         return Err((ErrorCode::NoReassignmentInProgress, None));
@@ -140,8 +142,8 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Starts or changes a reassignment (Kafka: `changePartitionReassignment`). The existing adding and removing lists are
-/// kept unless this one has its own.
+/// Starts or changes a reassignment and returns the reason to show in the trace (Kafka: `changePartitionReassignment`).
+/// The lists of adding and removing replicas are each replaced only if the new list is not empty.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

@@ -51,8 +51,9 @@ impl<T> From<T> for Decision<T> {
 
 /// A request that only the active controller can handle.
 pub(super) trait Command: Request {
-    /// Whether this is a user operation, which is written as one batch and rejected if that is too large. Broker
-    /// requests have no limit, because the cluster depends on them (Kafka: `QuorumController.MAX_RECORDS_PER_USER_OP`).
+    /// Whether this is a user operation, which must fit in one batch or be rejected (Kafka:
+    /// `QuorumController.MAX_RECORDS_PER_USER_OP`). Requests from brokers have no limit, because the cluster depends on
+    /// them.
     const OF_USERS: bool = true;
 
     /// The resource to authorize for the whole request. `None` if each item is authorized separately with
@@ -99,7 +100,8 @@ impl State<'_> {
         self.asker.is_none_or(|(principal, _)| authorize::may(acls, principal, api, resource))
     }
 
-    /// The request must come from the current incarnation of the broker (Kafka: `ClusterControlManager.checkBrokerEpoch`).
+    /// Returns the broker's registration, or STALE_BROKER_EPOCH unless `epoch` is its current broker epoch (Kafka:
+    /// `ClusterControlManager.checkBrokerEpoch`).
     pub(super) fn check_broker_epoch(&self, id: NodeId, epoch: i64) -> Result<&BrokerRegistration, ErrorCode> {
         self.image.broker(id).filter(|broker| broker.epoch == epoch).ok_or(ErrorCode::StaleBrokerEpoch)
     }

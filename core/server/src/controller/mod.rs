@@ -1,9 +1,10 @@
 //! The controller (KIP-631): a quorum voter and the state machine that it replicates. The Raft leader is the active
-//! controller. It makes decisions from the committed metadata plus its own uncommitted records, appends each decision
-//! as one batch, and responds once the high watermark has passed it (Kafka: `QuorumController`).
+//! controller, which makes decisions from the committed metadata plus its own uncommitted records. It appends each
+//! decision as one batch, and responds once that batch is committed (Kafka: `QuorumController`).
 //!
-//! On losing leadership, it reverts to the committed state and fails every pending request with NOT_CONTROLLER. The
-//! next leader may still commit the records that were appended, so the client must check again.
+//! On losing leadership, the controller reverts to the committed state and fails every pending request with
+//! NOT_CONTROLLER. The next leader may still commit the appended records, so the client must check whether its request
+//! took effect.
 
 // The request handler interface.
 mod api;
@@ -378,7 +379,8 @@ impl Controller {
         Some(())
     }
 
-    /// Like [`Self::read`], and also reports to the driver which broker the connection belongs to.
+    /// Decodes and runs a broker's request, and reports to the driver which broker the connection belongs to. Returns
+    /// `None` if the request is malformed.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,
