@@ -153,7 +153,7 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     }
 }
 
-/// Draws a placeholder that explains why the scene is empty.
+/// Draws a placeholder that explains why the scene is empty, and returns its height.
 fn empty(cx: &Cx<'_>, canvas: &mut Canvas, why: &'static str) -> f64 {
     let card = canvas::Card::new("empty", geometry::rect(0.0, 0.0, cx.width, 120.0), "sc-card sc-empty is-absent");
     canvas.card(cx, card, html! { { why } });
