@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::{canvas::Canvas, context::Cx, geometry::Rect};
 use crate::{icon::Glyph, model};
 
-/// Labels the faulty links between `node` and the peers that `is_shown` accepts, at `place`.
+/// Draws a label at `place` that lists the faulty links between `node` and the peers that `is_shown` accepts.
 pub(super) fn label(cx: &Cx<'_>, canvas: &mut Canvas, node: NodeId, place: Rect, is_shown: impl Fn(NodeId) -> bool) {
     let mut faults: Vec<(String, Vec<NodeId>)> = Vec::new();
     for link in cx.view.links.iter().filter(|link| (link.cut || link.extra_ms > 0) && [link.a, link.b].contains(&node))

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{icon::Glyph, model::health::count, pace};
 
-/// Space in a segment's box above, beside and below its records.
+/// Padding above the records in a segment's box. `BESIDE` and `BELOW` pad the other sides.
 const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
@@ -74,7 +74,7 @@ impl SegmentLayout {
         shelf
     }
 
-    /// The slot of an offset, or of the next record if that one is gone.
+    /// Returns the slot of `offset`, or that of the next record if the record at `offset` has been removed.
     fn slot(&self, offset: i64) -> Option<Rect> {
         self.slots.range(offset..).next().map(|(_, slot)| *slot)
     }
@@ -246,7 +246,8 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segment
     committed(cx, canvas, log, shelf, frame);
 }
 
-/// The last stable offset and the high watermark, where they are not at the end of the log.
+/// Draws the last stable offset if it is below the high watermark, and the high watermark if it is below the log end
+/// offset.
 fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let stable = ("last-stable-offset", "Last stable offset", log.last_stable_offset, log.high_watermark, false);
     for (part, name, offset, next_limit, is_below) in
@@ -266,7 +267,7 @@ fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLa
     }
 }
 
-/// The committed offset of the first group that has one, if the step highlights it.
+/// Marks the committed offset of the first group that has one, if the step highlights committed offsets.
 fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let groups = cx.highlight("committed-offset").map(|_| cx.view.groups()).unwrap_or_default();
     let Some((_, offset)) = groups.iter().flat_map(|group| &group.committed).find(|(name, _)| *name == log.name) else {
@@ -279,7 +280,7 @@ fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segmen
     canvas.mark(cx, "committed-offset", Rect::around((x, slot.bottom() + 34.0), (width, 24.0)), "sc-pill", content);
 }
 
-/// A consumer with the table that it would build: the latest value that it has received for each key.
+/// Draws a consumer and the table that it would build: the latest value that it has received for each key.
 fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, log: &ReplicaView, view: &'a ConsumerView, card: Rect) {
     let received = cx.received(view, |name| *name == log.name, TABLE_RECORDS);
     let table: BTreeMap<Option<String>, Chip> = received

@@ -8,7 +8,7 @@ use super::context::Cx;
 /// Maximum number of producers that get their own row.
 const MAX_ROWS: usize = 3;
 
-/// The sends that have failed or are being retried, with the latest error.
+/// Renders a warning with the latest error if any sends have failed or are being retried.
 pub(super) fn send_errors(producers: &[&ProducerView]) -> Html {
     let failed: u64 = producers.iter().map(|producer| producer.failed).sum();
     let is_retrying =
@@ -22,7 +22,7 @@ pub(super) fn send_errors(producers: &[&ProducerView]) -> Html {
     html! { if let Some(text) = text { <small class="sc-warning sc-trouble" title={text.clone()}>{ text }</small> } }
 }
 
-/// A row of counts for each producer, if their `acks` settings differ.
+/// Renders a row of counts for each producer. Returns `None` if all producers have the same `acks` setting.
 pub(super) fn rows(cx: &Cx<'_>, producers: &[&ProducerView]) -> Option<Html> {
     let first = producers.first()?;
     let row = |producer: &&ProducerView| {

@@ -26,7 +26,7 @@ use crate::{
 /// The length of a full ring on an election timer: the default of `controller.quorum.fetch.timeout.ms`.
 const FULL_TIMER_MS: u64 = 2000;
 
-/// Metadata records by offset: the name of each, and its details where they are still known.
+/// Metadata records by offset, as (type name, details). The details are empty if they are no longer known.
 type Records<'a> = BTreeMap<i64, (&'a str, &'a str)>;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
@@ -84,7 +84,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     height
 }
 
-/// The records that the events say were appended and not truncated, for offsets that have left the controllers' views.
+/// Reconstructs the metadata log from the append events. It supplies the older records that the controllers' views no
+/// longer contain.
 fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     let mut history = Records::new();
     for event in cx.events {
@@ -97,7 +98,7 @@ fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     history
 }
 
-/// A voter's log without its no-op records.
+/// Returns a voter's metadata log without its no-op records.
 fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> {
     let first = voter.tail.first().map_or(voter.log_end_offset, |record| record.offset);
     let older = history.range(..first).map(|(offset, record)| (*offset, *record));
@@ -235,7 +236,8 @@ struct Cards {
 }
 
 impl Cards {
-    /// From a voter to another voter, as an arc above them, or down to a broker.
+    /// Returns the wire from a voter to another node: an arc above the cards to a voter, or a downward curve to a
+    /// broker.
     fn wire(&self, cx: &Cx<'_>, from: NodeId, to: NodeId, is_broker: bool) -> Option<Wire> {
         let find = |cards: &[(NodeId, Rect)], id| cards.iter().find(|(node, _)| *node == id).map(|(_, card)| *card);
         let start = find(&self.voters, from)?;

@@ -11,7 +11,7 @@ use crate::{
     ui::{Selection, UiAction},
 };
 
-/// Longer keys and values never fit.
+/// The number of characters kept of a key or value. More never fit on a chip.
 const MAX_CHARS: usize = 32;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -35,7 +35,7 @@ pub(super) struct Chip {
     /// Whether it is dimmed because it is not the subject of this step.
     pub is_faded: bool,
     pub is_lit: bool,
-    /// A word on its upper edge, such as `aborted` or `duplicate`.
+    /// A label on the chip's upper edge, such as `aborted` or `duplicate`.
     pub tag: Option<&'static str>,
 }
 
@@ -62,7 +62,7 @@ impl Chip {
         Self { key: key.map(short), value: short(value.unwrap_or("null")), ..Self::default() }
     }
 
-    /// A batch whose records cannot be shown, because it is compressed or large.
+    /// Creates a placeholder chip for a batch whose records cannot be shown because the batch is compressed or large.
     pub(super) fn opaque(count: u32) -> Self {
         Self { value: format!("×{count}"), look: Look::Control, ..Self::default() }
     }
@@ -101,7 +101,8 @@ impl Chip {
         )
     }
 
-    /// Renders the chip's content. With `is_named`, screen readers use its button's label instead.
+    /// Renders the chip's content. With `is_named`, the content is hidden from screen readers, which read the enclosing
+    /// button's label instead.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =
@@ -121,7 +122,7 @@ impl Chip {
         }
     }
 
-    /// The chip as part of a list.
+    /// Renders the chip inline, for use in a list.
     pub(super) fn inline(&self, shape: Shape) -> Html {
         let key = KeyStyle::of(self.key.as_deref());
         let part = self.key.as_ref().map(|key| format!("key:{key}"));
@@ -170,7 +171,7 @@ pub(super) struct PlacedProps {
     /// Makes the chip a button that inspects this record.
     #[prop_or_default]
     pub id: Option<RecordId>,
-    /// Whether Tab reaches it. Arrow keys reach the other records of its log.
+    /// Whether the Tab key stops at this chip. The arrow keys reach the other records of the same log.
     #[prop_or_default]
     pub is_tab_stop: bool,
 }

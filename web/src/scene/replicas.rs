@@ -25,21 +25,22 @@ use crate::{
     pace,
 };
 
-/// A healthy follower catches up sooner than this: `replica.fetch.wait.max.ms` is 500.
+/// The lag from which a follower is labelled as behind. A healthy follower catches up sooner, because
+/// `replica.fetch.wait.max.ms` is 500.
 const NOTABLE_LAG_MS: u64 = 600;
 
 pub(super) struct Replicas<'a> {
     pub partition: &'a PartitionView,
     /// Each broker with its card.
     pub rows: Vec<(&'a NodeView, Rect)>,
-    /// Relative to a row's card.
+    /// The offset axis that all rows share, in coordinates relative to a row's card.
     pub axis: Axis,
     pub high_watermark: i64,
     pub end: i64,
 }
 
 impl<'a> Replicas<'a> {
-    /// `slots` is the area for records within a row.
+    /// Lays out the offset axis for `rows`. `slots` is the area for records within a row.
     pub(super) fn new(
         cx: &'a Cx<'_>,
         partition: &'a PartitionView,
@@ -155,7 +156,8 @@ impl<'a> Replicas<'a> {
         );
     }
 
-    /// Whether the replica is an eligible leader replica (KIP-966), or for how long an in-sync follower has been behind.
+    /// Renders a note that the replica is an eligible leader replica (KIP-966), or how long an in-sync follower has
+    /// been behind.
     fn detail(&self, cx: &Cx<'_>, node: &NodeView) -> Html {
         let leader = self.leader().filter(|(leader, _)| runs(leader)).and(cx.log(&self.partition.name));
         let behind_ms = leader.and_then(|log| {

@@ -17,8 +17,8 @@ pub(super) struct Phases {
     pub all: [(&'static str, String); 4],
     /// Index of the phase in progress, or 4 when the group is stable.
     pub current: usize,
-    /// Index of the first incomplete phase. Members of an eager group revoke one by one, while others have already
-    /// rejoined.
+    /// Index of the first incomplete phase. It can precede `current`, because some members of an eager group are still
+    /// revoking while others have rejoined.
     pub first_open: usize,
 }
 
@@ -26,7 +26,8 @@ pub(super) struct Phases {
 #[derive(Default)]
 struct Round {
     revoked: usize,
-    /// Whether members started it by revoking partitions after the round before, as cooperative members do.
+    /// Whether this is the second round of a cooperative rebalance, which members start by revoking partitions after
+    /// the first.
     is_second: bool,
 }
 
@@ -52,7 +53,8 @@ fn latest_round(group: &str, events: &[Event]) -> Round {
 }
 
 impl Phases {
-    /// `unowned` is the number of partitions that no member reads.
+    /// Derives the phases from the group's state and the events. `unowned` is the number of partitions that no member
+    /// reads.
     pub(super) fn of(group: &GroupView, events: &[Event], unowned: usize) -> Self {
         let round = latest_round(&group.id, events);
         let is_joining = group.state == GroupState::PreparingRebalance;
@@ -124,7 +126,7 @@ mod tests {
     use super::*;
     use crate::backend::Sim;
 
-    /// The names of the phases that are current, in order, while a member joins.
+    /// Adds a member to a group, and returns the names of the phases that the rebalance goes through, in order.
     fn phases_of_a_join(strategy: &str) -> Vec<&'static str> {
         let members = "consumer A subscribe=orders group.id=g,consumer B subscribe=orders group.id=g,consumer C subscribe=orders group.id=g runs=later";
         let scenario = format!(

@@ -44,7 +44,7 @@ const KEYWORDS: [&str; 15] = [
     "while",
 ];
 
-/// A line of Java with its keywords and its comment marked.
+/// Renders a line of Java with syntax highlighting for keywords and comments.
 pub(crate) fn java(line: &str) -> Html {
     let (code, comment) = line.split_at(line.find("// ").unwrap_or(line.len()));
     let word = |word: &str| {
@@ -54,7 +54,8 @@ pub(crate) fn java(line: &str) -> Html {
     html! { <>{ for code.split_inclusive([' ', '(', ')']).map(word) }if !comment.is_empty() { <span>{ comment }</span> }</> }
 }
 
-/// The listing, or as many lines around the current one as fit. `is_sending` says that a record of the application is in flight.
+/// Renders the application's code, limited to `fitting` lines around the current one. `is_sending` is true while one of
+/// the application's records is in flight.
 pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
     let lines = if application.exactly_once { TRANSACTIONAL } else { AT_LEAST_ONCE };
     let at = match application.phase {

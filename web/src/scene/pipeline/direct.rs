@@ -51,7 +51,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     rows[2].bottom()
 }
 
-/// From the bottom of one card to the top of another. Each end leans towards the other card, so that wires keep apart.
+/// Returns a wire from the bottom of `upper` to the top of `lower`. Each end is shifted towards the other card, so that
+/// wires do not overlap.
 fn between(upper: Rect, lower: Rect) -> Wire {
     let x = |card: Rect, other: Rect| {
         card.center().0 + ((other.center().0 - card.center().0) / 4.0).clamp(-card.w / 3.0, card.w / 3.0)
@@ -90,7 +91,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect) {
     );
 }
 
-/// With `has_commits`, the wire also carries the producer's requests to its transaction coordinator.
+/// Draws the wire from a producer to a topic, with its records in flight. With `has_commits`, the wire also carries the
+/// producer's requests to its transaction coordinator.
 fn write(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect, topic: &Topic, has_commits: bool) {
     let wire = between(card, topic.card);
     if view.acked_offsets.iter().any(|(name, _)| name.topic == topic.name) {

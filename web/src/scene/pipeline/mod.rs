@@ -57,7 +57,8 @@ fn layout(cx: &Cx<'_>) -> Layout {
     }
 }
 
-/// The topic that an application reads. One that has just started has no partitions yet, but its group has offsets.
+/// Returns the topic that an application reads. An application that has just started has no partitions yet, so the
+/// topic is then taken from its group's committed offsets.
 fn input(cx: &Cx<'_>, application: &ApplicationView) -> Option<String> {
     let committed = || {
         let group =

@@ -60,7 +60,7 @@ impl Topic {
         self.logs.iter().for_each(|(name, axis)| self.last_stable_offset(cx, canvas, name, axis));
     }
 
-    /// Marks where an open transaction holds `read_committed` consumers back.
+    /// Marks the last stable offset, where an open transaction holds back `read_committed` consumers.
     fn last_stable_offset(&self, cx: &Cx<'_>, canvas: &mut Canvas, name: &TopicPartition, axis: &Axis) {
         let Some(log) = cx.log(name).filter(|log| (0..log.high_watermark).contains(&log.last_stable_offset)) else {
             return;
