@@ -7,7 +7,7 @@ use crate::{
     storage::Storage,
 };
 
-/// index.html reads the theme from the same key before the first paint.
+/// The local storage key. index.html also reads the theme from it before the first paint.
 const KEY: &str = "kafka-lab.settings";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,7 +63,7 @@ impl Settings {
         Storage::Local.get(KEY).and_then(|text| salvage(&text, |_| true)).unwrap_or_default()
     }
 
-    /// Writes the fields that changed, and leaves unknown and unreadable ones as they are.
+    /// Writes the changed fields to local storage. Stored fields that are unknown or unreadable are preserved.
     pub fn store(&self) {
         let fields = |settings: &Self| parse::<Object>(&to_json(settings)).unwrap_or_default();
         let (before, mut changed) = (fields(&Self::load()), fields(self));

@@ -142,7 +142,7 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
     }
 }
 
-/// A step that highlights a consumer shows it in the controller's place.
+/// Returns the consumer that the step highlights, if any. The scene draws it in place of the controller.
 fn highlighted_consumer<'a>(cx: &Cx<'a>) -> Option<&'a ConsumerView> {
     let name = cx.highlight("consumer")?.name.as_ref();
     widgets::consumers_of(cx, &cx.subject.partition.topic)
@@ -206,7 +206,7 @@ fn controller(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: R
     }
 }
 
-/// The offset axis under the rows, and the high watermark across them.
+/// Draws the offset axis under the rows, and the high watermark line across the rows.
 fn offsets(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, area: Rect, rows_top: f64) {
     let (axis, mark) = (&replicas.axis, replicas.high_watermark);
     let x = axis.slot(mark).x - (axis.step.0 - axis.origin.w) / 2.0;

@@ -33,7 +33,7 @@ pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     }
 }
 
-/// The records of a replica in their slots. `style` may change the chip of each.
+/// Renders the records of a replica in their slots. `style` may change each record's chip.
 pub(super) fn log(
     cx: &Cx<'_>,
     node: NodeId,
@@ -55,7 +55,7 @@ pub(super) fn log(
     html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
 }
 
-/// Records of one partition at the given places. They are buttons, except in the overview.
+/// Renders records of one partition in the given rectangles. Each record is a button, except in the overview.
 pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
     let last = records.last().map(|(record, ..)| record.offset);
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
@@ -67,7 +67,8 @@ pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&Rec
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
 }
 
-/// A record's chip, tagged if a producer's retry stored it a second time: a retry repeats key, value and timestamp.
+/// Returns a record's chip, tagged `duplicate` if a producer retry stored the record a second time. A duplicate has the
+/// same key, value and timestamp as an earlier record.
 pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
     let is_original = |other: &RecordView| {
         other.offset < record.offset
@@ -89,7 +90,8 @@ pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Opt
     })
 }
 
-/// Renders a label for each offset on the axis below `end`, at its slot moved by `shift` and resized to `size`.
+/// Renders a label for each offset on the axis that is less than `end`. Each label has the given `size` and is
+/// displaced from its slot by `shift`.
 pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
     let label = |offset: i64| {
         let slot = axis.slot(offset);
@@ -114,7 +116,7 @@ pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64
     }
 }
 
-/// The unacknowledged batches of some producers for the partitions that `is_wanted` accepts.
+/// Returns the producers' unacknowledged batches for the partitions that `is_wanted` accepts, oldest first.
 pub(super) fn pending<'a>(
     producers: &[&'a ProducerView],
     is_wanted: impl Fn(&TopicPartition) -> bool,
@@ -158,7 +160,7 @@ pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
     if producers.len() > 1 { "Producers" } else { "Producer" }
 }
 
-/// The `acks` setting, if all producers report the same.
+/// Renders the `acks` setting if all producers have the same value.
 pub(super) fn acks(producers: &[&ProducerView]) -> Html {
     let shared = producers
         .first()
@@ -167,7 +169,7 @@ pub(super) fn acks(producers: &[&ProducerView]) -> Html {
     html! { if let Some(acks) = shared { <code>{ format!("acks={acks}") }</code> } }
 }
 
-/// A Produce response on its way back.
+/// Renders a Produce response in flight: an acknowledgement or an error.
 pub(super) fn ack(flight: &Flight) -> Html {
     match flight.payload.error {
         0 => message("check", "ack", "is-ok"),
@@ -181,7 +183,7 @@ pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: S
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// As [`received`], but the records before `first` only serve to recognize repeats.
+/// Renders the received records from index `first` on. Earlier records are used only to detect repeated deliveries.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],

@@ -19,7 +19,7 @@ pub(crate) struct HealthLineProps {
     pub snapshot: Rc<Snapshot>,
     /// The partition on screen, which is named first.
     pub focus: TopicPartition,
-    /// A description of the current animation. It follows the status while the cluster is healthy.
+    /// A description of the current animation, shown after the status while the cluster is healthy.
     #[prop_or_default]
     pub note: Option<String>,
     /// Whether the line ends with a button that opens the inspector's Why tab.

@@ -1,4 +1,4 @@
-//! The message at the top of the page, with a link to copy by hand where there is no clipboard.
+//! The notification at the top of the page. If the clipboard is unavailable, it can show a link to copy manually.
 
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -18,7 +18,7 @@ pub fn Message(props: &MessageProps) -> Html {
     {
         let shown = shown.clone();
         use_effect_with(link.clone(), move |_| {
-            // Selected, so that the browser's own copy command works immediately.
+            // Select the link, so that the browser's own copy command works immediately.
             let Some(shown) = shown.cast::<HtmlElement>() else { return };
             let _ = shown.focus();
             if let Ok(Some(selection)) = gloo::utils::window().get_selection() {

@@ -1,4 +1,4 @@
-//! The site header as the Sandbox and lessons in the dense view use it.
+//! The site header for the Sandbox and for lessons in the dense view.
 
 use std::rc::Rc;
 
@@ -17,10 +17,11 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub struct TopBarProps {
     pub snapshot: Rc<Snapshot>,
-    /// On a phone, only the title, Build and Share stay outside the menu.
+    /// Whether to use the phone layout, in which only the title, Build and Share stay outside the menu.
     #[prop_or_default]
     pub is_phone: bool,
-    /// Whether the guide column is open, and the callback that changes that. `None` where it cannot be closed.
+    /// Whether the guide column is open, and the callback that opens or closes it. `None` if the column cannot be
+    /// closed.
     #[prop_or_default]
     pub guide: Option<(bool, Callback<bool>)>,
 }
@@ -86,7 +87,7 @@ fn lessons_nav(snapshot: &Snapshot) -> Html {
     }
 }
 
-/// Copies a link that reproduces this moment to the millisecond.
+/// Copies to the clipboard a link that reproduces the current run at the current simulated time.
 pub(crate) fn share(lab: &Lab) {
     let fragment = match lab.share() {
         Ok(fragment) => fragment,

@@ -14,7 +14,7 @@ use crate::{
 
 /// The card's width, which must match the stylesheet.
 const WIDTH: f64 = 280.0;
-/// Space that the card needs below its element. With less, it goes above.
+/// The space that the card needs below its element. If there is less, the card is shown above the element.
 const HEIGHT: f64 = 130.0;
 
 #[derive(Clone, PartialEq)]
@@ -57,8 +57,8 @@ pub fn WordCard() -> Html {
     }
 }
 
-/// Returns the tooltip for the event's target, with its position: a glossary term, or the element's own `data-tells`
-/// text.
+/// Returns the positioned tooltip for the event's target. It shows the element's own `data-tells` text, or else its
+/// glossary term.
 fn tooltip_for(event: &Event) -> Option<Tooltip> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {
@@ -97,7 +97,7 @@ pub fn Glossary() -> Html {
         let is_limited = is_limited.clone();
         move |_: Event| is_limited.set(!*is_limited)
     });
-    // A link to the lesson that is already open changes no address, so it has to close the dialog itself.
+    // Following a link to the lesson that is already open does not change the URL, so close the dialog explicitly.
     let on_follow = use_click(|| UiAction::Dialog(None));
     html! {
         <>

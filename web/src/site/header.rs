@@ -19,7 +19,7 @@ pub(crate) struct SiteHeaderProps {
     /// Replaces the product's name on a phone.
     #[prop_or_default]
     pub title: Option<Html>,
-    /// False on a screen that has its own search field.
+    /// Whether the header has a search field. False on a screen that has its own.
     #[prop_or(true)]
     pub has_search: bool,
     /// Controls of the current screen.

@@ -14,7 +14,7 @@ pub(super) use pages::{loaded_pages, use_pages};
 use super::{ArticleList, Chapter};
 use sheet::Sheet;
 
-/// The sheet that the first part of `#handbook=SHEET/TARGET` names.
+/// A handbook sheet, as named by `SHEET` in the URL fragment `#handbook=SHEET/TARGET`.
 #[derive(Clone, Debug, PartialEq)]
 enum Place {
     Overview,
@@ -74,7 +74,7 @@ pub(super) fn answer_address(id: &str) -> String {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct HandbookProps {
-    /// `SHEET`, `SHEET/TARGET`, or empty for the overview.
+    /// The location from the URL: `SHEET`, `SHEET/TARGET`, or empty for the overview.
     pub place: String,
 }
 
@@ -103,7 +103,8 @@ pub(super) fn Handbook(props: &HandbookProps) -> Html {
                 <div class="hb-modules"><span class="ui-label">{ "Modules" }</span>{ for Place::modules().map(link) }</div>
                 <span class="ui-label">{ "Reference" }</span>{ for Place::references().map(link) }
             </nav>
-            // The key starts each address afresh: it resets the scroll position, and the filter, which could hide a linked entry.
+            // The key remounts the sheet for each address. This resets the scroll position and the filter, which could
+            // hide a linked entry.
             <main class="ui-card hb-sheet"><div key={props.place.clone()}>{ sheet }</div></main>
         </div>
     }

@@ -13,12 +13,13 @@ const FILE: &str = "handbook/";
 
 static PAGES: OnceLock<Vec<Page>> = OnceLock::new();
 
-/// The pages in the course's order, or none until they have been downloaded.
+/// Returns the pages in course order, or an empty slice until they have been downloaded.
 pub(in crate::site) fn loaded_pages() -> &'static [Page] {
     PAGES.get().map_or(&[], Vec::as_slice)
 }
 
-/// The pages: `None` while they are downloading, and empty if the download failed.
+/// Downloads the pages on first use. Returns `None` while they are downloading, and an empty slice if the download
+/// failed.
 #[hook]
 pub(in crate::site) fn use_pages() -> Option<&'static [Page]> {
     let is_settled = use_state_eq(|| PAGES.get().is_some());

@@ -42,7 +42,7 @@ pub(super) fn Sheet(props: &SheetProps) -> Html {
     }
 }
 
-/// Stands in for content that is still downloading, or whose download failed.
+/// Renders a placeholder for content that is still downloading, or whose download failed.
 pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
     match is_loading {
         true => html! { <p class="hb-empty" role="status">{ format!("Loading {what}…") }</p> },
@@ -52,7 +52,7 @@ pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
     }
 }
 
-/// Text with its `code` and **bold** marks applied.
+/// Renders text with its inline markup for `code` and **bold**.
 pub(super) fn rich(text: &str) -> Html {
     let piece = |piece| match piece {
         Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
