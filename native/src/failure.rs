@@ -26,7 +26,7 @@ impl Failure {
         Self { cause: cause.into(), next: None, code: 2 }
     }
 
-    /// Ends the program with this status and no message, as after a signal.
+    /// Creates a failure that ends the program with status `code` and no message, for example after a signal.
     pub fn exit(code: u8) -> Self {
         Self { cause: String::new(), next: None, code }
     }

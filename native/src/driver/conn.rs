@@ -27,13 +27,14 @@ use super::{
     links::{LinkState, Links},
 };
 
-/// A connection is congested above this many queued bytes in memory. Its state machine gets `Writable` once the queue
-/// drains.
+/// The number of queued bytes in memory above which a connection is congested. The state machine gets `Writable` once
+/// the queue has drained.
 const CONGESTED: usize = 1 << 20;
 /// A connection is closed when it has more than this many queued bytes in memory.
 const QUEUE_MAX: usize = 256 << 20;
-/// The maximum number of files per frame sent with zero copy; further slices are copied. Each holds a descriptor until
-/// it is sent, and a fetch may cover more partitions than the process can have files open.
+/// The maximum number of file slices per frame that are sent with zero copy. Further slices are copied into memory.
+/// Each zero-copy slice holds a file descriptor until it is sent, and a fetch may cover more partitions than the
+/// process has descriptors.
 const MAX_PINNED_FILES: usize = 4;
 /// The number of bytes after which a flush yields, so that one fast reader cannot starve other connections.
 const WRITE_TURN: usize = 4 << 20;
@@ -64,13 +65,14 @@ pub(super) enum Flushed {
     Cut,
 }
 
-/// Shared by the connection's task and the driver; both run on one thread, and no borrow lives across an await.
+/// One TCP connection, shared by its task and the driver. Both run on one thread, and neither holds a borrow across an
+/// await.
 #[derive(Debug)]
 pub(super) struct Conn {
     pub(super) id: ConnId,
     pub(super) accepted: bool,
     pub(super) remote: String,
-    /// Set when connected.
+    /// The socket, which is set once the connection is established.
     pub(super) stream: OnceCell<TcpStream>,
     queue: RefCell<VecDeque<Piece>>,
     /// The number of bytes in `queue` that are held in memory.
@@ -82,12 +84,12 @@ pub(super) struct Conn {
     pub(super) failed: RefCell<Option<String>>,
     pub(super) peer: Cell<Option<NodeId>>,
     pub(super) link: Cell<LinkState>,
-    /// Wakes the connection's task when any of the above changed.
+    /// Wakes the connection's task when the connection's state changes.
     pub(super) changed: Notify,
     pub(super) last_active: Cell<Instant>,
-    /// Outbound: the start of the current wait for the connection or for a response.
+    /// For an outbound connection: when it started waiting to connect, or for a response. `None` if it is not waiting.
     pub(super) waiting_since: Cell<Option<Instant>>,
-    /// Outbound: a response has arrived.
+    /// For an outbound connection: whether any response has arrived.
     pub(super) responded: Cell<bool>,
 }
 
@@ -183,8 +185,8 @@ impl Conn {
         !self.queue.borrow().is_empty()
     }
 
-    /// Whether the next frame may be read. An accepted connection is not read while a response is unsent, so a client
-    /// that does not read gets no more requests served and holds at most one response.
+    /// Whether the next frame may be read. Reading from an accepted connection pauses while a response is unsent. A
+    /// client that stops reading therefore ties up at most one response.
     pub(super) fn may_read(&self) -> bool {
         !self.muted.get() && !self.closing.get() && !self.link.get().cut_in && (!self.accepted || !self.has_output())
     }
@@ -218,7 +220,7 @@ impl Conn {
         }
     }
 
-    /// Returns true once after a congested queue has drained.
+    /// Returns whether a congested queue has drained, and if so clears the congestion flag.
     pub(super) fn take_congestion_cleared(&self) -> bool {
         !self.has_output() && self.congested.replace(false)
     }

@@ -10,7 +10,8 @@ use lab_core::{
 
 /// A disk whose files can be handed to the kernel.
 pub trait Files: Disk {
-    /// Returns the file of a slice, which stays readable even if it is then deleted. Returns `None` if it is closed.
+    /// Returns a handle to the file that holds a slice, or `None` if the file is closed. The handle stays readable even
+    /// if the file is deleted.
     fn pin(&self, slice: &FileSlice) -> Option<Arc<File>>;
 
     /// Reads a slice. Fails if the file was truncated since the slice was taken.

@@ -6,8 +6,8 @@ use thiserror::Error;
 
 /// The minimum free capacity for a read.
 const READ_MIN: usize = 16 << 10;
-/// Capacity for a frame is reserved up front only to this size, and beyond it only as bytes arrive. A peer that
-/// announces 100 MiB and sends nothing therefore holds little memory.
+/// The maximum capacity reserved for a frame before its bytes arrive. A peer that announces 100 MiB and sends nothing
+/// therefore holds little memory.
 const RESERVE_AT_ONCE: usize = 1 << 20;
 /// An empty buffer larger than this is released.
 const KEEP: usize = 64 << 10;

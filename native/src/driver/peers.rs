@@ -1,5 +1,5 @@
-//! The nodes that a server connects to: their addresses, and log lines when they become unreachable or respond again.
-//! Clients log none of this, because they report errors to their user.
+//! Tracks the nodes that a server connects to, and logs when one becomes unreachable or recovers. Clients do not log
+//! these changes, because they report errors to their user.
 
 use std::{
     collections::HashMap,
@@ -15,17 +15,17 @@ use super::{
     throttle::{self, Category},
 };
 
-/// Nodes that start together open their ports at different times. For this long after the start, a refused connection is
-/// logged only if the peer has been unreachable for [`STARTUP_GRACE`].
+/// The length of the startup phase, in which nodes open their ports at different times. During it, a refused connection
+/// is logged only if the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// A state machine also closes connections that it no longer needs. A close counts as a timeout only after a wait this
-/// long.
+/// The minimum wait after which a close by the state machine counts as a timeout. An earlier close may just mean that
+/// the connection is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Peers {
-    /// True for a server that has not been asked to stop.
+    /// Whether to log unreachable peers. True for a server until it is asked to stop.
     pub(super) logging: bool,
     started: Instant,
     /// One entry per voter or broker that was connected to.
@@ -36,7 +36,7 @@ pub(super) struct Peers {
 struct Peer {
     address: String,
     failing_since: Option<Instant>,
-    /// A warning was logged, and no recovery since.
+    /// Whether a warning was logged and no recovery has been logged since.
     warned: bool,
     recovered_at: Option<Instant>,
 }
@@ -57,7 +57,7 @@ impl Peers {
         self.known.get(&id).map(|peer| peer.address.clone())
     }
 
-    /// The operating system could not connect.
+    /// Handles a connection attempt that failed with an operating system error.
     pub(super) fn connect_failed(&mut self, conn: &Conn, error: &io::Error) {
         self.failed(conn, &error.to_string(), error.kind() == io::ErrorKind::ConnectionRefused);
     }
@@ -73,15 +73,16 @@ impl Peers {
         }
     }
 
-    /// Handles a broken outbound connection. One that has worked before is not logged, because the reconnect reports a
-    /// peer that is gone.
+    /// Handles a broken outbound connection. Logs it only if no response ever arrived. Otherwise the next connection
+    /// attempt shows whether the peer is gone.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);
         }
     }
 
-    /// The first response arrived on an outbound connection.
+    /// Handles the first response on an outbound connection, and logs the peer's recovery if it was reported as
+    /// unreachable.
     pub(super) fn responded(&mut self, conn: &Conn) {
         let Some((id, peer)) = self.peer(conn) else { return };
         peer.failing_since = None;
@@ -111,7 +112,7 @@ impl Peers {
     }
 }
 
-/// The beginning of every warning about a peer.
+/// Returns the prefix of every warning about an unreachable peer.
 fn unreachable(id: NodeId, conn: &Conn) -> String {
     format!("cannot reach node {id} at {}: ", conn.remote)
 }

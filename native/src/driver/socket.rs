@@ -83,8 +83,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.run_connection(conn, stream, Some(kind)).await;
     }
 
-    /// Connects, and keeps waiting until the state machine closes the connection
-    /// (`socket.connection.setup.timeout.ms`).
+    /// Opens and runs an outbound connection. The driver sets no connect timeout: the state machine enforces
+    /// `socket.connection.setup.timeout.ms` by closing the connection.
     pub(super) async fn open(self, conn: Rc<Conn>, to: Endpoint) {
         let connect = async {
             // A cut in either direction blocks the TCP handshake.
@@ -202,7 +202,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Reads available bytes and delivers complete frames. `Break` means that more may be available after yielding.
+    /// Reads the available bytes and delivers complete frames. Returns `Break` if the caller should yield and then read
+    /// again, or `Continue` if the socket has no data.
     fn receive(&self, conn: &Conn, buffer: &mut FrameBuffer) -> Result<ControlFlow<()>, End> {
         let stream = conn.stream.get().expect("connected");
         match stream.try_read_buf(buffer.read_buffer()) {

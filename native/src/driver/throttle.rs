@@ -11,12 +11,12 @@ use lab_core::printable::printable;
 use tracing::warn;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(10);
-/// Distinct problems of one category that are logged separately. All others share one summary.
+/// The maximum number of distinct problems per category that are logged separately. Further problems share one summary.
 const PROBLEMS_MAX: usize = 20;
 
 static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle(BTreeMap::new()));
 
-/// Each category has its own limit, so that a flood of bad clients cannot hide a stalled follower.
+/// The category of a warning. Each has its own limit, so that a flood of bad clients cannot hide a stalled follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Category {
     Client,
@@ -40,7 +40,8 @@ pub(super) fn resolved(category: Category, prefix: &str) {
     }
 }
 
-/// Logs that a connection from `remote` was closed. Each new connection has another port, so repeats are matched by host.
+/// Logs that a connection from `remote` was closed. Repeats are matched by host, because each new connection has a
+/// different port.
 pub(crate) fn warn_rejected(remote: &str, why: &str) {
     let host = remote.rsplit_once(':').map_or(remote, |(host, _)| host);
     warn(Category::Client, &format!("{host} {why}"), &format!("closing the connection from {remote}: {why}"));
@@ -56,7 +57,8 @@ fn throttle() -> MutexGuard<'static, Throttle> {
     THROTTLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The problems being reported, by category and key. The key `None` collects those beyond [`PROBLEMS_MAX`].
+/// The problems being reported, by category and key. The key `None` collects all problems beyond the first
+/// [`PROBLEMS_MAX`].
 #[derive(Debug, Default)]
 struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
 
@@ -81,7 +83,8 @@ impl Throttle {
         is_first
     }
 
-    /// Ends the windows that are over. A problem that did not repeat in its window is dropped.
+    /// Returns a summary line for each problem whose window has elapsed, and starts its next window. Drops a problem
+    /// that did not repeat in its window.
     fn summaries(&mut self, now: Instant) -> Vec<String> {
         let mut lines = Vec::new();
         for problems in self.0.values_mut() {

@@ -7,7 +7,7 @@ use crate::node::{self, channel::Report};
 
 type Health = (StatusCode, String);
 
-/// A node is healthy if it can write to its disk and is ready to serve.
+/// Returns the health of one node. A node is healthy if it can write to its disk and is ready to serve.
 pub(super) fn of_node(report: Option<&Report>) -> Health {
     match report.and_then(storage_error) {
         Some(error) => health(format!("unhealthy: {error}\n")),
@@ -23,7 +23,8 @@ pub(super) async fn handle(State(server): State<Server>) -> Health {
     }
 }
 
-/// Only storage errors of running nodes count: killing, pausing and isolating nodes is what the cluster is for.
+/// Returns the health of a cluster. Only storage errors on running nodes make it unhealthy, because users kill, pause
+/// and isolate nodes on purpose.
 fn of_cluster(nodes: &[NodeMetrics]) -> Health {
     let line = |node: &NodeMetrics| {
         let error = storage_error(node.report.as_ref()?)?;

@@ -63,7 +63,7 @@ pub fn response(nodes: &[NodeMetrics]) -> Response {
 
 type Row<T> = (&'static str, &'static str, fn(&Report) -> Option<T>);
 
-/// Gauges.
+/// The name, help text and accessor of each gauge.
 const GAUGES: &[Row<i64>] = &[
     ("process_resident_memory_bytes", "Resident memory of the process", |r| Some(r.rss_bytes as i64)),
     ("kafka_server_socketserver_connections", "Open connections", |r| Some(r.counters.connections as i64)),
@@ -75,7 +75,8 @@ const GAUGES: &[Row<i64>] = &[
         count(r, |p| p.is_leader && p.followers.iter().any(|f| !f.in_sync))
     }),
     ("kafka_server_replicafetchermanager_maxlag", "Maximum follower lag in records", |r| {
-        // Kafka has only the follower's own lag. The leader's view also covers followers that have stopped fetching.
+        // Kafka reports only a follower's own lag. Include the lag seen by the leader, which also covers followers that
+        // have stopped fetching.
         let lag =
             |p: &ReplicaView| p.followers.iter().map(|f| p.log_end_offset - f.end_offset.max(0)).fold(p.lag, i64::max);
         r.broker.as_ref().map(|b| b.replicas.iter().map(lag).max().unwrap_or(0))
@@ -116,7 +117,7 @@ const GAUGES: &[Row<i64>] = &[
     }),
 ];
 
-/// Counters; Prometheus adds `_total`.
+/// The name, help text and accessor of each counter. Prometheus appends `_total` to the name.
 const COUNTERS: &[Row<u64>] = &[
     ("kafka_server_socketserver_bytesin", "Bytes read from connections", |r| Some(r.counters.bytes_in)),
     ("kafka_server_socketserver_bytesout", "Bytes written to connections", |r| Some(r.counters.bytes_out)),

@@ -66,7 +66,8 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
         .route("/api/live", get(live::upgrade))
         .fallback(get(page))
         .layer(middleware::from_fn(check_host))
-        // Outside the Host check: probes and Prometheus use names such as host.docker.internal, and these routes change nothing.
+        // These routes skip the Host check, because probes and Prometheus use names such as host.docker.internal. They
+        // are read-only.
         .route("/healthz", get(health::handle))
         .route("/metrics", get(metrics::handle))
         .with_state(server);
@@ -79,7 +80,7 @@ pub fn bind_metrics(port: u16) -> Outcome<(StdListener, SocketAddr)> {
     bind_metrics_on(None, port)
 }
 
-/// As [`bind_metrics`], on another address if one is given.
+/// Like [`bind_metrics`], but binds to `host` if one is given.
 pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdListener, SocketAddr)> {
     let host = host.unwrap_or("127.0.0.1").trim_matches(['[', ']']).into();
     let listener = node::bind(&Endpoint { host, port })?;
@@ -112,8 +113,8 @@ async fn page(State(server): State<Server>, uri: Uri, headers: HeaderMap) -> Res
     page::respond(server.files, uri.path(), &headers)
 }
 
-/// Returns the session token. Other sites cannot read it: the response has no CORS header, and their names are rejected
-/// as `Host`.
+/// Returns the session token. Other sites cannot read it, because the response has no CORS header and the `Host` check
+/// rejects their domain names.
 async fn session(State(server): State<Server>, headers: HeaderMap) -> Response {
     if !same_origin(&headers) {
         return (StatusCode::FORBIDDEN, "another site's page may not use this cluster\n").into_response();

@@ -1,8 +1,8 @@
-//! `lesson check --native`: runs a lesson's right scripts against a real cluster, and evaluates its goals on the live
-//! view.
+//! `lesson check --native`: runs a lesson's solution scripts against a real cluster, and evaluates its goals on the
+//! live view.
 //!
 //! Questions are skipped because they need a fork, and a real cluster cannot be forked. A script's `answer` lines are
-//! taken at face value.
+//! accepted without being checked.
 
 use std::{
     path::{Path, PathBuf},
@@ -30,7 +30,7 @@ use crate::{
 
 /// The interval between evaluations of the goals.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The time that events are buffered, so that those of several processes can be merged in time order.
+/// The time for which events are buffered, so that events from several processes can be merged in time order.
 const LATE_MS: u64 = 800;
 /// The timeout for the cluster, its topics and its clients to come up.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -48,7 +48,7 @@ pub struct Report {
     pub troubles: Vec<String>,
 }
 
-/// Runs the lesson's right scripts concurrently, each on its own cluster.
+/// Runs the lesson's solution scripts concurrently, each on its own cluster.
 pub fn check(lesson: &Lesson) -> Outcome<Report> {
     let began = Instant::now();
     let scripts: Vec<&Script> = lesson.scripts.iter().filter(|script| script.fails.is_none()).collect();
@@ -90,7 +90,8 @@ impl Drop for ScratchDir {
     }
 }
 
-/// Starts a cluster for the lesson's scenario and runs the script. The inner error is a failure of the lesson itself.
+/// Starts a cluster for the lesson's scenario and runs the script. Returns an outer error if the cluster fails, and an
+/// inner error if the script does.
 fn run_on_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
     let folder = ScratchDir::new(&lesson.name)?;
     let layout = layout(&folder.0, scenario, port)?;

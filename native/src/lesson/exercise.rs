@@ -17,10 +17,11 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use super::check::ScratchDir;
 use crate::failure::{Outcome, While};
 
-/// Longer than `practice --until` waits, so that its message is the one reported.
+/// The timeout of one command. It exceeds the timeout of `practice --until`, so that that command can report its own
+/// error first.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
-/// The shell prints this and the exit status after each command.
+/// The text that the shell prints after each command, followed by the exit status.
 const MARKER: &str = "\n[exit status of the step: ";
 /// The lines of output that are shown with a failure.
 const TAIL_LINES: usize = 15;
@@ -71,8 +72,8 @@ impl Shell {
         self.process.stdin.as_mut().expect("it is piped").write_all(text.as_bytes())
     }
 
-    /// Runs a command. Returns its exit status, or the reason that there is none, and everything that the shell and its
-    /// jobs printed meanwhile.
+    /// Runs a command and returns its exit status and output. The status is an error message if the shell exited or the
+    /// command timed out. The output includes anything that background jobs printed meanwhile.
     fn run(&mut self, command: &str) -> io::Result<(Result<i32, String>, String)> {
         self.send(&format!("{command}\nprintf '{MARKER}%s]' $?\n"))?;
         let began = Instant::now();
@@ -100,7 +101,7 @@ impl Shell {
 
 impl Drop for Shell {
     fn drop(&mut self) {
-        // A shell that has exited has killed its group, whose id may since have been reused.
+        // If the shell has exited, it has already killed its process group, and the group ID may have been reused.
         if matches!(self.process.try_wait(), Ok(None)) {
             let _ = kill_process_group(Pid::from_child(&self.process), Signal::KILL);
             let _ = self.process.wait();
@@ -109,7 +110,8 @@ impl Drop for Shell {
     }
 }
 
-/// A command that finds this program first on its `PATH`, and keeps its practice cluster under `home`.
+/// Builds a command that has the current `kafka-lab` binary first on its `PATH`, and stores its practice cluster under
+/// `home`.
 fn command(program: &str, home: &Path) -> io::Result<Command> {
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([home.join("bin")].into_iter().chain(env::split_paths(&path)));
