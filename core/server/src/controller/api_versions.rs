@@ -60,7 +60,8 @@ pub fn unsupported() -> ApiVersionsResponse {
     }
 }
 
-/// Letters, digits, dashes and dots, with a letter or digit at both ends (Kafka: `ApiVersionsRequest.isValid`).
+/// Whether `name` has only letters, digits, dashes and dots, with a letter or digit at both ends (Kafka:
+/// `ApiVersionsRequest.isValid`).
 fn is_valid(name: &str) -> bool {
     let edge = |c: Option<char>| c.is_some_and(|c| c.is_ascii_alphanumeric());
     edge(name.chars().next())

@@ -32,7 +32,7 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// The components of a requested entity, one per type, in the order of Kafka's maps.
+/// The (type, name) pairs of a requested quota entity, one per type, in the order of Kafka's maps.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {
@@ -120,7 +120,7 @@ fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<B
     Ok(batch)
 }
 
-/// Kafka: `ClientQuotaControlManager.validateEntity`.
+/// Validates a requested entity and converts it to a `QuotaEntity` (Kafka: `ClientQuotaControlManager.validateEntity`).
 fn entity(asked: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
     if asked.is_empty() {
         return error(ErrorCode::InvalidRequest, "Invalid empty client quota entity");
@@ -138,7 +138,8 @@ fn entity(asked: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
     Ok(QuotaEntity(parts))
 }
 
-/// Kafka: `ClientQuotaControlManager.configKeysForEntityType`.
+/// Returns the quota keys that apply to the entity, or an error for an invalid IP entity (Kafka:
+/// `ClientQuotaControlManager.configKeysForEntityType`).
 fn keys_of(entity: &QuotaEntity) -> Result<&'static [(&'static str, Kind)], ApiError> {
     let Some(address) = entity.0.get(&EntityType::Ip) else { return Ok(USER_AND_CLIENT_KEYS) };
     if entity.0.len() > 1 {
@@ -162,7 +163,8 @@ fn is_address(text: &str) -> bool {
     bare.parse::<IpAddr>().is_ok() || text == "localhost"
 }
 
-/// Kafka: `ClientQuotaControlManager.validateQuotaKeyValue`. NaN is accepted, as it is there.
+/// Validates a quota key and its value (Kafka: `ClientQuotaControlManager.validateQuotaKeyValue`). NaN is accepted, as
+/// in Kafka.
 fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
     let refuse = |why: String| error(ErrorCode::InvalidRequest, why);
     let Some((_, kind)) = keys.iter().find(|(known, _)| *known == key) else {

@@ -102,8 +102,8 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether validation reaches an unknown operation, which fails the whole request, before another key rejects the
-/// resource. Kafka checks the keys in Java `HashMap` order.
+/// Whether the first invalid key has an unknown operation. That fails the whole request, whereas other invalid keys
+/// fail only their resource. Keys are checked in Java `HashMap` order, as in Kafka.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -141,8 +141,8 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
 /// The new value of each key. `None` deletes it.
 type Changes = BTreeMap<String, Option<String>>;
 
-/// Computes the changes. An unchanged key needs no record, except for a broker, where the record triggers a reload of
-/// its files (KAFKA-14136).
+/// Returns the new value of each key that needs a record. Unchanged keys are omitted, except for a broker, because the
+/// record makes it reload its files (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -184,14 +184,14 @@ fn new_value(
     Ok(Some(changed_list(current, key.operation, key.value.as_deref().unwrap_or_default())))
 }
 
-/// Looks up a key if its type is a list. The controller's schema covers only topics and brokers (Kafka:
-/// `KafkaRaftServer.configSchema`).
+/// Returns the key's definition if its type is a list, or `None` otherwise. The controller's schema covers only topics
+/// and brokers (Kafka: `KafkaRaftServer.configSchema`).
 fn list(kind: ResourceType, key: &str) -> Option<&'static ConfigKey> {
     let has_lists = matches!(kind, ResourceType::Topic | ResourceType::Broker);
     table::key(kind.scope(), key).filter(|key| has_lists && key.kind == Kind::List)
 }
 
-/// Kafka: `ConfigurationControlManager.validateAlterConfig`.
+/// Validates the changes to one resource's configuration (Kafka: `ConfigurationControlManager.validateAlterConfig`).
 fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Result<(), ApiError> {
     for (key, value) in changes {
         check_min_insync_replicas(resource, key, value.as_deref(), state)?;
@@ -233,7 +233,8 @@ fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Res
     }
 }
 
-/// With ELR, `min.insync.replicas` must be set cluster-wide: it cannot be set per broker or removed (KIP-966).
+/// Rejects setting `min.insync.replicas` per broker, or removing its cluster-wide value, while ELR is enabled
+/// (KIP-966).
 fn check_min_insync_replicas(
     resource: &ConfigResource,
     key: &str,
@@ -287,7 +288,7 @@ fn values_of(
     Ok(values)
 }
 
-/// Kafka: `LogConfig.validate`.
+/// Validates a topic's complete configuration (Kafka: `LogConfig.validate`).
 fn check_topic_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Result<(), ApiError> {
     if let Some(unknown) = all.keys().find(|key| table::key(Scope::Topic, key).is_none()) {
         return error(ErrorCode::InvalidConfig, format!("Unknown topic config name: {unknown}"));
@@ -309,7 +310,7 @@ fn check_topic_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Resu
     Ok(())
 }
 
-/// Kafka: `GroupConfig.validate`.
+/// Validates a group's complete configuration (Kafka: `GroupConfig.validate`).
 fn check_group_values(all: &BTreeMap<String, String>, state: &State<'_>) -> Result<(), ApiError> {
     let refuse = |message: String| error(ErrorCode::InvalidConfig, message);
     if let Some(unknown) = all.keys().find(|key| table::key(Scope::Group, key).is_none()) {
@@ -358,7 +359,7 @@ fn push(batch: &mut Batch, resource: &ConfigResource, key: &str, value: Option<S
     }
 }
 
-/// The records of a new topic's configuration.
+/// Validates a new topic's configuration and returns its records.
 pub(super) fn of_new_topic(topic: &CreatableTopic, state: &State<'_>) -> Result<Batch, ApiError> {
     let nulls: Vec<&str> = topic.configs.iter().filter(|c| c.value.is_none()).map(|c| c.name.as_str()).collect();
     if !nulls.is_empty() {

@@ -68,9 +68,10 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
     CreatePartitionsTopicResult { name: name.into(), error_code: error.code(), error_message }
 }
 
-/// Adds partitions to one topic. `room` is the number of partitions that the request may still add. Kafka notices the
-/// limit only on reaching it, keeps the partitions added so far, and returns UNKNOWN_SERVER_ERROR for this topic and
-/// all later ones. The response here is the same, but no topic is left partly expanded.
+/// Adds partitions to one topic. `room` is the number of partitions that the request may still add.
+///
+/// As in Kafka, the topic that exceeds this limit and all later ones get UNKNOWN_SERVER_ERROR. Kafka keeps the
+/// partitions that it added before reaching the limit, but this controller leaves no topic partly expanded.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

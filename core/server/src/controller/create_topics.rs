@@ -33,7 +33,7 @@ use crate::metadata::{
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Command for CreateTopicsRequest {
-    /// A principal without Create on the cluster may still have it on individual topics
+    /// Returns `None`, because a principal without Create on the cluster may still have it on individual topics
     /// (`ControllerApis.createTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
@@ -109,7 +109,8 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
     }
 }
 
-/// Kafka: `ReplicationControlManager.validateTotalNumberOfPartitions`, whose 32-bit sum can overflow.
+/// Rejects a request that creates too many partitions in total. The 32-bit sum can overflow, as in Kafka
+/// (`ReplicationControlManager.validateTotalNumberOfPartitions`).
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
         (0, -1) => default,
@@ -155,8 +156,8 @@ fn create_topic(topic: &CreatableTopic, state: &mut State<'_>) -> Result<(Batch,
     Ok((batch, result))
 }
 
-/// Kafka: `Topic.validate` and `validateNewTopicNames`. Metric names replace `.` with `_`, so topic names that differ
-/// only in those characters collide.
+/// Checks that a new topic's name is valid and unused (Kafka: `Topic.validate`, `validateNewTopicNames`). Names that
+/// differ only in `.` and `_` collide, because metric names replace `.` with `_`.
 fn check_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     if let Some(why) = topic_name::invalid(name) {
         return error(ErrorCode::InvalidTopicException, format!("Topic name is invalid: {why}"));

@@ -20,7 +20,7 @@ use super::{
 use crate::metadata::image::TopicImage;
 
 impl Command for DeleteTopicsRequest {
-    /// A principal without Delete on the cluster may still have it on individual topics
+    /// Returns `None`, because a principal without Delete on the cluster may still have it on individual topics
     /// (`ControllerApis.deleteTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
@@ -93,7 +93,7 @@ impl Command for DeleteTopicsRequest {
     }
 }
 
-/// Returns the requested topics as name and ID pairs. Version 6 supports both.
+/// Returns each requested topic as a (name, ID) pair. Topic IDs are supported since version 6.
 fn requested_topics(request: &DeleteTopicsRequest) -> impl Iterator<Item = (Option<&str>, Uuid)> {
     let by_name = request.topic_names.iter().map(|name| (Some(name.as_str()), Uuid::ZERO));
     by_name.chain(request.topics.iter().map(|t| (t.name.as_deref(), t.topic_id)))
@@ -104,7 +104,7 @@ fn not_deleted(name: Option<&str>, topic_id: Uuid, code: ErrorCode, message: Opt
     DeletableTopicResult { name, topic_id, error_code: code.code(), error_message }
 }
 
-/// The items given once, and the duplicates, which are rejected.
+/// The topic names or IDs of a request, split into those given once and the duplicates, which are rejected.
 struct Provided<T> {
     once: BTreeSet<T>,
     repeated: BTreeSet<T>,
@@ -124,7 +124,8 @@ impl<T: Ord + Copy> Provided<T> {
 }
 
 impl Provided<Uuid> {
-    /// Splits the request into names and IDs. Rejects duplicates, and entries that have both or neither.
+    /// Returns the request's topic names and topic IDs. Adds an error to `responses` for each duplicate, and for each
+    /// entry that has both a name and an ID, or neither.
     fn from_request<'a>(
         request: &'a DeleteTopicsRequest,
         responses: &mut Vec<DeletableTopicResult>,

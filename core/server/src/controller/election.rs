@@ -20,7 +20,7 @@ use crate::metadata::{
     registration::{NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration, RECOVERED, RECOVERING, numbers},
 };
 
-/// Kafka: `PartitionChangeBuilder.Election`.
+/// The type of leader election (Kafka: `PartitionChangeBuilder.Election`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Election {
     /// Elect the first replica in the assignment, if it is electable.
@@ -75,7 +75,7 @@ impl ElectionResult {
     }
 }
 
-/// The election's part of a [`Why`]. The caller adds what triggered the change.
+/// The reason that an election chose its leader. The caller adds the trigger of the change to form a `ChangeReason`.
 pub(super) struct ElectionReason {
     text: String,
     claim: Option<ElectionBasis>,
@@ -116,7 +116,7 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// Builds the change record and the reason for its leader. Returns `None` if nothing changes.
+    /// Returns the change record and the reason for the choice of leader, or `None` if nothing changes.
     pub(super) fn build(mut self) -> Option<(PartitionChangeRecord, ElectionReason)> {
         let before = self.partition;
         let mut record = PartitionChangeRecord {
@@ -173,7 +173,8 @@ impl<'a> PartitionChange<'a> {
         (!is_no_op(&record)).then_some((record, ElectionReason { text, claim }))
     }
 
-    /// Completes the reassignment once all target replicas are in sync (`completeReassignmentIfNeeded`).
+    /// Completes the reassignment if all target replicas are in sync, and returns whether it did
+    /// (`completeReassignmentIfNeeded`).
     fn complete_reassignment(&mut self) -> bool {
         let Some((replicas, isr)) = self.target.complete(&self.target_isr) else { return false };
         self.target = Reassignment { replicas, ..Reassignment::default() };
@@ -197,8 +198,9 @@ impl<'a> PartitionChange<'a> {
         record.adding_replicas = (target.adding != before.adding_replicas).then(|| numbers(&target.adding));
     }
 
-    /// Computes the new ELR (KIP-966). While the ISR is below `min.insync.replicas` the high watermark cannot advance,
-    /// so a replica that leaves it has every committed record and stays eligible. Otherwise the ELR is empty.
+    /// Computes the new ELR, which is empty if the ISR has at least `min.insync.replicas` members (KIP-966). With a
+    /// smaller ISR the high watermark cannot advance, so a replica that leaves the ISR has every committed record and
+    /// stays eligible.
     fn target_elr(&self) -> Vec<NodeId> {
         if !self.elr_enabled {
             return self.partition.elr.clone();
@@ -287,7 +289,7 @@ impl<'a> PartitionChange<'a> {
     }
 }
 
-/// Kafka: `PartitionChangeBuilder.changeRecordIsNoOp`.
+/// Whether the record changes nothing (Kafka: `PartitionChangeBuilder.changeRecordIsNoOp`).
 fn is_no_op(record: &PartitionChangeRecord) -> bool {
     let nothing = PartitionChangeRecord {
         topic_id: record.topic_id,
@@ -336,8 +338,8 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
 }
 
 /// Removes a broker from every ISR that has another active member, and moves the leaderships of those partitions
-/// (KIP-858). Kafka's `ReplicationControlManager.handleDirectoriesOffline` also removes the last member; here it keeps
-/// serving reads.
+/// (KIP-858). The last active member stays in the ISR and keeps serving reads, unlike in Kafka's
+/// `ReplicationControlManager.handleDirectoriesOffline`.
 pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -442,7 +444,8 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
     );
 }
 
-/// Kafka: `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`.
+/// The maximum number of elections in one run of a periodic task (Kafka:
+/// `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;
 
 /// Calls `act` on each candidate that matches `concerned`, in order of topic name and partition.

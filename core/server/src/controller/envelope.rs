@@ -42,7 +42,7 @@ impl Controller {
 struct Opened {
     head: RequestHead,
     body: Bytes,
-    /// For example, `User:alice`.
+    /// The client's principal, for example `User:alice`.
     principal: String,
 }
 

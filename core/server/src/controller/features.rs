@@ -1,4 +1,5 @@
-//! Feature levels (KIP-584): checks that a broker supports the finalized levels, and bootstraps a new cluster's.
+//! Feature levels (KIP-584): checks that a broker supports the finalized levels, and sets the initial levels of a new
+//! cluster.
 
 use std::ops::RangeInclusive;
 

@@ -24,7 +24,8 @@ use super::{
 };
 use crate::metadata::{image::MetadataImage, registration::BrokerRegistration};
 
-/// A broker's soft state. It is not in the metadata log, and each new active controller rebuilds it.
+/// The controller's in-memory state for one broker. It is not in the metadata log, so each new active controller
+/// rebuilds it.
 #[derive(Clone, Debug)]
 pub(super) struct Session {
     /// The broker epoch of its registration.
@@ -33,8 +34,8 @@ pub(super) struct Session {
     pub last_contact: Option<Time>,
     /// The metadata offset reported in the last heartbeat.
     pub metadata_offset: i64,
-    /// Set during controlled shutdown. Once all active brokers have replayed up to this offset, none directs clients to
-    /// this broker.
+    /// The metadata offset at which the broker's leaderships were moved, set during controlled shutdown. Once all
+    /// active brokers have replayed up to this offset, none directs clients to this broker.
     pub controlled_shutdown_offset: Option<i64>,
     /// Whether the last heartbeat reported the log directory as offline.
     pub disk_is_full: bool,
@@ -48,8 +49,8 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Creates the sessions of a newly active controller. Every unfenced broker gets a full session timeout to find it
-    /// (Kafka: `ClusterControlManager.activate`).
+    /// Creates the broker sessions of a newly active controller. Every unfenced broker gets a full session timeout to
+    /// find the new controller (Kafka: `ClusterControlManager.activate`).
     pub(super) fn begin(image: &MetadataImage, now: Time) -> Self {
         let mut sessions = Self::default();
         for broker in image.brokers() {
@@ -91,8 +92,8 @@ impl Sessions {
         }
     }
 
-    /// Whether the broker, fenced or not, sent a heartbeat within the session timeout. Until then no other process may
-    /// register its ID, so a broker that is killed and restarted immediately must wait.
+    /// Whether the broker, fenced or not, sent a heartbeat within the session timeout. While its session is valid, no
+    /// other process may register its ID, so a broker that is killed and restarted immediately must wait.
     pub(super) fn is_valid(&self, broker: &BrokerRegistration, now: Time, session_ms: u64) -> bool {
         self.brokers
             .get(&broker.id)
@@ -116,7 +117,7 @@ impl Sessions {
     }
 }
 
-/// Kafka: `BrokerControlState`.
+/// A broker's lifecycle state, as the controller sees it (Kafka: `BrokerControlState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ControlState {
     Fenced,
@@ -200,7 +201,7 @@ trait NextState {
 }
 
 impl NextState for BrokerHeartbeatRequest {
-    /// Kafka: `BrokerHeartbeatManager.calculateNextBrokerState`.
+    /// Returns the broker's state after this heartbeat (Kafka: `BrokerHeartbeatManager.calculateNextBrokerState`).
     fn next_state(&self, current: ControlState, broker: &BrokerRegistration, state: &State<'_>) -> ControlState {
         let leads = || state.index.leads_any(broker.id);
         // The epoch is the offset of the registration, so a broker that has replayed it knows its own fencing state.

@@ -54,7 +54,8 @@ impl Index {
         self.imbalanced.iter().copied()
     }
 
-    /// Another topic whose metrics would have the same name (Kafka: `Topic.hasCollisionChars`, `unifyCollisionChars`).
+    /// Returns another topic whose metrics would have the same name, if there is one (Kafka: `Topic.hasCollisionChars`,
+    /// `unifyCollisionChars`).
     pub(super) fn colliding(&self, name: &str) -> Option<&str> {
         self.alike.get(&unified(name)?)?.iter().map(String::as_str).find(|other| *other != name)
     }
@@ -84,7 +85,7 @@ impl Index {
                 let now = image.partition_by_id(*topic_id, *partition).expect("it was just changed");
                 self.add(key, now);
             }
-            // The change does not list the former ELR members. It is rare, so scan all brokers.
+            // The change does not list the former ELR members. ELRs are rarely cleared, so scan all brokers.
             Change::ElrCleared(partitions) => {
                 for key in partitions {
                     self.members.values_mut().for_each(|set| _ = set.remove(key));
