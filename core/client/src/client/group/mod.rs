@@ -57,7 +57,7 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The ordinal of the last accepted commit.
+    /// The number of the last accepted commit: the value of `sent` when that commit was sent.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
