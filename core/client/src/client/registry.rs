@@ -100,7 +100,7 @@ impl ClientConfig {
         }
     }
 
-    /// Sets the random seed. Each start of a client gets its own.
+    /// Sets the random seed. Each start of a client uses a different seed.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
         match &mut self {

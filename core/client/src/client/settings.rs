@@ -77,8 +77,9 @@ impl ProducerConfig {
 
     /// Sets one of [`PRODUCER_SETTINGS`]. The error lists the valid values.
     ///
-    /// `transaction`: the milliseconds after which the application commits. `aborts`: it aborts one in this many
-    /// transactions. `deletes`: one in this many generated records is a tombstone.
+    /// - `transaction`: the time in milliseconds after which the application commits.
+    /// - `aborts`: the application aborts one in this many transactions.
+    /// - `deletes`: one in this many generated records is a tombstone.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
@@ -149,10 +150,12 @@ impl ConsumerConfig {
 
     /// Sets one of [`CONSUMER_SETTINGS`]. The error lists the valid values.
     ///
-    /// `subscribe`: comma-separated topics. `processing`: milliseconds per record. `commit`: when the application
-    /// commits offsets, one of `auto`, `never`, `before`, `after`, `async`, `on-revoke`, `highest` or `lowest`; all but
-    /// `auto` turn `enable.auto.commit` off. `workers`: the number of records processed concurrently. `slow-value`:
-    /// records with this value take ten times as long.
+    /// - `subscribe`: comma-separated topics.
+    /// - `processing`: milliseconds per record.
+    /// - `commit`: when the application commits offsets. One of `auto`, `never`, `before`, `after`, `async`,
+    ///   `on-revoke`, `highest` or `lowest`. All but `auto` turn `enable.auto.commit` off.
+    /// - `workers`: the number of records processed concurrently.
+    /// - `slow-value`: records with this value take ten times as long.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));

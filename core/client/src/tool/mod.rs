@@ -1,8 +1,8 @@
 //! Kafka's command-line tools. Each parses its flags, queries the cluster, and prints the same output as the original.
 //!
-//! A tool is an ordinary client and runs wherever clients do: in a simulated world for the duration of its command, or
-//! over sockets. `cluster` sends its requests; `topics` and its sibling modules implement one tool each. The operations
-//! in [`admin`] also serve the native commands, and the output in [`mod@format`] also serves the lessons.
+//! A tool is an ordinary client, so it runs either in a simulated world or over sockets. The `cluster` module sends the
+//! requests; `topics` and its sibling modules implement one tool each. The native commands also use the operations in
+//! [`admin`], and the lessons also use the output formats in [`mod@format`].
 //!
 //! In the page's console ([`Tool::start`]) a tool takes typed lines and prints to a screen. As a program
 //! ([`Tool::start_program`]) it has files, byte streams with back-pressure, and an exit status.
@@ -99,7 +99,7 @@ pub const INTERRUPT: &str = "\u{3}";
 /// The Ctrl+D character, which signals the end of input.
 pub const END_OF_INPUT: &str = "\u{4}";
 
-/// The console's screen keeps at most this much, dropping the oldest lines.
+/// The maximum size of the console's screen in bytes. Beyond it, the oldest lines are dropped.
 const KEPT_BYTES: usize = 64 << 10;
 
 struct Spec {
@@ -107,7 +107,7 @@ struct Spec {
     about: &'static str,
     /// The arguments, as `--help` summarizes them.
     usage: &'static str,
-    /// See [`flags::Kind`].
+    /// The specification of the tool's flags, in the format described at [`flags::Kind`].
     flags: &'static str,
     run: Run,
     /// Formats an error as this tool prints it, given the tool's arguments.
@@ -125,7 +125,7 @@ enum Run {
     Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut Out) -> Result<(), Stop>),
     Produces,
     Consumes,
-    /// The driver implements it: see [`is_storage_tool`].
+    /// A tool that works on local files and is implemented by the driver. See [`is_storage_tool`].
     OnFiles,
 }
 
@@ -146,7 +146,7 @@ pub struct Tool {
     flags: Flags,
     work: Work,
     out: Out,
-    /// The console's screen, which shows both streams, or `None` if a driver takes the output.
+    /// The console's screen, which shows both standard output and standard error. `None` if a driver takes the output.
     screen: Option<String>,
 }
 
@@ -188,7 +188,8 @@ pub fn is_tool_name(name: &str) -> bool {
     find(name).is_some()
 }
 
-/// Whether `name` is `kafka-storage`, which a driver with files implements itself. As a [`Tool`] it only fails.
+/// Whether `name` is `kafka-storage`. A driver with file access implements that tool itself; starting it as a [`Tool`]
+/// always fails.
 pub fn is_storage_tool(name: &str) -> bool {
     find(name).is_some_and(|spec| matches!(spec.run, Run::OnFiles))
 }
@@ -202,19 +203,20 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Like [`Self::start`], but for a real cluster. Other local ports are rejected, because they may belong to another
-    /// cluster.
+    /// Starts a command line like [`Self::start`], but against a real cluster. Local ports other than the cluster's own
+    /// are rejected, because they may belong to another cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
 
-    /// Starts a program from its name and arguments. `host` chooses the bootstrap servers, not `client`.
+    /// Starts a tool as a program. `words` holds its name and arguments. The bootstrap servers come from `host`, not
+    /// from `client`.
     ///
-    /// The driver writes each chunk of [`Self::take_output`] and reports the result with [`Self::stdout_written`]. It reads
-    /// standard input only while [`Self::wants_input`]. [`Input::Shutdown`] is a signal to end cleanly.
+    /// The driver writes each chunk of [`Self::take_output`] and reports the result with [`Self::stdout_written`]. It
+    /// reads standard input only while [`Self::wants_input`] is true. [`Input::Shutdown`] makes the tool exit cleanly.
     ///
     /// # Panics
-    /// When the first word is not a tool: see [`is_tool_name`].
+    /// Panics if the first word is not a tool's name. See [`is_tool_name`].
     pub fn start_program(words: &[String], client: AdminConfig, host: &dyn Host, ctx: &mut Ctx<'_>) -> Self {
         Self::launch(words, client, host, None, ctx)
     }
@@ -233,13 +235,14 @@ impl Tool {
         self.out.failed.into()
     }
 
-    /// The next chunk of a program's output.
+    /// Takes the next chunk of a program's output, together with the stream to write it to.
     pub fn take_output(&mut self) -> Option<(Stream, Vec<u8>)> {
-        // An admin tool prints everything again in each run.
+        // Each rerun of an admin tool regenerates its whole output, so hold the output back until the tool finishes.
         if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
     }
 
-    /// Takes the result of writing a chunk to standard output. A failure may also be reported between chunks.
+    /// Tells the tool whether writing a chunk to standard output succeeded. A failure may also be reported between
+    /// chunks.
     pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
         if !succeeded {
             self.out.close_stdout();
@@ -265,7 +268,7 @@ impl Tool {
         }
     }
 
-    /// Returns the error that the tool is retrying after, if any.
+    /// Returns the error that is currently making the tool retry, if any.
     pub fn retry_cause(&self) -> Option<String> {
         match &self.work {
             Work::Done => None,
@@ -275,7 +278,7 @@ impl Tool {
         }
     }
 
-    /// Whether the tool has records to flush on shutdown.
+    /// Whether the tool is the console producer, which must flush its records on shutdown.
     pub fn is_producer(&self) -> bool {
         matches!(self.spec.run, Run::Produces)
     }
@@ -321,7 +324,7 @@ impl Tool {
         tool
     }
 
-    /// Parses the arguments and sets up the work, unless the arguments alone finish the tool, as `--help` does.
+    /// Parses the arguments and sets up the tool's work. With `--help` or `--version`, only prints the text.
     fn begin(
         &mut self,
         words: &[String],

@@ -1,7 +1,9 @@
 //! Commits a consumer group's offsets in the producer's transaction (`KafkaProducer.sendOffsetsToTransaction`,
-//! `TxnOffsetCommitHandler`). The group coordinator rejects offsets from a member that is no longer in the group
-//! (KIP-447), and has its own partition added to the transaction. Clients older than KIP-890 add it themselves, with
-//! AddOffsetsToTxn.
+//! `TxnOffsetCommitHandler`).
+//!
+//! The group coordinator rejects offsets from a member that is no longer in the group (KIP-447). It also adds the
+//! group's `__consumer_offsets` partition to the transaction. Clients older than KIP-890 add that partition themselves,
+//! with AddOffsetsToTxn.
 
 use std::collections::BTreeMap;
 

@@ -7,12 +7,12 @@ use lab_common::id::TopicPartition;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {
     pub topic: String,
-    /// Chosen by the partitioner when missing.
+    /// The target partition. If `None`, the partitioner chooses one.
     pub partition: Option<i32>,
     pub key: Option<Bytes>,
     pub value: Option<Bytes>,
     pub headers: Vec<(String, Option<Bytes>)>,
-    /// Unix milliseconds; the time of the call when missing.
+    /// The timestamp in Unix milliseconds. If `None`, the producer uses the current time.
     pub timestamp: Option<i64>,
 }
 
@@ -35,7 +35,7 @@ pub struct Delivery {
     pub handles: Vec<u64>,
     /// The base offset (-1 if it is unknown), or Kafka's error code.
     pub result: Result<i64, i16>,
-    /// -1 when not idempotent.
+    /// The producer ID, or -1 if the producer is not idempotent.
     pub producer_id: i64,
     pub producer_epoch: i16,
     pub base_sequence: i32,

@@ -156,8 +156,8 @@ impl Producer {
             Some(ctx.out.trace(|| EventKind::BatchRetried { partition, error: error as i16, why: why.into() }));
         queue.requeue(batch);
         self.retries += 1;
-        // A sequence gap is only the effect of an earlier batch's error, and after a storage error the broker gives up
-        // the leadership: neither should hide the first cause.
+        // Keep reporting the original cause. A sequence gap is only a consequence of an earlier batch's error, and
+        // errors after a storage error only show that the broker gave up its leadership.
         if !out_of_order && self.retried_error != Some(ErrorCode::KafkaStorageError) {
             self.retried_error = Some(error);
         }

@@ -36,7 +36,8 @@ impl Producer {
         }
     }
 
-    /// Groups the partitions that have a ready batch by leader. Requests a metadata refresh for those without one.
+    /// Returns the partitions that have a ready batch, grouped by leader. Requests a metadata refresh if such a
+    /// partition has no leader.
     fn due(&mut self, now_ms: u64) -> BTreeMap<Peer, Vec<(String, usize)>> {
         let mut leaders: BTreeMap<Peer, Vec<(String, usize)>> = BTreeMap::new();
         let full = self.buffered_bytes * 2 > self.config.buffer_memory;
@@ -58,7 +59,8 @@ impl Producer {
         leaders
     }
 
-    /// The time at which the queue's first batch is ready to send.
+    /// Returns the time at which the queue's first batch is ready to send. `pressed` means that buffer memory is
+    /// running low, so the batch does not linger.
     pub(super) fn due_at(&self, queue: &Queue, pressed: bool) -> u64 {
         let Some(first) = queue.pending.front() else { return u64::MAX };
         if first.attempts > 0 {

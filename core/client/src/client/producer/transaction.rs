@@ -13,12 +13,12 @@ use crate::client::{accumulator::record_size, links::Peer};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
     phase: Phase,
-    /// Whether any part of the transaction was sent, so that ending it requires EndTxn.
+    /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
     /// Set if the application ends the transaction explicitly.
     by_hand: Option<ManualTransaction>,
     ended: u64,
-    /// Whether the last transaction committed, until the application takes the result.
+    /// Whether the last transaction committed. Cleared when the application takes the result.
     outcome: Option<bool>,
 }
 
@@ -75,12 +75,14 @@ impl Producer {
         self.transactions.phase = Phase::Open { since_ms: now_ms };
     }
 
-    /// `commitTransaction` or `abortTransaction`. [`Self::take_outcome`] returns the result.
+    /// Requests a commit (`commitTransaction`) or, if `committed` is false, an abort (`abortTransaction`).
+    /// [`Self::take_outcome`] returns the result.
     pub fn end(&mut self, committed: bool) {
         self.transactions.by_hand = Some(ManualTransaction::End { committed });
     }
 
-    /// Returns whether the transaction committed, once it has ended.
+    /// Returns whether the transaction committed, or `None` if it has not ended yet. Each outcome is returned only
+    /// once.
     pub fn take_outcome(&mut self) -> Option<bool> {
         self.transactions.outcome.take()
     }
@@ -118,7 +120,7 @@ impl Producer {
         }
     }
 
-    /// The next time at which the transaction needs attention.
+    /// Returns the time at which the transaction is due to end, or a coordinator request can be retried.
     pub(super) fn transaction_deadline_ms(&self) -> Option<u64> {
         match self.transactions.phase {
             Phase::Open { since_ms } if self.transactions.by_hand.is_none() => {

@@ -1,4 +1,5 @@
-//! Describes and alters the configuration of one resource. For a single broker, the caller has fetched metadata.
+//! Describes and alters the configuration of one resource. To address a single broker, the caller must have fetched
+//! metadata first.
 
 use lab_protocol::wire::{
     describe_configs::{DescribeConfigsRequest, DescribeConfigsResource, DescribeConfigsResourceResult},
@@ -12,7 +13,7 @@ pub const TOPIC: i8 = 2;
 /// The resource type of a broker. An empty name selects the cluster-wide defaults.
 pub const BROKER: i8 = 4;
 
-/// The source of a value that is at its default (KIP-226).
+/// The config source ID of a setting that has its default value (KIP-226).
 pub const DEFAULT_CONFIG: i8 = 5;
 
 /// Operations of IncrementalAlterConfigs (KIP-339).
@@ -58,7 +59,8 @@ pub fn alter_configs<'a, C: Transport>(
     check(result.error_code, result.error_message, || "cannot change the configuration".into())
 }
 
-/// Requests about one broker go to that broker, because no other knows its static configuration.
+/// Returns the destination for a config request. A request about one broker goes to that broker, because only it knows
+/// its static configuration.
 fn destination(resource_type: i8, name: &str) -> Destination {
     name.parse().ok().filter(|_| resource_type == BROKER).map_or(Destination::Any, Destination::Broker)
 }

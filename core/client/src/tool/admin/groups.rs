@@ -23,9 +23,10 @@ use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, 
 /// A classic group, as its coordinator describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupDescription {
-    /// Such as `Stable`. Before version 6 of DescribeGroups, a missing group is `Dead` rather than an error (KIP-1043).
+    /// The group state, such as `Stable`. Before version 6 of DescribeGroups, a missing group is `Dead` rather than an
+    /// error (KIP-1043).
     pub state: String,
-    /// Empty if the group has none.
+    /// The name of the group's assignor, or empty if it has none.
     pub assignor: String,
     pub members: Vec<Member>,
 }
@@ -67,8 +68,8 @@ impl GroupDescription {
         matches!(self.state.as_str(), "Empty" | "Dead")
     }
 
-    /// Joins the assignment with the committed offsets, and leaves the end offsets to the caller. Assigned partitions come
-    /// first, starting with the member that has the most.
+    /// Returns one entry per assigned or committed partition, with `end` left for the caller to fill in. Assigned
+    /// partitions come first, starting with the member that has the most.
     pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_key(|member| Reverse(member.partitions.len()));

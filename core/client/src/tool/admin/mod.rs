@@ -1,7 +1,7 @@
 //! Admin operations as typed functions that return data (Kafka: `KafkaAdminClient`).
 //!
-//! Kafka's tools and the native commands such as `kafka-lab groups` both call them, and keep only their flags and output.
-//! Each supplies a [`Transport`], which owns the connections, retries and timeouts.
+//! Both Kafka's tools and the native commands such as `kafka-lab groups` call these functions, and add only flag
+//! parsing and output. Each caller supplies a [`Transport`], which owns the connections, retries and timeouts.
 
 mod configs;
 mod groups;
@@ -23,11 +23,15 @@ pub use topics::{create_topic, delete_topic, describe_topics, list_topics};
 
 /// Sends the requests of admin operations to a cluster.
 pub trait Transport {
-    /// Why a request has no response.
+    /// The error returned when a request gets no response.
     type Error;
 
-    /// Sends a request that is built for the negotiated version, which is at most `limit`. `call` is the operation's name
-    /// in Kafka's admin client. `error` extracts the error code that may cause a retry, as when a leader has moved.
+    /// Sends a request and returns its response.
+    ///
+    /// - `limit` is the highest version to negotiate.
+    /// - `call` is the operation's name in Kafka's admin client.
+    /// - `request` builds the request for the negotiated version.
+    /// - `error` extracts the error code that may cause a retry, for example after a leader change.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -37,7 +41,7 @@ pub trait Transport {
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Self::Error>;
 
-    /// As [`Self::request_with`], for a request that is the same in every version.
+    /// Sends a request that is the same in every version. See [`Self::request_with`].
     fn request<R: Request + Clone>(
         &mut self,
         call: &str,
@@ -54,8 +58,8 @@ pub trait Transport {
     /// Registers the address of a broker that the last metadata may not have listed.
     fn add_broker(&mut self, id: i32, host: &str, port: i32);
 
-    /// Handles a response without a result for the requested topic or group, which `subject` names. After `Ok`, the
-    /// operation continues with an empty result.
+    /// Handles a response that lacks a result for the requested resource. `subject` is the kind of resource, such as
+    /// `topic` or `group`. If this returns `Ok`, the operation continues with an empty result.
     fn missing_result(subject: Option<&str>) -> Result<(), Self::Error>;
 }
 
@@ -64,7 +68,8 @@ pub trait Transport {
 pub enum Destination {
     /// Any broker, which handles the request or forwards it to the controller.
     Any,
-    /// With KRaft any broker forwards the request. With ZooKeeper only the broker that is the controller accepts it.
+    /// The controller. With KRaft, any broker forwards the request. With ZooKeeper, only the broker that is the
+    /// controller accepts it.
     Controller,
     Broker(i32),
 }
@@ -78,7 +83,7 @@ pub enum AdminError<E> {
     Transport(E),
     /// The broker responded with an error code.
     Rejected {
-        /// What failed, such as `cannot delete topic orders`.
+        /// A description of the failed operation, such as `cannot delete topic orders`.
         context: String,
         code: i16,
         message: Option<String>,
@@ -98,7 +103,7 @@ fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String
     if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
 }
 
-/// Takes the result of a request for one topic, group or other resource.
+/// Returns the only result of a request for a single topic, group or other resource.
 fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
     match results.into_iter().next() {
         Some(result) => Ok(result),

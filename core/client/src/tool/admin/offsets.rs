@@ -23,7 +23,7 @@ pub type Leaders = BTreeMap<TopicPartition, i32>;
 /// An offset for each partition.
 pub type Offsets = BTreeMap<TopicPartition, i64>;
 
-/// What an operation does when a leader reports an error for one partition.
+/// The policy for handling an error that a leader reports for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnPartitionError {
     Fail,
@@ -41,7 +41,7 @@ pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<It
     partitions.into_iter().filter_map(leader).collect()
 }
 
-/// Returns each partition's offset at `timestamp`, which is -1 if no record is that new. Sends one request per leader.
+/// Returns each partition's offset at `timestamp`, or -1 if all its records are older. Sends one request per leader.
 pub fn list_offsets<C: Transport>(
     cluster: &mut C,
     leaders: &Leaders,

@@ -14,7 +14,7 @@ pub enum ResetTarget {
     Earliest,
     Latest,
     Offset(i64),
-    /// A distance from the committed offset.
+    /// An offset relative to the committed offset.
     Shift(i64),
     /// Unix milliseconds. A time after the newest record selects the end offset.
     Time(i64),
@@ -22,7 +22,7 @@ pub enum ResetTarget {
     Current,
 }
 
-/// What is known about one partition.
+/// The known offsets of one partition, from which its reset offset is computed.
 #[derive(Clone, Copy, Default)]
 struct Position {
     start: Option<i64>,
@@ -31,8 +31,8 @@ struct Position {
     committed: Option<i64>,
 }
 
-/// Computes the new offsets of `partitions`. Leaves out a partition if the target depends on an offset that is unknown,
-/// because the partition has no leader or no committed offset.
+/// Computes the new offsets of `partitions`. A partition is omitted if the target needs an unknown offset, which
+/// happens if the partition has no leader or no committed offset.
 pub fn plan_reset<'a, C: Transport>(
     cluster: &mut C,
     partitions: impl IntoIterator<Item = &'a TopicPartition>,

@@ -19,7 +19,8 @@ pub fn list_topics<C: Transport>(cluster: &mut C, include_internal: bool) -> Adm
     Ok(names)
 }
 
-/// Returns the named topics, or all, sorted by name and partition. Each topic carries its own error code.
+/// Returns the metadata of the named topics, or of all topics if `names` is `None`. The result is sorted by name and
+/// partition, and each topic carries its own error code.
 pub fn describe_topics<C: Transport>(
     cluster: &mut C,
     names: Option<&[&str]>,
